@@ -102,6 +102,55 @@ class Iface(object):
         """
         pass
 
+    def putWithTtl(self, key, value, ttlMs, ifRevision):
+        """
+        As putIf, for a key that expires after 1 ms to 365 days. With ifRevision -1, the put is unconditional.
+
+        Parameters:
+         - key
+         - value
+         - ttlMs
+         - ifRevision
+
+        """
+        pass
+
+    def txn(self, comparisons, thenOps, elseOps):
+        """
+        Runs thenOps if all comparisons hold, and otherwise elseOps, atomically. All keys must belong to one group.
+
+        Parameters:
+         - comparisons
+         - thenOps
+         - elseOps
+
+        """
+        pass
+
+    def awaitChange(self, key, afterRevision, waitMs):
+        """
+        Reads a key linearizably, once its revision differs from afterRevision or waitMs (up to 10 minutes) have passed.
+
+        Parameters:
+         - key
+         - afterRevision
+         - waitMs
+
+        """
+        pass
+
+    def watch(self, prefix, cursor, waitMs):
+        """
+        Returns the changes after a cursor, or none after waitMs. Without a cursor, it returns the current one at once.
+
+        Parameters:
+         - prefix
+         - cursor
+         - waitMs
+
+        """
+        pass
+
     def leaders(self):
         """
         Tells a client where to send each key.
@@ -395,6 +444,168 @@ class Client(Iface):
             raise result.failure
         raise TApplicationException(TApplicationException.MISSING_RESULT, "scan failed: unknown result")
 
+    def putWithTtl(self, key, value, ttlMs, ifRevision):
+        """
+        As putIf, for a key that expires after 1 ms to 365 days. With ifRevision -1, the put is unconditional.
+
+        Parameters:
+         - key
+         - value
+         - ttlMs
+         - ifRevision
+
+        """
+        self.send_putWithTtl(key, value, ttlMs, ifRevision)
+        return self.recv_putWithTtl()
+
+    def send_putWithTtl(self, key, value, ttlMs, ifRevision):
+        self._oprot.writeMessageBegin('putWithTtl', TMessageType.CALL, self._seqid)
+        args = putWithTtl_args()
+        args.key = key
+        args.value = value
+        args.ttlMs = ttlMs
+        args.ifRevision = ifRevision
+        args.write(self._oprot)
+        self._oprot.writeMessageEnd()
+        self._oprot.trans.flush()
+
+    def recv_putWithTtl(self):
+        iprot = self._iprot
+        (fname, mtype, rseqid) = iprot.readMessageBegin()
+        if mtype == TMessageType.EXCEPTION:
+            x = TApplicationException()
+            x.read(iprot)
+            iprot.readMessageEnd()
+            raise x
+        result = putWithTtl_result()
+        result.read(iprot)
+        iprot.readMessageEnd()
+        if result.success is not None:
+            return result.success
+        if result.failure is not None:
+            raise result.failure
+        raise TApplicationException(TApplicationException.MISSING_RESULT, "putWithTtl failed: unknown result")
+
+    def txn(self, comparisons, thenOps, elseOps):
+        """
+        Runs thenOps if all comparisons hold, and otherwise elseOps, atomically. All keys must belong to one group.
+
+        Parameters:
+         - comparisons
+         - thenOps
+         - elseOps
+
+        """
+        self.send_txn(comparisons, thenOps, elseOps)
+        return self.recv_txn()
+
+    def send_txn(self, comparisons, thenOps, elseOps):
+        self._oprot.writeMessageBegin('txn', TMessageType.CALL, self._seqid)
+        args = txn_args()
+        args.comparisons = comparisons
+        args.thenOps = thenOps
+        args.elseOps = elseOps
+        args.write(self._oprot)
+        self._oprot.writeMessageEnd()
+        self._oprot.trans.flush()
+
+    def recv_txn(self):
+        iprot = self._iprot
+        (fname, mtype, rseqid) = iprot.readMessageBegin()
+        if mtype == TMessageType.EXCEPTION:
+            x = TApplicationException()
+            x.read(iprot)
+            iprot.readMessageEnd()
+            raise x
+        result = txn_result()
+        result.read(iprot)
+        iprot.readMessageEnd()
+        if result.success is not None:
+            return result.success
+        if result.failure is not None:
+            raise result.failure
+        raise TApplicationException(TApplicationException.MISSING_RESULT, "txn failed: unknown result")
+
+    def awaitChange(self, key, afterRevision, waitMs):
+        """
+        Reads a key linearizably, once its revision differs from afterRevision or waitMs (up to 10 minutes) have passed.
+
+        Parameters:
+         - key
+         - afterRevision
+         - waitMs
+
+        """
+        self.send_awaitChange(key, afterRevision, waitMs)
+        return self.recv_awaitChange()
+
+    def send_awaitChange(self, key, afterRevision, waitMs):
+        self._oprot.writeMessageBegin('awaitChange', TMessageType.CALL, self._seqid)
+        args = awaitChange_args()
+        args.key = key
+        args.afterRevision = afterRevision
+        args.waitMs = waitMs
+        args.write(self._oprot)
+        self._oprot.writeMessageEnd()
+        self._oprot.trans.flush()
+
+    def recv_awaitChange(self):
+        iprot = self._iprot
+        (fname, mtype, rseqid) = iprot.readMessageBegin()
+        if mtype == TMessageType.EXCEPTION:
+            x = TApplicationException()
+            x.read(iprot)
+            iprot.readMessageEnd()
+            raise x
+        result = awaitChange_result()
+        result.read(iprot)
+        iprot.readMessageEnd()
+        if result.success is not None:
+            return result.success
+        if result.failure is not None:
+            raise result.failure
+        raise TApplicationException(TApplicationException.MISSING_RESULT, "awaitChange failed: unknown result")
+
+    def watch(self, prefix, cursor, waitMs):
+        """
+        Returns the changes after a cursor, or none after waitMs. Without a cursor, it returns the current one at once.
+
+        Parameters:
+         - prefix
+         - cursor
+         - waitMs
+
+        """
+        self.send_watch(prefix, cursor, waitMs)
+        return self.recv_watch()
+
+    def send_watch(self, prefix, cursor, waitMs):
+        self._oprot.writeMessageBegin('watch', TMessageType.CALL, self._seqid)
+        args = watch_args()
+        args.prefix = prefix
+        args.cursor = cursor
+        args.waitMs = waitMs
+        args.write(self._oprot)
+        self._oprot.writeMessageEnd()
+        self._oprot.trans.flush()
+
+    def recv_watch(self):
+        iprot = self._iprot
+        (fname, mtype, rseqid) = iprot.readMessageBegin()
+        if mtype == TMessageType.EXCEPTION:
+            x = TApplicationException()
+            x.read(iprot)
+            iprot.readMessageEnd()
+            raise x
+        result = watch_result()
+        result.read(iprot)
+        iprot.readMessageEnd()
+        if result.success is not None:
+            return result.success
+        if result.failure is not None:
+            raise result.failure
+        raise TApplicationException(TApplicationException.MISSING_RESULT, "watch failed: unknown result")
+
     def leaders(self):
         """
         Tells a client where to send each key.
@@ -467,6 +678,10 @@ class Processor(Iface, TProcessor):
         self._processMap["removeIf"] = Processor.process_removeIf
         self._processMap["batch"] = Processor.process_batch
         self._processMap["scan"] = Processor.process_scan
+        self._processMap["putWithTtl"] = Processor.process_putWithTtl
+        self._processMap["txn"] = Processor.process_txn
+        self._processMap["awaitChange"] = Processor.process_awaitChange
+        self._processMap["watch"] = Processor.process_watch
         self._processMap["leaders"] = Processor.process_leaders
         self._processMap["pipeline"] = Processor.process_pipeline
         self._on_message_begin = None
@@ -669,6 +884,110 @@ class Processor(Iface, TProcessor):
             msg_type = TMessageType.EXCEPTION
             result = TApplicationException(TApplicationException.INTERNAL_ERROR, 'Internal error')
         oprot.writeMessageBegin("scan", msg_type, seqid)
+        result.write(oprot)
+        oprot.writeMessageEnd()
+        oprot.trans.flush()
+
+    def process_putWithTtl(self, seqid, iprot, oprot):
+        args = putWithTtl_args()
+        args.read(iprot)
+        iprot.readMessageEnd()
+        result = putWithTtl_result()
+        try:
+            result.success = self._handler.putWithTtl(args.key, args.value, args.ttlMs, args.ifRevision)
+            msg_type = TMessageType.REPLY
+        except TTransport.TTransportException:
+            raise
+        except KeyValueException as failure:
+            msg_type = TMessageType.REPLY
+            result.failure = failure
+        except TApplicationException as ex:
+            logging.exception('TApplication exception in handler')
+            msg_type = TMessageType.EXCEPTION
+            result = ex
+        except Exception:
+            logging.exception('Unexpected exception in handler')
+            msg_type = TMessageType.EXCEPTION
+            result = TApplicationException(TApplicationException.INTERNAL_ERROR, 'Internal error')
+        oprot.writeMessageBegin("putWithTtl", msg_type, seqid)
+        result.write(oprot)
+        oprot.writeMessageEnd()
+        oprot.trans.flush()
+
+    def process_txn(self, seqid, iprot, oprot):
+        args = txn_args()
+        args.read(iprot)
+        iprot.readMessageEnd()
+        result = txn_result()
+        try:
+            result.success = self._handler.txn(args.comparisons, args.thenOps, args.elseOps)
+            msg_type = TMessageType.REPLY
+        except TTransport.TTransportException:
+            raise
+        except KeyValueException as failure:
+            msg_type = TMessageType.REPLY
+            result.failure = failure
+        except TApplicationException as ex:
+            logging.exception('TApplication exception in handler')
+            msg_type = TMessageType.EXCEPTION
+            result = ex
+        except Exception:
+            logging.exception('Unexpected exception in handler')
+            msg_type = TMessageType.EXCEPTION
+            result = TApplicationException(TApplicationException.INTERNAL_ERROR, 'Internal error')
+        oprot.writeMessageBegin("txn", msg_type, seqid)
+        result.write(oprot)
+        oprot.writeMessageEnd()
+        oprot.trans.flush()
+
+    def process_awaitChange(self, seqid, iprot, oprot):
+        args = awaitChange_args()
+        args.read(iprot)
+        iprot.readMessageEnd()
+        result = awaitChange_result()
+        try:
+            result.success = self._handler.awaitChange(args.key, args.afterRevision, args.waitMs)
+            msg_type = TMessageType.REPLY
+        except TTransport.TTransportException:
+            raise
+        except KeyValueException as failure:
+            msg_type = TMessageType.REPLY
+            result.failure = failure
+        except TApplicationException as ex:
+            logging.exception('TApplication exception in handler')
+            msg_type = TMessageType.EXCEPTION
+            result = ex
+        except Exception:
+            logging.exception('Unexpected exception in handler')
+            msg_type = TMessageType.EXCEPTION
+            result = TApplicationException(TApplicationException.INTERNAL_ERROR, 'Internal error')
+        oprot.writeMessageBegin("awaitChange", msg_type, seqid)
+        result.write(oprot)
+        oprot.writeMessageEnd()
+        oprot.trans.flush()
+
+    def process_watch(self, seqid, iprot, oprot):
+        args = watch_args()
+        args.read(iprot)
+        iprot.readMessageEnd()
+        result = watch_result()
+        try:
+            result.success = self._handler.watch(args.prefix, args.cursor, args.waitMs)
+            msg_type = TMessageType.REPLY
+        except TTransport.TTransportException:
+            raise
+        except KeyValueException as failure:
+            msg_type = TMessageType.REPLY
+            result.failure = failure
+        except TApplicationException as ex:
+            logging.exception('TApplication exception in handler')
+            msg_type = TMessageType.EXCEPTION
+            result = ex
+        except Exception:
+            logging.exception('Unexpected exception in handler')
+            msg_type = TMessageType.EXCEPTION
+            result = TApplicationException(TApplicationException.INTERNAL_ERROR, 'Internal error')
+        oprot.writeMessageBegin("watch", msg_type, seqid)
         result.write(oprot)
         oprot.writeMessageEnd()
         oprot.trans.flush()
@@ -1473,11 +1792,11 @@ class batch_args(object):
             if fid == 1:
                 if ftype == TType.LIST:
                     self.ops = []
-                    (_etype24, _size21) = iprot.readListBegin()
-                    for _i25 in range(_size21):
-                        _elem26 = Op()
-                        _elem26.read(iprot)
-                        self.ops.append(_elem26)
+                    (_etype38, _size35) = iprot.readListBegin()
+                    for _i39 in range(_size35):
+                        _elem40 = Op()
+                        _elem40.read(iprot)
+                        self.ops.append(_elem40)
                     iprot.readListEnd()
                 else:
                     iprot.skip(ftype)
@@ -1494,8 +1813,8 @@ class batch_args(object):
         if self.ops is not None:
             oprot.writeFieldBegin('ops', TType.LIST, 1)
             oprot.writeListBegin(TType.STRUCT, len(self.ops))
-            for iter27 in self.ops:
-                iter27.write(oprot)
+            for iter41 in self.ops:
+                iter41.write(oprot)
             oprot.writeListEnd()
             oprot.writeFieldEnd()
         oprot.writeFieldStop()
@@ -1546,11 +1865,11 @@ class batch_result(object):
             if fid == 0:
                 if ftype == TType.LIST:
                     self.success = []
-                    (_etype31, _size28) = iprot.readListBegin()
-                    for _i32 in range(_size28):
-                        _elem33 = OpReply()
-                        _elem33.read(iprot)
-                        self.success.append(_elem33)
+                    (_etype45, _size42) = iprot.readListBegin()
+                    for _i46 in range(_size42):
+                        _elem47 = OpReply()
+                        _elem47.read(iprot)
+                        self.success.append(_elem47)
                     iprot.readListEnd()
                 else:
                     iprot.skip(ftype)
@@ -1572,8 +1891,8 @@ class batch_result(object):
         if self.success is not None:
             oprot.writeFieldBegin('success', TType.LIST, 0)
             oprot.writeListBegin(TType.STRUCT, len(self.success))
-            for iter34 in self.success:
-                iter34.write(oprot)
+            for iter48 in self.success:
+                iter48.write(oprot)
             oprot.writeListEnd()
             oprot.writeFieldEnd()
         if self.failure is not None:
@@ -1771,6 +2090,684 @@ class scan_result(object):
 all_structs.append(scan_result)
 scan_result.thrift_spec = (
     (0, TType.STRUCT, 'success', [Page, None], None, ),  # 0
+    (1, TType.STRUCT, 'failure', [KeyValueException, None], None, ),  # 1
+)
+
+
+class putWithTtl_args(object):
+    """
+    Attributes:
+     - key
+     - value
+     - ttlMs
+     - ifRevision
+
+    """
+
+
+    def __init__(self, key=None, value=None, ttlMs=None, ifRevision=-1,):
+        self.key = key
+        self.value = value
+        self.ttlMs = ttlMs
+        self.ifRevision = ifRevision
+
+    def read(self, iprot):
+        if iprot._fast_decode is not None and isinstance(iprot.trans, TTransport.CReadableTransport) and self.thrift_spec is not None:
+            iprot._fast_decode(self, iprot, [self.__class__, self.thrift_spec])
+            return
+        iprot.readStructBegin()
+        while True:
+            (fname, ftype, fid) = iprot.readFieldBegin()
+            if ftype == TType.STOP:
+                break
+            if fid == 1:
+                if ftype == TType.STRING:
+                    self.key = iprot.readBinary()
+                else:
+                    iprot.skip(ftype)
+            elif fid == 2:
+                if ftype == TType.STRING:
+                    self.value = iprot.readBinary()
+                else:
+                    iprot.skip(ftype)
+            elif fid == 3:
+                if ftype == TType.I64:
+                    self.ttlMs = iprot.readI64()
+                else:
+                    iprot.skip(ftype)
+            elif fid == 4:
+                if ftype == TType.I64:
+                    self.ifRevision = iprot.readI64()
+                else:
+                    iprot.skip(ftype)
+            else:
+                iprot.skip(ftype)
+            iprot.readFieldEnd()
+        iprot.readStructEnd()
+
+    def write(self, oprot):
+        if oprot._fast_encode is not None and self.thrift_spec is not None:
+            oprot.trans.write(oprot._fast_encode(self, [self.__class__, self.thrift_spec]))
+            return
+        oprot.writeStructBegin('putWithTtl_args')
+        if self.key is not None:
+            oprot.writeFieldBegin('key', TType.STRING, 1)
+            oprot.writeBinary(self.key)
+            oprot.writeFieldEnd()
+        if self.value is not None:
+            oprot.writeFieldBegin('value', TType.STRING, 2)
+            oprot.writeBinary(self.value)
+            oprot.writeFieldEnd()
+        if self.ttlMs is not None:
+            oprot.writeFieldBegin('ttlMs', TType.I64, 3)
+            oprot.writeI64(self.ttlMs)
+            oprot.writeFieldEnd()
+        if self.ifRevision is not None:
+            oprot.writeFieldBegin('ifRevision', TType.I64, 4)
+            oprot.writeI64(self.ifRevision)
+            oprot.writeFieldEnd()
+        oprot.writeFieldStop()
+        oprot.writeStructEnd()
+
+    def validate(self):
+        return
+
+    def __repr__(self):
+        L = ['%s=%r' % (key, value)
+             for key, value in self.__dict__.items()]
+        return '%s(%s)' % (self.__class__.__name__, ', '.join(L))
+
+    def __eq__(self, other):
+        return isinstance(other, self.__class__) and self.__dict__ == other.__dict__
+
+    def __ne__(self, other):
+        return not (self == other)
+all_structs.append(putWithTtl_args)
+putWithTtl_args.thrift_spec = (
+    None,  # 0
+    (1, TType.STRING, 'key', 'BINARY', None, ),  # 1
+    (2, TType.STRING, 'value', 'BINARY', None, ),  # 2
+    (3, TType.I64, 'ttlMs', None, None, ),  # 3
+    (4, TType.I64, 'ifRevision', None, -1, ),  # 4
+)
+
+
+class putWithTtl_result(object):
+    """
+    Attributes:
+     - success
+     - failure
+
+    """
+
+
+    def __init__(self, success=None, failure=None,):
+        self.success = success
+        self.failure = failure
+
+    def read(self, iprot):
+        if iprot._fast_decode is not None and isinstance(iprot.trans, TTransport.CReadableTransport) and self.thrift_spec is not None:
+            iprot._fast_decode(self, iprot, [self.__class__, self.thrift_spec])
+            return
+        iprot.readStructBegin()
+        while True:
+            (fname, ftype, fid) = iprot.readFieldBegin()
+            if ftype == TType.STOP:
+                break
+            if fid == 0:
+                if ftype == TType.I64:
+                    self.success = iprot.readI64()
+                else:
+                    iprot.skip(ftype)
+            elif fid == 1:
+                if ftype == TType.STRUCT:
+                    self.failure = KeyValueException.read(iprot)
+                else:
+                    iprot.skip(ftype)
+            else:
+                iprot.skip(ftype)
+            iprot.readFieldEnd()
+        iprot.readStructEnd()
+
+    def write(self, oprot):
+        if oprot._fast_encode is not None and self.thrift_spec is not None:
+            oprot.trans.write(oprot._fast_encode(self, [self.__class__, self.thrift_spec]))
+            return
+        oprot.writeStructBegin('putWithTtl_result')
+        if self.success is not None:
+            oprot.writeFieldBegin('success', TType.I64, 0)
+            oprot.writeI64(self.success)
+            oprot.writeFieldEnd()
+        if self.failure is not None:
+            oprot.writeFieldBegin('failure', TType.STRUCT, 1)
+            self.failure.write(oprot)
+            oprot.writeFieldEnd()
+        oprot.writeFieldStop()
+        oprot.writeStructEnd()
+
+    def validate(self):
+        return
+
+    def __repr__(self):
+        L = ['%s=%r' % (key, value)
+             for key, value in self.__dict__.items()]
+        return '%s(%s)' % (self.__class__.__name__, ', '.join(L))
+
+    def __eq__(self, other):
+        return isinstance(other, self.__class__) and self.__dict__ == other.__dict__
+
+    def __ne__(self, other):
+        return not (self == other)
+all_structs.append(putWithTtl_result)
+putWithTtl_result.thrift_spec = (
+    (0, TType.I64, 'success', None, None, ),  # 0
+    (1, TType.STRUCT, 'failure', [KeyValueException, None], None, ),  # 1
+)
+
+
+class txn_args(object):
+    """
+    Attributes:
+     - comparisons
+     - thenOps
+     - elseOps
+
+    """
+
+
+    def __init__(self, comparisons=None, thenOps=None, elseOps=None,):
+        self.comparisons = comparisons
+        self.thenOps = thenOps
+        self.elseOps = elseOps
+
+    def read(self, iprot):
+        if iprot._fast_decode is not None and isinstance(iprot.trans, TTransport.CReadableTransport) and self.thrift_spec is not None:
+            iprot._fast_decode(self, iprot, [self.__class__, self.thrift_spec])
+            return
+        iprot.readStructBegin()
+        while True:
+            (fname, ftype, fid) = iprot.readFieldBegin()
+            if ftype == TType.STOP:
+                break
+            if fid == 1:
+                if ftype == TType.LIST:
+                    self.comparisons = []
+                    (_etype52, _size49) = iprot.readListBegin()
+                    for _i53 in range(_size49):
+                        _elem54 = Comparison()
+                        _elem54.read(iprot)
+                        self.comparisons.append(_elem54)
+                    iprot.readListEnd()
+                else:
+                    iprot.skip(ftype)
+            elif fid == 2:
+                if ftype == TType.LIST:
+                    self.thenOps = []
+                    (_etype58, _size55) = iprot.readListBegin()
+                    for _i59 in range(_size55):
+                        _elem60 = Op()
+                        _elem60.read(iprot)
+                        self.thenOps.append(_elem60)
+                    iprot.readListEnd()
+                else:
+                    iprot.skip(ftype)
+            elif fid == 3:
+                if ftype == TType.LIST:
+                    self.elseOps = []
+                    (_etype64, _size61) = iprot.readListBegin()
+                    for _i65 in range(_size61):
+                        _elem66 = Op()
+                        _elem66.read(iprot)
+                        self.elseOps.append(_elem66)
+                    iprot.readListEnd()
+                else:
+                    iprot.skip(ftype)
+            else:
+                iprot.skip(ftype)
+            iprot.readFieldEnd()
+        iprot.readStructEnd()
+
+    def write(self, oprot):
+        if oprot._fast_encode is not None and self.thrift_spec is not None:
+            oprot.trans.write(oprot._fast_encode(self, [self.__class__, self.thrift_spec]))
+            return
+        oprot.writeStructBegin('txn_args')
+        if self.comparisons is not None:
+            oprot.writeFieldBegin('comparisons', TType.LIST, 1)
+            oprot.writeListBegin(TType.STRUCT, len(self.comparisons))
+            for iter67 in self.comparisons:
+                iter67.write(oprot)
+            oprot.writeListEnd()
+            oprot.writeFieldEnd()
+        if self.thenOps is not None:
+            oprot.writeFieldBegin('thenOps', TType.LIST, 2)
+            oprot.writeListBegin(TType.STRUCT, len(self.thenOps))
+            for iter68 in self.thenOps:
+                iter68.write(oprot)
+            oprot.writeListEnd()
+            oprot.writeFieldEnd()
+        if self.elseOps is not None:
+            oprot.writeFieldBegin('elseOps', TType.LIST, 3)
+            oprot.writeListBegin(TType.STRUCT, len(self.elseOps))
+            for iter69 in self.elseOps:
+                iter69.write(oprot)
+            oprot.writeListEnd()
+            oprot.writeFieldEnd()
+        oprot.writeFieldStop()
+        oprot.writeStructEnd()
+
+    def validate(self):
+        return
+
+    def __repr__(self):
+        L = ['%s=%r' % (key, value)
+             for key, value in self.__dict__.items()]
+        return '%s(%s)' % (self.__class__.__name__, ', '.join(L))
+
+    def __eq__(self, other):
+        return isinstance(other, self.__class__) and self.__dict__ == other.__dict__
+
+    def __ne__(self, other):
+        return not (self == other)
+all_structs.append(txn_args)
+txn_args.thrift_spec = (
+    None,  # 0
+    (1, TType.LIST, 'comparisons', (TType.STRUCT, [Comparison, None], False), None, ),  # 1
+    (2, TType.LIST, 'thenOps', (TType.STRUCT, [Op, None], False), None, ),  # 2
+    (3, TType.LIST, 'elseOps', (TType.STRUCT, [Op, None], False), None, ),  # 3
+)
+
+
+class txn_result(object):
+    """
+    Attributes:
+     - success
+     - failure
+
+    """
+
+
+    def __init__(self, success=None, failure=None,):
+        self.success = success
+        self.failure = failure
+
+    def read(self, iprot):
+        if iprot._fast_decode is not None and isinstance(iprot.trans, TTransport.CReadableTransport) and self.thrift_spec is not None:
+            iprot._fast_decode(self, iprot, [self.__class__, self.thrift_spec])
+            return
+        iprot.readStructBegin()
+        while True:
+            (fname, ftype, fid) = iprot.readFieldBegin()
+            if ftype == TType.STOP:
+                break
+            if fid == 0:
+                if ftype == TType.STRUCT:
+                    self.success = TxnReply()
+                    self.success.read(iprot)
+                else:
+                    iprot.skip(ftype)
+            elif fid == 1:
+                if ftype == TType.STRUCT:
+                    self.failure = KeyValueException.read(iprot)
+                else:
+                    iprot.skip(ftype)
+            else:
+                iprot.skip(ftype)
+            iprot.readFieldEnd()
+        iprot.readStructEnd()
+
+    def write(self, oprot):
+        if oprot._fast_encode is not None and self.thrift_spec is not None:
+            oprot.trans.write(oprot._fast_encode(self, [self.__class__, self.thrift_spec]))
+            return
+        oprot.writeStructBegin('txn_result')
+        if self.success is not None:
+            oprot.writeFieldBegin('success', TType.STRUCT, 0)
+            self.success.write(oprot)
+            oprot.writeFieldEnd()
+        if self.failure is not None:
+            oprot.writeFieldBegin('failure', TType.STRUCT, 1)
+            self.failure.write(oprot)
+            oprot.writeFieldEnd()
+        oprot.writeFieldStop()
+        oprot.writeStructEnd()
+
+    def validate(self):
+        return
+
+    def __repr__(self):
+        L = ['%s=%r' % (key, value)
+             for key, value in self.__dict__.items()]
+        return '%s(%s)' % (self.__class__.__name__, ', '.join(L))
+
+    def __eq__(self, other):
+        return isinstance(other, self.__class__) and self.__dict__ == other.__dict__
+
+    def __ne__(self, other):
+        return not (self == other)
+all_structs.append(txn_result)
+txn_result.thrift_spec = (
+    (0, TType.STRUCT, 'success', [TxnReply, None], None, ),  # 0
+    (1, TType.STRUCT, 'failure', [KeyValueException, None], None, ),  # 1
+)
+
+
+class awaitChange_args(object):
+    """
+    Attributes:
+     - key
+     - afterRevision
+     - waitMs
+
+    """
+
+
+    def __init__(self, key=None, afterRevision=None, waitMs=None,):
+        self.key = key
+        self.afterRevision = afterRevision
+        self.waitMs = waitMs
+
+    def read(self, iprot):
+        if iprot._fast_decode is not None and isinstance(iprot.trans, TTransport.CReadableTransport) and self.thrift_spec is not None:
+            iprot._fast_decode(self, iprot, [self.__class__, self.thrift_spec])
+            return
+        iprot.readStructBegin()
+        while True:
+            (fname, ftype, fid) = iprot.readFieldBegin()
+            if ftype == TType.STOP:
+                break
+            if fid == 1:
+                if ftype == TType.STRING:
+                    self.key = iprot.readBinary()
+                else:
+                    iprot.skip(ftype)
+            elif fid == 2:
+                if ftype == TType.I64:
+                    self.afterRevision = iprot.readI64()
+                else:
+                    iprot.skip(ftype)
+            elif fid == 3:
+                if ftype == TType.I32:
+                    self.waitMs = iprot.readI32()
+                else:
+                    iprot.skip(ftype)
+            else:
+                iprot.skip(ftype)
+            iprot.readFieldEnd()
+        iprot.readStructEnd()
+
+    def write(self, oprot):
+        if oprot._fast_encode is not None and self.thrift_spec is not None:
+            oprot.trans.write(oprot._fast_encode(self, [self.__class__, self.thrift_spec]))
+            return
+        oprot.writeStructBegin('awaitChange_args')
+        if self.key is not None:
+            oprot.writeFieldBegin('key', TType.STRING, 1)
+            oprot.writeBinary(self.key)
+            oprot.writeFieldEnd()
+        if self.afterRevision is not None:
+            oprot.writeFieldBegin('afterRevision', TType.I64, 2)
+            oprot.writeI64(self.afterRevision)
+            oprot.writeFieldEnd()
+        if self.waitMs is not None:
+            oprot.writeFieldBegin('waitMs', TType.I32, 3)
+            oprot.writeI32(self.waitMs)
+            oprot.writeFieldEnd()
+        oprot.writeFieldStop()
+        oprot.writeStructEnd()
+
+    def validate(self):
+        return
+
+    def __repr__(self):
+        L = ['%s=%r' % (key, value)
+             for key, value in self.__dict__.items()]
+        return '%s(%s)' % (self.__class__.__name__, ', '.join(L))
+
+    def __eq__(self, other):
+        return isinstance(other, self.__class__) and self.__dict__ == other.__dict__
+
+    def __ne__(self, other):
+        return not (self == other)
+all_structs.append(awaitChange_args)
+awaitChange_args.thrift_spec = (
+    None,  # 0
+    (1, TType.STRING, 'key', 'BINARY', None, ),  # 1
+    (2, TType.I64, 'afterRevision', None, None, ),  # 2
+    (3, TType.I32, 'waitMs', None, None, ),  # 3
+)
+
+
+class awaitChange_result(object):
+    """
+    Attributes:
+     - success
+     - failure
+
+    """
+
+
+    def __init__(self, success=None, failure=None,):
+        self.success = success
+        self.failure = failure
+
+    def read(self, iprot):
+        if iprot._fast_decode is not None and isinstance(iprot.trans, TTransport.CReadableTransport) and self.thrift_spec is not None:
+            iprot._fast_decode(self, iprot, [self.__class__, self.thrift_spec])
+            return
+        iprot.readStructBegin()
+        while True:
+            (fname, ftype, fid) = iprot.readFieldBegin()
+            if ftype == TType.STOP:
+                break
+            if fid == 0:
+                if ftype == TType.STRUCT:
+                    self.success = Value()
+                    self.success.read(iprot)
+                else:
+                    iprot.skip(ftype)
+            elif fid == 1:
+                if ftype == TType.STRUCT:
+                    self.failure = KeyValueException.read(iprot)
+                else:
+                    iprot.skip(ftype)
+            else:
+                iprot.skip(ftype)
+            iprot.readFieldEnd()
+        iprot.readStructEnd()
+
+    def write(self, oprot):
+        if oprot._fast_encode is not None and self.thrift_spec is not None:
+            oprot.trans.write(oprot._fast_encode(self, [self.__class__, self.thrift_spec]))
+            return
+        oprot.writeStructBegin('awaitChange_result')
+        if self.success is not None:
+            oprot.writeFieldBegin('success', TType.STRUCT, 0)
+            self.success.write(oprot)
+            oprot.writeFieldEnd()
+        if self.failure is not None:
+            oprot.writeFieldBegin('failure', TType.STRUCT, 1)
+            self.failure.write(oprot)
+            oprot.writeFieldEnd()
+        oprot.writeFieldStop()
+        oprot.writeStructEnd()
+
+    def validate(self):
+        return
+
+    def __repr__(self):
+        L = ['%s=%r' % (key, value)
+             for key, value in self.__dict__.items()]
+        return '%s(%s)' % (self.__class__.__name__, ', '.join(L))
+
+    def __eq__(self, other):
+        return isinstance(other, self.__class__) and self.__dict__ == other.__dict__
+
+    def __ne__(self, other):
+        return not (self == other)
+all_structs.append(awaitChange_result)
+awaitChange_result.thrift_spec = (
+    (0, TType.STRUCT, 'success', [Value, None], None, ),  # 0
+    (1, TType.STRUCT, 'failure', [KeyValueException, None], None, ),  # 1
+)
+
+
+class watch_args(object):
+    """
+    Attributes:
+     - prefix
+     - cursor
+     - waitMs
+
+    """
+
+
+    def __init__(self, prefix=None, cursor=None, waitMs=None,):
+        self.prefix = prefix
+        self.cursor = cursor
+        self.waitMs = waitMs
+
+    def read(self, iprot):
+        if iprot._fast_decode is not None and isinstance(iprot.trans, TTransport.CReadableTransport) and self.thrift_spec is not None:
+            iprot._fast_decode(self, iprot, [self.__class__, self.thrift_spec])
+            return
+        iprot.readStructBegin()
+        while True:
+            (fname, ftype, fid) = iprot.readFieldBegin()
+            if ftype == TType.STOP:
+                break
+            if fid == 1:
+                if ftype == TType.STRING:
+                    self.prefix = iprot.readBinary()
+                else:
+                    iprot.skip(ftype)
+            elif fid == 2:
+                if ftype == TType.STRING:
+                    self.cursor = iprot.readString().decode('utf-8', errors='replace') if sys.version_info[0] == 2 else iprot.readString()
+                else:
+                    iprot.skip(ftype)
+            elif fid == 3:
+                if ftype == TType.I32:
+                    self.waitMs = iprot.readI32()
+                else:
+                    iprot.skip(ftype)
+            else:
+                iprot.skip(ftype)
+            iprot.readFieldEnd()
+        iprot.readStructEnd()
+
+    def write(self, oprot):
+        if oprot._fast_encode is not None and self.thrift_spec is not None:
+            oprot.trans.write(oprot._fast_encode(self, [self.__class__, self.thrift_spec]))
+            return
+        oprot.writeStructBegin('watch_args')
+        if self.prefix is not None:
+            oprot.writeFieldBegin('prefix', TType.STRING, 1)
+            oprot.writeBinary(self.prefix)
+            oprot.writeFieldEnd()
+        if self.cursor is not None:
+            oprot.writeFieldBegin('cursor', TType.STRING, 2)
+            oprot.writeString(self.cursor.encode('utf-8') if sys.version_info[0] == 2 else self.cursor)
+            oprot.writeFieldEnd()
+        if self.waitMs is not None:
+            oprot.writeFieldBegin('waitMs', TType.I32, 3)
+            oprot.writeI32(self.waitMs)
+            oprot.writeFieldEnd()
+        oprot.writeFieldStop()
+        oprot.writeStructEnd()
+
+    def validate(self):
+        return
+
+    def __repr__(self):
+        L = ['%s=%r' % (key, value)
+             for key, value in self.__dict__.items()]
+        return '%s(%s)' % (self.__class__.__name__, ', '.join(L))
+
+    def __eq__(self, other):
+        return isinstance(other, self.__class__) and self.__dict__ == other.__dict__
+
+    def __ne__(self, other):
+        return not (self == other)
+all_structs.append(watch_args)
+watch_args.thrift_spec = (
+    None,  # 0
+    (1, TType.STRING, 'prefix', 'BINARY', None, ),  # 1
+    (2, TType.STRING, 'cursor', 'UTF8', None, ),  # 2
+    (3, TType.I32, 'waitMs', None, None, ),  # 3
+)
+
+
+class watch_result(object):
+    """
+    Attributes:
+     - success
+     - failure
+
+    """
+
+
+    def __init__(self, success=None, failure=None,):
+        self.success = success
+        self.failure = failure
+
+    def read(self, iprot):
+        if iprot._fast_decode is not None and isinstance(iprot.trans, TTransport.CReadableTransport) and self.thrift_spec is not None:
+            iprot._fast_decode(self, iprot, [self.__class__, self.thrift_spec])
+            return
+        iprot.readStructBegin()
+        while True:
+            (fname, ftype, fid) = iprot.readFieldBegin()
+            if ftype == TType.STOP:
+                break
+            if fid == 0:
+                if ftype == TType.STRUCT:
+                    self.success = Events()
+                    self.success.read(iprot)
+                else:
+                    iprot.skip(ftype)
+            elif fid == 1:
+                if ftype == TType.STRUCT:
+                    self.failure = KeyValueException.read(iprot)
+                else:
+                    iprot.skip(ftype)
+            else:
+                iprot.skip(ftype)
+            iprot.readFieldEnd()
+        iprot.readStructEnd()
+
+    def write(self, oprot):
+        if oprot._fast_encode is not None and self.thrift_spec is not None:
+            oprot.trans.write(oprot._fast_encode(self, [self.__class__, self.thrift_spec]))
+            return
+        oprot.writeStructBegin('watch_result')
+        if self.success is not None:
+            oprot.writeFieldBegin('success', TType.STRUCT, 0)
+            self.success.write(oprot)
+            oprot.writeFieldEnd()
+        if self.failure is not None:
+            oprot.writeFieldBegin('failure', TType.STRUCT, 1)
+            self.failure.write(oprot)
+            oprot.writeFieldEnd()
+        oprot.writeFieldStop()
+        oprot.writeStructEnd()
+
+    def validate(self):
+        return
+
+    def __repr__(self):
+        L = ['%s=%r' % (key, value)
+             for key, value in self.__dict__.items()]
+        return '%s(%s)' % (self.__class__.__name__, ', '.join(L))
+
+    def __eq__(self, other):
+        return isinstance(other, self.__class__) and self.__dict__ == other.__dict__
+
+    def __ne__(self, other):
+        return not (self == other)
+all_structs.append(watch_result)
+watch_result.thrift_spec = (
+    (0, TType.STRUCT, 'success', [Events, None], None, ),  # 0
     (1, TType.STRUCT, 'failure', [KeyValueException, None], None, ),  # 1
 )
 

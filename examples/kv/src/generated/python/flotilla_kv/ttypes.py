@@ -42,17 +42,20 @@ class OpKind(object):
     PUT = 0
     REMOVE = 1
     GET = 2
+    PUT_WITH_TTL = 3
 
     _VALUES_TO_NAMES = {
         0: "PUT",
         1: "REMOVE",
         2: "GET",
+        3: "PUT_WITH_TTL",
     }
 
     _NAMES_TO_VALUES = {
         "PUT": 0,
         "REMOVE": 1,
         "GET": 2,
+        "PUT_WITH_TTL": 3,
     }
 
 
@@ -65,15 +68,17 @@ class KeyValueException(TException):
      - message
      - revision: Set if a condition did not hold: the key's current revision, 0 if it is absent.
      - retryable: Whether the call had no effect, and may succeed later or on another node.
+     - historyGone: Whether a watch has failed because the history after its cursor is gone. Scan again.
 
     """
 
 
-    def __init__(self, outcome=None, message=None, revision=None, retryable=None,):
+    def __init__(self, outcome=None, message=None, revision=None, retryable=None, historyGone=None,):
         super(KeyValueException, self).__setattr__('outcome', outcome)
         super(KeyValueException, self).__setattr__('message', message)
         super(KeyValueException, self).__setattr__('revision', revision)
         super(KeyValueException, self).__setattr__('retryable', retryable)
+        super(KeyValueException, self).__setattr__('historyGone', historyGone)
 
     def __setattr__(self, *args):
         raise TypeError("can't modify immutable instance")
@@ -82,7 +87,7 @@ class KeyValueException(TException):
         raise TypeError("can't modify immutable instance")
 
     def __hash__(self):
-        return hash(self.__class__) ^ hash((self.outcome, self.message, self.revision, self.retryable, ))
+        return hash(self.__class__) ^ hash((self.outcome, self.message, self.revision, self.retryable, self.historyGone, ))
 
     @classmethod
     def read(cls, iprot):
@@ -93,6 +98,7 @@ class KeyValueException(TException):
         message = None
         revision = None
         retryable = None
+        historyGone = None
         while True:
             (fname, ftype, fid) = iprot.readFieldBegin()
             if ftype == TType.STOP:
@@ -117,6 +123,11 @@ class KeyValueException(TException):
                     retryable = iprot.readBool()
                 else:
                     iprot.skip(ftype)
+            elif fid == 5:
+                if ftype == TType.BOOL:
+                    historyGone = iprot.readBool()
+                else:
+                    iprot.skip(ftype)
             else:
                 iprot.skip(ftype)
             iprot.readFieldEnd()
@@ -126,6 +137,7 @@ class KeyValueException(TException):
             message=message,
             revision=revision,
             retryable=retryable,
+            historyGone=historyGone,
         )
 
     def write(self, oprot):
@@ -148,6 +160,10 @@ class KeyValueException(TException):
         if self.retryable is not None:
             oprot.writeFieldBegin('retryable', TType.BOOL, 4)
             oprot.writeBool(self.retryable)
+            oprot.writeFieldEnd()
+        if self.historyGone is not None:
+            oprot.writeFieldBegin('historyGone', TType.BOOL, 5)
+            oprot.writeBool(self.historyGone)
             oprot.writeFieldEnd()
         oprot.writeFieldStop()
         oprot.writeStructEnd()
@@ -177,13 +193,15 @@ class Value(object):
     Attributes:
      - value: The bytes; not set if nothing is stored.
      - revision: The log index of the last write; 0 if nothing is stored.
+     - ttlMs: The time until the key expires, if it has a TTL.
 
     """
 
 
-    def __init__(self, value=None, revision=None,):
+    def __init__(self, value=None, revision=None, ttlMs=None,):
         self.value = value
         self.revision = revision
+        self.ttlMs = ttlMs
 
     def read(self, iprot):
         if iprot._fast_decode is not None and isinstance(iprot.trans, TTransport.CReadableTransport) and self.thrift_spec is not None:
@@ -204,6 +222,11 @@ class Value(object):
                     self.revision = iprot.readI64()
                 else:
                     iprot.skip(ftype)
+            elif fid == 3:
+                if ftype == TType.I64:
+                    self.ttlMs = iprot.readI64()
+                else:
+                    iprot.skip(ftype)
             else:
                 iprot.skip(ftype)
             iprot.readFieldEnd()
@@ -221,6 +244,10 @@ class Value(object):
         if self.revision is not None:
             oprot.writeFieldBegin('revision', TType.I64, 2)
             oprot.writeI64(self.revision)
+            oprot.writeFieldEnd()
+        if self.ttlMs is not None:
+            oprot.writeFieldBegin('ttlMs', TType.I64, 3)
+            oprot.writeI64(self.ttlMs)
             oprot.writeFieldEnd()
         oprot.writeFieldStop()
         oprot.writeStructEnd()
@@ -248,14 +275,16 @@ class Op(object):
      - kind
      - key
      - value
+     - ttlMs: Only for PUT_WITH_TTL: 1 ms to 365 days.
 
     """
 
 
-    def __init__(self, kind=None, key=None, value=None,):
+    def __init__(self, kind=None, key=None, value=None, ttlMs=None,):
         self.kind = kind
         self.key = key
         self.value = value
+        self.ttlMs = ttlMs
 
     def read(self, iprot):
         if iprot._fast_decode is not None and isinstance(iprot.trans, TTransport.CReadableTransport) and self.thrift_spec is not None:
@@ -281,6 +310,11 @@ class Op(object):
                     self.value = iprot.readBinary()
                 else:
                     iprot.skip(ftype)
+            elif fid == 4:
+                if ftype == TType.I64:
+                    self.ttlMs = iprot.readI64()
+                else:
+                    iprot.skip(ftype)
             else:
                 iprot.skip(ftype)
             iprot.readFieldEnd()
@@ -302,6 +336,10 @@ class Op(object):
         if self.value is not None:
             oprot.writeFieldBegin('value', TType.STRING, 3)
             oprot.writeBinary(self.value)
+            oprot.writeFieldEnd()
+        if self.ttlMs is not None:
+            oprot.writeFieldBegin('ttlMs', TType.I64, 4)
+            oprot.writeI64(self.ttlMs)
             oprot.writeFieldEnd()
         oprot.writeFieldStop()
         oprot.writeStructEnd()
@@ -329,14 +367,16 @@ class OpReply(object):
      - value
      - revision
      - failure
+     - ttlMs: The time until the key expires, if it has a TTL.
 
     """
 
 
-    def __init__(self, value=None, revision=None, failure=None,):
+    def __init__(self, value=None, revision=None, failure=None, ttlMs=None,):
         self.value = value
         self.revision = revision
         self.failure = failure
+        self.ttlMs = ttlMs
 
     def read(self, iprot):
         if iprot._fast_decode is not None and isinstance(iprot.trans, TTransport.CReadableTransport) and self.thrift_spec is not None:
@@ -362,6 +402,11 @@ class OpReply(object):
                     self.failure = KeyValueException.read(iprot)
                 else:
                     iprot.skip(ftype)
+            elif fid == 4:
+                if ftype == TType.I64:
+                    self.ttlMs = iprot.readI64()
+                else:
+                    iprot.skip(ftype)
             else:
                 iprot.skip(ftype)
             iprot.readFieldEnd()
@@ -383,6 +428,10 @@ class OpReply(object):
         if self.failure is not None:
             oprot.writeFieldBegin('failure', TType.STRUCT, 3)
             self.failure.write(oprot)
+            oprot.writeFieldEnd()
+        if self.ttlMs is not None:
+            oprot.writeFieldBegin('ttlMs', TType.I64, 4)
+            oprot.writeI64(self.ttlMs)
             oprot.writeFieldEnd()
         oprot.writeFieldStop()
         oprot.writeStructEnd()
@@ -407,6 +456,333 @@ class Item(object):
     Attributes:
      - key
      - value
+     - revision
+     - ttlMs: The time until the key expires, if it has a TTL.
+
+    """
+
+
+    def __init__(self, key=None, value=None, revision=None, ttlMs=None,):
+        self.key = key
+        self.value = value
+        self.revision = revision
+        self.ttlMs = ttlMs
+
+    def read(self, iprot):
+        if iprot._fast_decode is not None and isinstance(iprot.trans, TTransport.CReadableTransport) and self.thrift_spec is not None:
+            iprot._fast_decode(self, iprot, [self.__class__, self.thrift_spec])
+            return
+        iprot.readStructBegin()
+        while True:
+            (fname, ftype, fid) = iprot.readFieldBegin()
+            if ftype == TType.STOP:
+                break
+            if fid == 1:
+                if ftype == TType.STRING:
+                    self.key = iprot.readBinary()
+                else:
+                    iprot.skip(ftype)
+            elif fid == 2:
+                if ftype == TType.STRING:
+                    self.value = iprot.readBinary()
+                else:
+                    iprot.skip(ftype)
+            elif fid == 3:
+                if ftype == TType.I64:
+                    self.revision = iprot.readI64()
+                else:
+                    iprot.skip(ftype)
+            elif fid == 4:
+                if ftype == TType.I64:
+                    self.ttlMs = iprot.readI64()
+                else:
+                    iprot.skip(ftype)
+            else:
+                iprot.skip(ftype)
+            iprot.readFieldEnd()
+        iprot.readStructEnd()
+
+    def write(self, oprot):
+        if oprot._fast_encode is not None and self.thrift_spec is not None:
+            oprot.trans.write(oprot._fast_encode(self, [self.__class__, self.thrift_spec]))
+            return
+        oprot.writeStructBegin('Item')
+        if self.key is not None:
+            oprot.writeFieldBegin('key', TType.STRING, 1)
+            oprot.writeBinary(self.key)
+            oprot.writeFieldEnd()
+        if self.value is not None:
+            oprot.writeFieldBegin('value', TType.STRING, 2)
+            oprot.writeBinary(self.value)
+            oprot.writeFieldEnd()
+        if self.revision is not None:
+            oprot.writeFieldBegin('revision', TType.I64, 3)
+            oprot.writeI64(self.revision)
+            oprot.writeFieldEnd()
+        if self.ttlMs is not None:
+            oprot.writeFieldBegin('ttlMs', TType.I64, 4)
+            oprot.writeI64(self.ttlMs)
+            oprot.writeFieldEnd()
+        oprot.writeFieldStop()
+        oprot.writeStructEnd()
+
+    def validate(self):
+        return
+
+    def __repr__(self):
+        L = ['%s=%r' % (key, value)
+             for key, value in self.__dict__.items()]
+        return '%s(%s)' % (self.__class__.__name__, ', '.join(L))
+
+    def __eq__(self, other):
+        return isinstance(other, self.__class__) and self.__dict__ == other.__dict__
+
+    def __ne__(self, other):
+        return not (self == other)
+
+
+class Page(object):
+    """
+    Attributes:
+     - items
+     - nextAfter: The value of "after" for the next page; not set on the last page.
+     - cursor: A watch from here gets every change after this page was read. Not set if watches are unavailable.
+
+    """
+
+
+    def __init__(self, items=None, nextAfter=None, cursor=None,):
+        self.items = items
+        self.nextAfter = nextAfter
+        self.cursor = cursor
+
+    def read(self, iprot):
+        if iprot._fast_decode is not None and isinstance(iprot.trans, TTransport.CReadableTransport) and self.thrift_spec is not None:
+            iprot._fast_decode(self, iprot, [self.__class__, self.thrift_spec])
+            return
+        iprot.readStructBegin()
+        while True:
+            (fname, ftype, fid) = iprot.readFieldBegin()
+            if ftype == TType.STOP:
+                break
+            if fid == 1:
+                if ftype == TType.LIST:
+                    self.items = []
+                    (_etype3, _size0) = iprot.readListBegin()
+                    for _i4 in range(_size0):
+                        _elem5 = Item()
+                        _elem5.read(iprot)
+                        self.items.append(_elem5)
+                    iprot.readListEnd()
+                else:
+                    iprot.skip(ftype)
+            elif fid == 2:
+                if ftype == TType.STRING:
+                    self.nextAfter = iprot.readBinary()
+                else:
+                    iprot.skip(ftype)
+            elif fid == 3:
+                if ftype == TType.STRING:
+                    self.cursor = iprot.readString().decode('utf-8', errors='replace') if sys.version_info[0] == 2 else iprot.readString()
+                else:
+                    iprot.skip(ftype)
+            else:
+                iprot.skip(ftype)
+            iprot.readFieldEnd()
+        iprot.readStructEnd()
+
+    def write(self, oprot):
+        if oprot._fast_encode is not None and self.thrift_spec is not None:
+            oprot.trans.write(oprot._fast_encode(self, [self.__class__, self.thrift_spec]))
+            return
+        oprot.writeStructBegin('Page')
+        if self.items is not None:
+            oprot.writeFieldBegin('items', TType.LIST, 1)
+            oprot.writeListBegin(TType.STRUCT, len(self.items))
+            for iter6 in self.items:
+                iter6.write(oprot)
+            oprot.writeListEnd()
+            oprot.writeFieldEnd()
+        if self.nextAfter is not None:
+            oprot.writeFieldBegin('nextAfter', TType.STRING, 2)
+            oprot.writeBinary(self.nextAfter)
+            oprot.writeFieldEnd()
+        if self.cursor is not None:
+            oprot.writeFieldBegin('cursor', TType.STRING, 3)
+            oprot.writeString(self.cursor.encode('utf-8') if sys.version_info[0] == 2 else self.cursor)
+            oprot.writeFieldEnd()
+        oprot.writeFieldStop()
+        oprot.writeStructEnd()
+
+    def validate(self):
+        return
+
+    def __repr__(self):
+        L = ['%s=%r' % (key, value)
+             for key, value in self.__dict__.items()]
+        return '%s(%s)' % (self.__class__.__name__, ', '.join(L))
+
+    def __eq__(self, other):
+        return isinstance(other, self.__class__) and self.__dict__ == other.__dict__
+
+    def __ne__(self, other):
+        return not (self == other)
+
+
+class Comparison(object):
+    """
+    Holds if the key has this revision; 0 means absent.
+
+    Attributes:
+     - key
+     - revision
+
+    """
+
+
+    def __init__(self, key=None, revision=None,):
+        self.key = key
+        self.revision = revision
+
+    def read(self, iprot):
+        if iprot._fast_decode is not None and isinstance(iprot.trans, TTransport.CReadableTransport) and self.thrift_spec is not None:
+            iprot._fast_decode(self, iprot, [self.__class__, self.thrift_spec])
+            return
+        iprot.readStructBegin()
+        while True:
+            (fname, ftype, fid) = iprot.readFieldBegin()
+            if ftype == TType.STOP:
+                break
+            if fid == 1:
+                if ftype == TType.STRING:
+                    self.key = iprot.readBinary()
+                else:
+                    iprot.skip(ftype)
+            elif fid == 2:
+                if ftype == TType.I64:
+                    self.revision = iprot.readI64()
+                else:
+                    iprot.skip(ftype)
+            else:
+                iprot.skip(ftype)
+            iprot.readFieldEnd()
+        iprot.readStructEnd()
+
+    def write(self, oprot):
+        if oprot._fast_encode is not None and self.thrift_spec is not None:
+            oprot.trans.write(oprot._fast_encode(self, [self.__class__, self.thrift_spec]))
+            return
+        oprot.writeStructBegin('Comparison')
+        if self.key is not None:
+            oprot.writeFieldBegin('key', TType.STRING, 1)
+            oprot.writeBinary(self.key)
+            oprot.writeFieldEnd()
+        if self.revision is not None:
+            oprot.writeFieldBegin('revision', TType.I64, 2)
+            oprot.writeI64(self.revision)
+            oprot.writeFieldEnd()
+        oprot.writeFieldStop()
+        oprot.writeStructEnd()
+
+    def validate(self):
+        return
+
+    def __repr__(self):
+        L = ['%s=%r' % (key, value)
+             for key, value in self.__dict__.items()]
+        return '%s(%s)' % (self.__class__.__name__, ', '.join(L))
+
+    def __eq__(self, other):
+        return isinstance(other, self.__class__) and self.__dict__ == other.__dict__
+
+    def __ne__(self, other):
+        return not (self == other)
+
+
+class TxnReply(object):
+    """
+    Attributes:
+     - succeeded: Whether all comparisons held.
+     - results: One for each operation of the branch that ran.
+
+    """
+
+
+    def __init__(self, succeeded=None, results=None,):
+        self.succeeded = succeeded
+        self.results = results
+
+    def read(self, iprot):
+        if iprot._fast_decode is not None and isinstance(iprot.trans, TTransport.CReadableTransport) and self.thrift_spec is not None:
+            iprot._fast_decode(self, iprot, [self.__class__, self.thrift_spec])
+            return
+        iprot.readStructBegin()
+        while True:
+            (fname, ftype, fid) = iprot.readFieldBegin()
+            if ftype == TType.STOP:
+                break
+            if fid == 1:
+                if ftype == TType.BOOL:
+                    self.succeeded = iprot.readBool()
+                else:
+                    iprot.skip(ftype)
+            elif fid == 2:
+                if ftype == TType.LIST:
+                    self.results = []
+                    (_etype10, _size7) = iprot.readListBegin()
+                    for _i11 in range(_size7):
+                        _elem12 = OpReply()
+                        _elem12.read(iprot)
+                        self.results.append(_elem12)
+                    iprot.readListEnd()
+                else:
+                    iprot.skip(ftype)
+            else:
+                iprot.skip(ftype)
+            iprot.readFieldEnd()
+        iprot.readStructEnd()
+
+    def write(self, oprot):
+        if oprot._fast_encode is not None and self.thrift_spec is not None:
+            oprot.trans.write(oprot._fast_encode(self, [self.__class__, self.thrift_spec]))
+            return
+        oprot.writeStructBegin('TxnReply')
+        if self.succeeded is not None:
+            oprot.writeFieldBegin('succeeded', TType.BOOL, 1)
+            oprot.writeBool(self.succeeded)
+            oprot.writeFieldEnd()
+        if self.results is not None:
+            oprot.writeFieldBegin('results', TType.LIST, 2)
+            oprot.writeListBegin(TType.STRUCT, len(self.results))
+            for iter13 in self.results:
+                iter13.write(oprot)
+            oprot.writeListEnd()
+            oprot.writeFieldEnd()
+        oprot.writeFieldStop()
+        oprot.writeStructEnd()
+
+    def validate(self):
+        return
+
+    def __repr__(self):
+        L = ['%s=%r' % (key, value)
+             for key, value in self.__dict__.items()]
+        return '%s(%s)' % (self.__class__.__name__, ', '.join(L))
+
+    def __eq__(self, other):
+        return isinstance(other, self.__class__) and self.__dict__ == other.__dict__
+
+    def __ne__(self, other):
+        return not (self == other)
+
+
+class Event(object):
+    """
+    A change of a key.
+
+    Attributes:
+     - key
+     - value: Not set if the key was removed or has expired.
      - revision
 
     """
@@ -450,7 +826,7 @@ class Item(object):
         if oprot._fast_encode is not None and self.thrift_spec is not None:
             oprot.trans.write(oprot._fast_encode(self, [self.__class__, self.thrift_spec]))
             return
-        oprot.writeStructBegin('Item')
+        oprot.writeStructBegin('Event')
         if self.key is not None:
             oprot.writeFieldBegin('key', TType.STRING, 1)
             oprot.writeBinary(self.key)
@@ -481,18 +857,20 @@ class Item(object):
         return not (self == other)
 
 
-class Page(object):
+class Events(object):
     """
+    Changes in order per group. A transaction is never split.
+
     Attributes:
-     - items
-     - nextAfter: The value of "after" for the next page; not set on the last page.
+     - events
+     - cursor: Continues after these events, on any node.
 
     """
 
 
-    def __init__(self, items=None, nextAfter=None,):
-        self.items = items
-        self.nextAfter = nextAfter
+    def __init__(self, events=None, cursor=None,):
+        self.events = events
+        self.cursor = cursor
 
     def read(self, iprot):
         if iprot._fast_decode is not None and isinstance(iprot.trans, TTransport.CReadableTransport) and self.thrift_spec is not None:
@@ -505,18 +883,18 @@ class Page(object):
                 break
             if fid == 1:
                 if ftype == TType.LIST:
-                    self.items = []
-                    (_etype3, _size0) = iprot.readListBegin()
-                    for _i4 in range(_size0):
-                        _elem5 = Item()
-                        _elem5.read(iprot)
-                        self.items.append(_elem5)
+                    self.events = []
+                    (_etype17, _size14) = iprot.readListBegin()
+                    for _i18 in range(_size14):
+                        _elem19 = Event()
+                        _elem19.read(iprot)
+                        self.events.append(_elem19)
                     iprot.readListEnd()
                 else:
                     iprot.skip(ftype)
             elif fid == 2:
                 if ftype == TType.STRING:
-                    self.nextAfter = iprot.readBinary()
+                    self.cursor = iprot.readString().decode('utf-8', errors='replace') if sys.version_info[0] == 2 else iprot.readString()
                 else:
                     iprot.skip(ftype)
             else:
@@ -528,17 +906,17 @@ class Page(object):
         if oprot._fast_encode is not None and self.thrift_spec is not None:
             oprot.trans.write(oprot._fast_encode(self, [self.__class__, self.thrift_spec]))
             return
-        oprot.writeStructBegin('Page')
-        if self.items is not None:
-            oprot.writeFieldBegin('items', TType.LIST, 1)
-            oprot.writeListBegin(TType.STRUCT, len(self.items))
-            for iter6 in self.items:
-                iter6.write(oprot)
+        oprot.writeStructBegin('Events')
+        if self.events is not None:
+            oprot.writeFieldBegin('events', TType.LIST, 1)
+            oprot.writeListBegin(TType.STRUCT, len(self.events))
+            for iter20 in self.events:
+                iter20.write(oprot)
             oprot.writeListEnd()
             oprot.writeFieldEnd()
-        if self.nextAfter is not None:
-            oprot.writeFieldBegin('nextAfter', TType.STRING, 2)
-            oprot.writeBinary(self.nextAfter)
+        if self.cursor is not None:
+            oprot.writeFieldBegin('cursor', TType.STRING, 2)
+            oprot.writeString(self.cursor.encode('utf-8') if sys.version_info[0] == 2 else self.cursor)
             oprot.writeFieldEnd()
         oprot.writeFieldStop()
         oprot.writeStructEnd()
@@ -565,13 +943,15 @@ class Leaders(object):
     Attributes:
      - byGroup: For each group, its leader; empty if unknown.
      - nodes: All nodes that are up.
+     - keyTags: Whether only the {tag} of a key is hashed, if it has one.
 
     """
 
 
-    def __init__(self, byGroup=None, nodes=None,):
+    def __init__(self, byGroup=None, nodes=None, keyTags=None,):
         self.byGroup = byGroup
         self.nodes = nodes
+        self.keyTags = keyTags
 
     def read(self, iprot):
         if iprot._fast_decode is not None and isinstance(iprot.trans, TTransport.CReadableTransport) and self.thrift_spec is not None:
@@ -585,21 +965,26 @@ class Leaders(object):
             if fid == 1:
                 if ftype == TType.LIST:
                     self.byGroup = []
-                    (_etype10, _size7) = iprot.readListBegin()
-                    for _i11 in range(_size7):
-                        _elem12 = iprot.readString().decode('utf-8', errors='replace') if sys.version_info[0] == 2 else iprot.readString()
-                        self.byGroup.append(_elem12)
+                    (_etype24, _size21) = iprot.readListBegin()
+                    for _i25 in range(_size21):
+                        _elem26 = iprot.readString().decode('utf-8', errors='replace') if sys.version_info[0] == 2 else iprot.readString()
+                        self.byGroup.append(_elem26)
                     iprot.readListEnd()
                 else:
                     iprot.skip(ftype)
             elif fid == 2:
                 if ftype == TType.LIST:
                     self.nodes = []
-                    (_etype16, _size13) = iprot.readListBegin()
-                    for _i17 in range(_size13):
-                        _elem18 = iprot.readString().decode('utf-8', errors='replace') if sys.version_info[0] == 2 else iprot.readString()
-                        self.nodes.append(_elem18)
+                    (_etype30, _size27) = iprot.readListBegin()
+                    for _i31 in range(_size27):
+                        _elem32 = iprot.readString().decode('utf-8', errors='replace') if sys.version_info[0] == 2 else iprot.readString()
+                        self.nodes.append(_elem32)
                     iprot.readListEnd()
+                else:
+                    iprot.skip(ftype)
+            elif fid == 3:
+                if ftype == TType.BOOL:
+                    self.keyTags = iprot.readBool()
                 else:
                     iprot.skip(ftype)
             else:
@@ -615,16 +1000,20 @@ class Leaders(object):
         if self.byGroup is not None:
             oprot.writeFieldBegin('byGroup', TType.LIST, 1)
             oprot.writeListBegin(TType.STRING, len(self.byGroup))
-            for iter19 in self.byGroup:
-                oprot.writeString(iter19.encode('utf-8') if sys.version_info[0] == 2 else iter19)
+            for iter33 in self.byGroup:
+                oprot.writeString(iter33.encode('utf-8') if sys.version_info[0] == 2 else iter33)
             oprot.writeListEnd()
             oprot.writeFieldEnd()
         if self.nodes is not None:
             oprot.writeFieldBegin('nodes', TType.LIST, 2)
             oprot.writeListBegin(TType.STRING, len(self.nodes))
-            for iter20 in self.nodes:
-                oprot.writeString(iter20.encode('utf-8') if sys.version_info[0] == 2 else iter20)
+            for iter34 in self.nodes:
+                oprot.writeString(iter34.encode('utf-8') if sys.version_info[0] == 2 else iter34)
             oprot.writeListEnd()
+            oprot.writeFieldEnd()
+        if self.keyTags is not None:
+            oprot.writeFieldBegin('keyTags', TType.BOOL, 3)
+            oprot.writeBool(self.keyTags)
             oprot.writeFieldEnd()
         oprot.writeFieldStop()
         oprot.writeStructEnd()
@@ -649,12 +1038,14 @@ KeyValueException.thrift_spec = (
     (2, TType.STRING, 'message', 'UTF8', None, ),  # 2
     (3, TType.I64, 'revision', None, None, ),  # 3
     (4, TType.BOOL, 'retryable', None, None, ),  # 4
+    (5, TType.BOOL, 'historyGone', None, None, ),  # 5
 )
 all_structs.append(Value)
 Value.thrift_spec = (
     None,  # 0
     (1, TType.STRING, 'value', 'BINARY', None, ),  # 1
     (2, TType.I64, 'revision', None, None, ),  # 2
+    (3, TType.I64, 'ttlMs', None, None, ),  # 3
 )
 all_structs.append(Op)
 Op.thrift_spec = (
@@ -662,6 +1053,7 @@ Op.thrift_spec = (
     (1, TType.I32, 'kind', None, None, ),  # 1
     (2, TType.STRING, 'key', 'BINARY', None, ),  # 2
     (3, TType.STRING, 'value', 'BINARY', None, ),  # 3
+    (4, TType.I64, 'ttlMs', None, None, ),  # 4
 )
 all_structs.append(OpReply)
 OpReply.thrift_spec = (
@@ -669,6 +1061,7 @@ OpReply.thrift_spec = (
     (1, TType.STRING, 'value', 'BINARY', None, ),  # 1
     (2, TType.I64, 'revision', None, None, ),  # 2
     (3, TType.STRUCT, 'failure', [KeyValueException, None], None, ),  # 3
+    (4, TType.I64, 'ttlMs', None, None, ),  # 4
 )
 all_structs.append(Item)
 Item.thrift_spec = (
@@ -676,18 +1069,46 @@ Item.thrift_spec = (
     (1, TType.STRING, 'key', 'BINARY', None, ),  # 1
     (2, TType.STRING, 'value', 'BINARY', None, ),  # 2
     (3, TType.I64, 'revision', None, None, ),  # 3
+    (4, TType.I64, 'ttlMs', None, None, ),  # 4
 )
 all_structs.append(Page)
 Page.thrift_spec = (
     None,  # 0
     (1, TType.LIST, 'items', (TType.STRUCT, [Item, None], False), None, ),  # 1
     (2, TType.STRING, 'nextAfter', 'BINARY', None, ),  # 2
+    (3, TType.STRING, 'cursor', 'UTF8', None, ),  # 3
+)
+all_structs.append(Comparison)
+Comparison.thrift_spec = (
+    None,  # 0
+    (1, TType.STRING, 'key', 'BINARY', None, ),  # 1
+    (2, TType.I64, 'revision', None, None, ),  # 2
+)
+all_structs.append(TxnReply)
+TxnReply.thrift_spec = (
+    None,  # 0
+    (1, TType.BOOL, 'succeeded', None, None, ),  # 1
+    (2, TType.LIST, 'results', (TType.STRUCT, [OpReply, None], False), None, ),  # 2
+)
+all_structs.append(Event)
+Event.thrift_spec = (
+    None,  # 0
+    (1, TType.STRING, 'key', 'BINARY', None, ),  # 1
+    (2, TType.STRING, 'value', 'BINARY', None, ),  # 2
+    (3, TType.I64, 'revision', None, None, ),  # 3
+)
+all_structs.append(Events)
+Events.thrift_spec = (
+    None,  # 0
+    (1, TType.LIST, 'events', (TType.STRUCT, [Event, None], False), None, ),  # 1
+    (2, TType.STRING, 'cursor', 'UTF8', None, ),  # 2
 )
 all_structs.append(Leaders)
 Leaders.thrift_spec = (
     None,  # 0
     (1, TType.LIST, 'byGroup', (TType.STRING, 'UTF8', False), None, ),  # 1
     (2, TType.LIST, 'nodes', (TType.STRING, 'UTF8', False), None, ),  # 2
+    (3, TType.BOOL, 'keyTags', None, None, ),  # 3
 )
 fix_spec(all_structs)
 del all_structs

@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.api.Release;
+import io.flotilla.example.kv.api.WatchCursor;
 import io.flotilla.example.kv.cli.Cli;
 import io.flotilla.example.kv.cluster.KvMetrics;
 import io.flotilla.example.kv.config.KvConfig;
@@ -88,7 +89,9 @@ public final class KvNode implements AutoCloseable {
             http = closeOnShutdown(HttpServer.start(
                     listenAddress(config, config.httpPort()),
                     loops,
-                    HttpLimits.DEFAULT.withBodyBytes(config.httpMaxBodyBytes()),
+                    HttpLimits.DEFAULT
+                            .withBodyBytes(config.httpMaxBodyBytes())
+                            .withCursorBytes(WatchCursor.maxLength(config.groups())),
                     HostWiring.httpSecurity(config, access),
                     service));
             thrift = config.thriftPort() == KvConfig.NO_PORT

@@ -10,10 +10,15 @@ import io.flotilla.example.kv.api.Deployment;
 import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.api.MemberChange;
 import io.flotilla.example.kv.api.OpResult;
+import io.flotilla.example.kv.api.ScanResult;
 import io.flotilla.example.kv.api.Swap;
+import io.flotilla.example.kv.api.TxnResult;
+import io.flotilla.example.kv.api.Watch;
+import io.flotilla.example.kv.api.WatchCursor;
+import io.flotilla.example.kv.store.KeyFilter;
 import io.flotilla.example.kv.store.KvBatch;
-import io.flotilla.example.kv.store.KvPage;
 import io.flotilla.example.kv.store.KvQuery;
+import io.flotilla.example.kv.store.KvTxn;
 import io.flotilla.example.kv.store.KvValue;
 import io.flotilla.model.Membership;
 import java.lang.reflect.Proxy;
@@ -89,7 +94,22 @@ public final class FakeKvService implements KvService {
     }
 
     @Override
-    public CompletableFuture<KvPage> scan(KvQuery.Scan scan, boolean linearizable) {
+    public CompletableFuture<ScanResult> scan(KvQuery.Scan scan, boolean linearizable) {
+        throw unsupported();
+    }
+
+    @Override
+    public CompletableFuture<Swap> putWithTtl(byte[] key, byte[] value, long ttlMs, long ifRevision) {
+        throw unsupported();
+    }
+
+    @Override
+    public CompletableFuture<TxnResult> transact(KvTxn txn) {
+        throw unsupported();
+    }
+
+    @Override
+    public Watch watch(KeyFilter filter, @Nullable WatchCursor cursor) {
         throw unsupported();
     }
 

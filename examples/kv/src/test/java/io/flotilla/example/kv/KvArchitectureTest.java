@@ -15,13 +15,14 @@ class KvArchitectureTest {
 
     /** From the bottom up. A package may use only packages of lower layers. */
     private static final List<List<String>> LAYERS = List.of(
-            List.of(".store"),
-            List.of(".api", ".server", ".thrift"),
-            List.of(".config", ".members"),
+            List.of(".store", ".thrift"),
+            List.of(".client"),
+            List.of(".api", ".server"),
+            List.of(".config", ".members", ".watch"),
             List.of(".security"),
             List.of(".cluster"),
             List.of(".node", ".http", ".rpc"),
-            List.of(".cli", ".client"),
+            List.of(".cli"),
             List.of(""));
 
     @Test

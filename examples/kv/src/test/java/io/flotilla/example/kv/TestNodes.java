@@ -8,6 +8,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import io.flotilla.example.kv.api.ClusterStatus;
 import io.flotilla.example.kv.cli.Cli;
+import io.flotilla.example.kv.client.KvClient;
 import io.flotilla.example.kv.config.KvConfigException;
 import io.flotilla.example.kv.config.KvConfigReader;
 import io.flotilla.example.kv.store.KvStoreException;
@@ -170,6 +171,25 @@ final class TestNodes implements AutoCloseable {
         String answer = send(node, "GET", target);
         assertThat(answer).startsWith("200");
         return JsonParser.parseString(answer.substring(4)).getAsJsonObject().get("result");
+    }
+
+    /** Puts a key, and requires success. */
+    void put(int node, String query) {
+        assertThat(send(node, "POST", "/raft/key?" + query)).startsWith("200");
+    }
+
+    KvClient client(int... nodes) {
+        return KvClient.connect(Arrays.stream(nodes).mapToObj(this::thrift).toArray(String[]::new));
+    }
+
+    /** Returns the value of the metric flotilla_kv_NAME. */
+    long metric(int node, String name) {
+        String line = send(node, "GET", "/metrics")
+                .lines()
+                .filter(each -> each.startsWith("flotilla_kv_" + name + "{"))
+                .findFirst()
+                .orElseThrow();
+        return (long) Double.parseDouble(line.substring(line.lastIndexOf(' ')));
     }
 
     ClusterStatus status(int node) {

@@ -13,8 +13,17 @@ import org.jspecify.annotations.Nullable;
  * @param deployment its name
  * @param groups how many groups the keys are spread over
  * @param hosts every host that is a member of a group
+ * @param keyTags whether keys with the same tag share a group
  */
-public record Deployment(String deployment, int groups, List<Host> hosts) {
+public record Deployment(String deployment, int groups, List<Host> hosts, boolean keyTags) {
+    public Deployment(String deployment, int groups, List<Host> hosts) {
+        this(deployment, groups, hosts, false);
+    }
+
+    public Deployment withKeyTags(boolean tags) {
+        return new Deployment(deployment, groups, hosts, tags);
+    }
+
     /**
      * A member's host.
      *
@@ -37,6 +46,9 @@ public record Deployment(String deployment, int groups, List<Host> hosts) {
         fields.put("deployment", deployment);
         fields.put("groups", groups);
         fields.put("hosts", hosts);
+        if (keyTags) {
+            fields.put("keyTags", true);
+        }
         return fields;
     }
 

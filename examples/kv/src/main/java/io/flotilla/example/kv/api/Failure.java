@@ -39,6 +39,9 @@ public record Failure(Throwable cause, Outcome outcome, String message) {
             Outcome outcome = write ? known.outcome() : Outcome.NOT_APPLIED;
             return new Failure(known, outcome, message == null ? known.toString() : message);
         }
+        if (cause instanceof HistoryGoneException || cause instanceof AccessRevokedException) {
+            return new Failure(cause, Outcome.NOT_APPLIED, String.valueOf(cause.getMessage()));
+        }
         LOG.error("a request failed unexpectedly", cause);
         return new Failure(cause, write ? Outcome.UNKNOWN : Outcome.NOT_APPLIED, "unexpected failure: " + cause);
     }
@@ -48,6 +51,8 @@ public record Failure(Throwable cause, Outcome outcome, String message) {
         return outcome == Outcome.NOT_APPLIED
                 && !(cause instanceof FlotillaException.InvalidRequest
                         || cause instanceof FlotillaException.PayloadTooBig
+                        || cause instanceof HistoryGoneException
+                        || cause instanceof AccessRevokedException
                         || cause instanceof FlotillaException.Unsupported);
     }
 

@@ -2,10 +2,11 @@ package io.flotilla.example.kv.api;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
+import io.flotilla.example.kv.store.KeyFilter;
 import io.flotilla.example.kv.store.KvBatch;
 import io.flotilla.example.kv.store.KvCommand;
-import io.flotilla.example.kv.store.KvPage;
 import io.flotilla.example.kv.store.KvQuery;
+import io.flotilla.example.kv.store.KvTxn;
 import io.flotilla.example.kv.store.KvValue;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -44,7 +45,26 @@ public interface KvService {
     CompletableFuture<List<OpResult>> batch(List<KvBatch.Op> ops);
 
     /** Lists keys of all groups in unsigned byte order. Fails if any group cannot be read. */
-    CompletableFuture<KvPage> scan(KvQuery.Scan scan, boolean linearizable);
+    CompletableFuture<ScanResult> scan(KvQuery.Scan scan, boolean linearizable);
+
+    /** Stores a value that expires. {@code ifRevision} is as in {@link #compareAndSet}, or {@link KvBatch#ANY_REVISION}. */
+    CompletableFuture<Swap> putWithTtl(byte[] key, byte[] value, long ttlMs, long ifRevision);
+
+    /** Runs a transaction atomically and linearizably. Its keys must belong to one group. */
+    CompletableFuture<TxnResult> transact(KvTxn txn);
+
+    /**
+     * Opens a watch, which the caller must close.
+     *
+     * @param cursor null to start now
+     * @throws FlotillaException if there are too many watchers, the cursor does not fit, or a node is not upgraded
+     */
+    Watch watch(KeyFilter filter, @Nullable WatchCursor cursor);
+
+    /** Whether the cluster uses key tags. */
+    default boolean keyTags() {
+        return false;
+    }
 
     AdminService admin();
 

@@ -1,5 +1,7 @@
 package io.flotilla.example.kv.api;
 
+import io.flotilla.example.kv.store.KvBatch;
+import java.util.List;
 import java.util.Locale;
 
 /** What a client may do. Each role includes those before it. */
@@ -8,6 +10,11 @@ public enum Role {
     READ,
     WRITE,
     ADMIN;
+
+    /** Returns the role that may run these operations. */
+    public static Role neededFor(List<KvBatch.Op> ops) {
+        return ops.stream().allMatch(KvBatch.Op::isGet) ? READ : WRITE;
+    }
 
     public boolean includes(Role other) {
         return compareTo(other) >= 0;

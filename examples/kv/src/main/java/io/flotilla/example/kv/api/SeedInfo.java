@@ -15,6 +15,7 @@ public record SeedInfo(
         String hostId,
         String deployment,
         int groups,
+        boolean keyTags,
         String token,
         boolean member,
         Map<String, String> initial,

@@ -2,8 +2,11 @@ package io.flotilla.example.kv.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.flotilla.FlotillaException;
+import io.flotilla.example.kv.api.Durations;
 import io.flotilla.example.kv.api.Json;
 import java.io.PrintStream;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import me.tongfei.progressbar.DelegatingProgressBarConsumer;
@@ -65,6 +68,19 @@ abstract class Action implements Callable<Integer> {
                 .setUpdateIntervalMillis(200);
         return (System.console() != null ? bar : bar.setConsumer(new DelegatingProgressBarConsumer(line -> {}, 80)))
                 .build();
+    }
+
+    final void warn(String message) {
+        spec.commandLine().getErr().println("warning: " + Table.printable(message));
+    }
+
+    /** Parses the value of an option. */
+    static Duration duration(String option, String text) {
+        try {
+            return Durations.parse(option, text);
+        } catch (FlotillaException e) {
+            throw new CommandFailure(CommandFailure.USAGE, String.valueOf(e.getMessage()));
+        }
     }
 
     static String formatSize(long bytes) {

@@ -56,8 +56,8 @@ final class BackupCommand extends ClusterAction {
                             StandardOpenOption.WRITE,
                             StandardOpenOption.DELETE_ON_CLOSE);
                     ProgressBar bar = progressBar("backup", source.groups())) {
-                BackupFile.Writer writer =
-                        new BackupFile.Writer(Channels.newOutputStream(channel), source.deployment(), source.groups());
+                BackupFile.Writer writer = new BackupFile.Writer(
+                        Channels.newOutputStream(channel), source.deployment(), source.groups(), source.keyTags());
                 for (int group = 0; group < source.groups(); group++) {
                     copy(group, spool, writer);
                     bar.step();

@@ -27,6 +27,9 @@ import picocli.CommandLine.Command;
             KeyCommands.Put.class,
             KeyCommands.Del.class,
             KeyCommands.Scan.class,
+            KeyCommands.Txn.class,
+            WatchCommand.class,
+            LockCommand.class,
             StatusCommand.class,
             NodeCommands.Members.class,
             NodeCommands.Remove.class,
@@ -49,10 +52,11 @@ import picocli.CommandLine.Command;
             "0:success",
             "1:failed, or found a problem",
             "2:invalid arguments",
-            "3:key not found, or ifRevision did not match",
+            "3:key not found, or a condition did not hold",
             "4:unreachable or unavailable; nothing was changed",
             "5:not authenticated or not allowed",
-            "6:a write may or may not have been applied"
+            "6:a write may or may not have been applied",
+            "7:the history of a watch is gone, or a lock was lost"
         },
         footerHeading = "%nExamples:%n",
         footer = {

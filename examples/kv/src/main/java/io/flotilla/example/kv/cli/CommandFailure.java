@@ -8,11 +8,17 @@ final class CommandFailure extends RuntimeException {
     static final int UNAVAILABLE = 4;
     static final int DENIED = 5;
     static final int UNKNOWN = 6;
+    static final int LOST = 7;
 
     final int exitCode;
 
     CommandFailure(int exitCode, String message) {
         super(message);
         this.exitCode = exitCode;
+    }
+
+    /** Whether a later attempt may succeed. */
+    boolean isTemporary() {
+        return exitCode == UNAVAILABLE || exitCode == UNKNOWN;
     }
 }

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.StringJoiner;
+import java.util.concurrent.Flow;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -201,6 +202,31 @@ final class Endpoints {
         return client().send(node(address), request, HttpResponse.BodyHandlers.ofByteArray());
     }
 
+    /**
+     * Sends a GET request to one endpoint, and passes the lines of a successful response to a subscriber. Blocks until the response
+     * ends.
+     */
+    void stream(String target, Flow.Subscriber<String> lines) throws IOException, InterruptedException {
+        chooseEndpoint();
+        String address = addresses.get(current % addresses.size());
+        HttpResponse<byte[]> response = client().send(
+                        node(address),
+                        request(address, "GET", target, new byte[0]),
+                        head -> head.statusCode() == 200
+                                ? HttpResponse.BodySubscribers.fromLineSubscriber(
+                                        lines, ended -> new byte[0], UTF_8, null)
+                                : HttpResponse.BodySubscribers.ofByteArray());
+        if (response.statusCode() != 200) {
+            throw failure(response);
+        }
+    }
+
+    /** Makes the next request start at the following endpoint. */
+    void skipEndpoint() {
+        current++;
+        chosen = false;
+    }
+
     static JsonObject envelope(HttpResponse<byte[]> response) {
         try {
             if (JsonParser.parseString(new String(response.body(), UTF_8)) instanceof JsonObject envelope
@@ -216,15 +242,19 @@ final class Endpoints {
     }
 
     private static CommandFailure failure(HttpResponse<byte[]> response) {
-        JsonObject error = envelope(response);
+        return failure(response.statusCode(), envelope(response));
+    }
+
+    static CommandFailure failure(int status, JsonObject error) {
         String message = error.get("msg").getAsString();
         if (new JsonPrimitive("unknown").equals(error.get("outcome"))) {
             return new CommandFailure(CommandFailure.UNKNOWN, message + "; the request may have been applied");
         }
         return new CommandFailure(
-                switch (response.statusCode()) {
+                switch (status) {
                     case 400, 413, 414 -> CommandFailure.USAGE;
                     case 401, 403 -> CommandFailure.DENIED;
+                    case 410 -> CommandFailure.LOST;
                     case 412 -> CommandFailure.NO_MATCH;
                     case 429, 503, 504 -> CommandFailure.UNAVAILABLE;
                     default -> CommandFailure.FAILED;

@@ -8,6 +8,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 import io.flotilla.example.kv.api.Json;
 import io.flotilla.example.kv.api.RequestLimits;
+import io.flotilla.example.kv.http.HttpLimits;
 import io.flotilla.example.kv.store.KvCommand;
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -40,12 +41,42 @@ final class KeyCommands {
         @Option(names = "--raw", description = "Print the exact bytes, without a newline or escapes.")
         boolean raw;
 
+        @Option(
+                names = "--after-revision",
+                paramLabel = "N",
+                description = "Wait until the revision differs from this; 0 means absent.")
+        @Nullable
+        Long afterRevision;
+
+        @Option(
+                names = "--wait",
+                paramLabel = "DURATION",
+                description = "With --after-revision: print the unchanged value after this time (default: 30s).")
+        @Nullable
+        String wait;
+
         @Override
         int run() throws IOException {
+            if (wait != null) {
+                cluster.timeout = cluster.timeout.plus(duration("--wait", wait));
+            }
             HttpResponse<byte[]> response;
             try {
                 response = cluster.send(
-                        "GET", Endpoints.target("/raft/key", "key", key, "sync", !stale, "raw", true), new byte[0]);
+                        "GET",
+                        Endpoints.target(
+                                "/raft/key",
+                                "key",
+                                key,
+                                "sync",
+                                !stale,
+                                "raw",
+                                true,
+                                "afterRevision",
+                                afterRevision,
+                                "wait",
+                                wait),
+                        new byte[0]);
             } catch (CommandFailure e) {
                 throw "key not found".equals(e.getMessage())
                         ? new CommandFailure(CommandFailure.NO_MATCH, "key not found: " + key)
@@ -59,6 +90,7 @@ final class KeyCommands {
                 json.put("valueBase64", Base64.getEncoder().encodeToString(response.body()));
             }
             json.put("revision", revision(response));
+            response.headers().firstValueAsLong("flotilla-ttl-ms").ifPresent(ttlMs -> json.put("ttlMs", ttlMs));
             if (raw) {
                 out().writeBytes(response.body());
             } else {
@@ -85,9 +117,9 @@ final class KeyCommands {
         @Nullable
         Long ifRevision;
 
-        int send(String method, byte[] form) throws IOException {
-            long revision = revision(
-                    cluster.send(method, Endpoints.target("/raft/key", "key", key, "ifRevision", ifRevision), form));
+        int send(String method, @Nullable String ttl, byte[] form) throws IOException {
+            long revision = revision(cluster.send(
+                    method, Endpoints.target("/raft/key", "key", key, "ifRevision", ifRevision, "ttl", ttl), form));
             print(Map.of("revision", revision), revision == 0 ? "OK" : "OK, revision " + revision);
             return 0;
         }
@@ -103,11 +135,16 @@ final class KeyCommands {
         @Nullable
         String value;
 
+        @Option(names = "--ttl", paramLabel = "DURATION", description = "Delete the key after this time, such as 30s.")
+        @Nullable
+        String ttl;
+
         @Override
         int run() throws IOException {
             byte[] bytes = value != null ? value.getBytes(UTF_8) : System.in.readNBytes(KvCommand.MAX_VALUE_BYTES + 1);
             return send(
                     "POST",
+                    ttl,
                     ("val=" + URLEncoder.encode(new String(bytes, ISO_8859_1), ISO_8859_1)).getBytes(ISO_8859_1));
         }
     }
@@ -120,7 +157,7 @@ final class KeyCommands {
     static final class Del extends Write {
         @Override
         int run() throws IOException {
-            return send("DELETE", new byte[0]);
+            return send("DELETE", null, new byte[0]);
         }
     }
 
@@ -176,7 +213,34 @@ final class KeyCommands {
         }
     }
 
-    private static long revision(HttpResponse<?> response) {
+    @Command(
+            name = "txn",
+            description = "Run a transaction on keys of one group. Exits with 3 if the else branch ran.",
+            footerHeading = "%nExample:%n",
+            footer = {
+                "  flotilla-kv txn '{\"if\":[{\"key\":\"a\",\"revision\":0}],",
+                "    \"then\":[{\"put\":\"a\",\"val\":\"1\"}],\"else\":[{\"get\":\"a\"}]}'"
+            })
+    static final class Txn extends ClusterAction {
+        @Parameters(arity = "0..1", paramLabel = "JSON", description = "Default: standard input.")
+        @Nullable
+        String json;
+
+        @Override
+        int run() throws IOException {
+            byte[] body =
+                    json != null ? json.getBytes(UTF_8) : System.in.readNBytes(HttpLimits.DEFAULT.bodyBytes() + 1);
+            JsonObject result =
+                    Endpoints.envelope(cluster.send("POST", "/raft/txn", body)).getAsJsonObject("result");
+            boolean succeeded = result.get("succeeded").getAsBoolean();
+            StringBuilder text = new StringBuilder(succeeded ? "OK" : "A comparison did not hold.");
+            result.getAsJsonArray("results").forEach(each -> text.append('\n').append(Json.write(each)));
+            print(result, text);
+            return succeeded ? 0 : CommandFailure.NO_MATCH;
+        }
+    }
+
+    static long revision(HttpResponse<?> response) {
         return response.headers().firstValueAsLong("flotilla-revision").orElse(0);
     }
 }

@@ -67,7 +67,7 @@ final class NodeCommands {
                         bar.stepTo(Math.max(0, bar.getMax() - replicas()));
                         progress = requestRemoval();
                     } catch (CommandFailure e) {
-                        if (e.exitCode != CommandFailure.UNAVAILABLE && e.exitCode != CommandFailure.UNKNOWN) {
+                        if (!e.isTemporary()) {
                             throw e;
                         }
                         // The removal was accepted, and continues.

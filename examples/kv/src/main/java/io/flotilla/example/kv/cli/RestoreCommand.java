@@ -1,9 +1,11 @@
 package io.flotilla.example.kv.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNullElse;
 
 import io.flotilla.InitialData;
 import io.flotilla.StoppedHost;
+import io.flotilla.example.kv.api.KeyGroups;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.config.KvConfigException;
 import io.flotilla.example.kv.config.KvConfigReader;
@@ -11,6 +13,7 @@ import io.flotilla.example.kv.config.NodeRecord;
 import io.flotilla.example.kv.node.HostWiring;
 import io.flotilla.example.kv.store.BackupFile;
 import io.flotilla.example.kv.store.KvStoreException;
+import io.flotilla.example.kv.store.Regrouping;
 import io.flotilla.statemachine.StateMachineKind;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,8 +25,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import me.tongfei.progressbar.ProgressBar;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -33,7 +38,7 @@ import picocli.CommandLine.Parameters;
         name = "restore",
         description = {
             "Create the data directory of one node of a new cluster from a backup.",
-            "Run it for every node in --members, with the same file, --members and --deployment. Other node settings are recorded too. Then start the nodes."
+            "Run it for every node in --members, with the same file, --members, --deployment, --groups and --key.tags. Other node settings are recorded too. Then start the nodes."
         },
         footerHeading = "%nExample:%n",
         footer = {
@@ -75,6 +80,22 @@ final class RestoreCommand extends Action {
             description = "A cluster name that was never used. It keeps old nodes out and selects the new revisions.")
     String deployment = "";
 
+    @Option(
+            names = "--groups",
+            paramLabel = "N",
+            description = "The new number of groups (default: that of the backup).")
+    @Nullable
+    Integer groups;
+
+    @Option(
+            names = "--key.tags",
+            arity = "0..1",
+            fallbackValue = "true",
+            paramLabel = "true|false",
+            description = "Whether keys with the same {tag} share a group (default: as in the backup).")
+    @Nullable
+    Boolean keyTags;
+
     @CommandLine.Unmatched
     List<String> settings = new ArrayList<>();
 
@@ -85,14 +106,14 @@ final class RestoreCommand extends Action {
             throw new CommandFailure(
                     CommandFailure.FAILED, "data.dir " + dataDir + " is not empty; restore into a new directory");
         }
-        config(1); // reports invalid settings before the slow read of the backup
+        config(1, false); // reports invalid settings before the slow read of the backup
         BackupFile.Summary backup = OfflineCommands.verifyBackup(this, file);
         if (backup.deployment().equals(deployment)) {
             throw new CommandFailure(
                     CommandFailure.USAGE,
                     "the backup comes from \"" + deployment + "\"; give the new cluster another --deployment");
         }
-        KvConfig config = config(backup.groups());
+        KvConfig config = config(backup.groups(), backup.keyTags());
         Path marker = Files.createFile(Files.createDirectories(dataDir).resolve(NodeRecord.RESTORING));
         try {
             importGroups(config, backup);
@@ -103,19 +124,20 @@ final class RestoreCommand extends Action {
             throw e;
         }
         print(
-                Map.of("deployment", deployment, "node", hostId, "groups", backup.groups(), "keys", backup.keys()),
+                Map.of("deployment", deployment, "node", hostId, "groups", config.groups(), "keys", backup.keys()),
                 "Restored " + backup.keys() + " keys for node " + hostId + " of " + deployment
                         + ". Start it with: flotilla-kv --data.dir=" + dataDir);
         return 0;
     }
 
-    private KvConfig config(int groups) throws KvConfigException {
+    private KvConfig config(int defaultGroups, boolean defaultTags) throws KvConfigException {
         List<String> arguments = new ArrayList<>(List.of(
                 "--data.dir=" + dataDir,
                 "--host.id=" + hostId,
                 "--members=" + members,
                 "--deployment=" + deployment,
-                "--groups=" + groups));
+                "--groups=" + requireNonNullElse(groups, defaultGroups),
+                "--key.tags=" + requireNonNullElse(keyTags, defaultTags)));
         arguments.addAll(settings);
         return KvConfigReader.read(arguments);
     }
@@ -123,21 +145,32 @@ final class RestoreCommand extends Action {
     private void importGroups(KvConfig config, BackupFile.Summary summary) throws IOException {
         long offset = revisionOffset();
         long index = summary.highestIndex() + REVISION_GAP + offset;
-        // The fingerprint includes the offset, so nodes that were restored to different indexes reject each other.
-        long fingerprint =
-                ((summary.keys() << Integer.SIZE) | HexFormat.fromHexDigitsToLong(summary.checksum())) ^ offset;
+        // The fingerprint includes the offset and the number of groups, so nodes that differ in them reject each other.
+        long fingerprint = ((summary.keys() << Integer.SIZE) | HexFormat.fromHexDigitsToLong(summary.checksum()))
+                ^ offset
+                ^ (config.groups() - summary.groups());
+        KeyGroups target = config.keyGroups();
+        boolean regroups = !target.equals(new KeyGroups(summary.groups(), summary.keyTags()));
         try (StoppedHost host = StoppedHost.open(HostWiring.host(config));
                 InputStream in = Files.newInputStream(file);
                 BackupFile backup = new BackupFile(in);
-                ProgressBar bar = progressBar("restore", summary.groups())) {
-            InitialData data = new InitialData(StateMachineKind.ON_DISK, index, fingerprint, out -> {
-                try {
-                    backup.copyGroup(out, index);
-                } catch (KvStoreException e) {
-                    throw new IOException(e.getMessage(), e);
-                }
-            });
-            for (long group = 0; group < summary.groups(); group++) {
+                Regrouping regrouping = new Regrouping(dataDir.resolve("restore.tmp"), target::groupOf);
+                ProgressBar bar = progressBar("restore", config.groups())) {
+            if (regroups) {
+                backup.copyAll(regrouping);
+            }
+            for (long group : LongStream.range(0, config.groups()).toArray()) {
+                InitialData data = new InitialData(StateMachineKind.ON_DISK, index, fingerprint, out -> {
+                    try {
+                        if (regroups) {
+                            regrouping.copyGroup(group, out, index);
+                        } else {
+                            backup.copyGroup(out, index);
+                        }
+                    } catch (KvStoreException e) {
+                        throw new IOException(e.getMessage(), e);
+                    }
+                });
                 host.importState(HostWiring.group(config, group), data);
                 bar.step();
             }

@@ -137,6 +137,7 @@ public final class ClusterAdmin implements AdminService {
                 settings.hostId(),
                 settings.deployment(),
                 settings.groups(),
+                settings.keyTags(),
                 seed.token(),
                 true,
                 seed.initial(),

@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNull;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
-import io.flotilla.example.kv.api.KeyGroups;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.store.KvPage;
 import io.flotilla.example.kv.store.KvQuery;
@@ -33,7 +32,7 @@ public final class KeyReads {
     }
 
     public CompletableFuture<KvValue> get(byte[] key, boolean linearizable) {
-        return get(KeyGroups.groupOf(key, config.groups()), key, linearizable);
+        return get(config.keyGroups().groupOf(key), key, linearizable);
     }
 
     /** Reads a key from a given group. */
@@ -50,13 +49,18 @@ public final class KeyReads {
         return read(group, gets, gets::encode, true).thenApply(page -> KvPage.decode((byte[]) page));
     }
 
-    public CompletableFuture<KvPage> scan(KvQuery.Scan scan, boolean linearizable) {
-        return new MergedScan(
-                        scan,
-                        config.groups(),
-                        (group, part) -> read(group, part, part::encode, linearizable)
-                                .thenApplyAsync(page -> KvPage.decode((byte[]) page), readers))
-                .run();
+    /** Reads a page of one group. */
+    CompletableFuture<KvPage> scan(long group, KvQuery.Scan scan, boolean linearizable) {
+        return read(group, scan, scan::encode, linearizable)
+                .thenApplyAsync(page -> KvPage.decode((byte[]) page), readers);
+    }
+
+    /** Reads the log index of a group's last command or timer linearizably. */
+    CompletableFuture<Long> appliedIndex(long group) {
+        KvQuery.Applied query = new KvQuery.Applied();
+        return read(group, query, query::encode, true)
+                .thenApply(answer ->
+                        answer instanceof byte[] page ? KvPage.decode(page).index() : (long) answer);
     }
 
     /** Whether reads of the group use this node's replica. */

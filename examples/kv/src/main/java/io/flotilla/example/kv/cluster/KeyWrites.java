@@ -1,17 +1,22 @@
 package io.flotilla.example.kv.cluster;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.config.Limits;
+import io.flotilla.example.kv.api.Excerpts;
 import io.flotilla.example.kv.api.Failure;
 import io.flotilla.example.kv.api.KeyGroups;
 import io.flotilla.example.kv.api.OpResult;
 import io.flotilla.example.kv.api.Swap;
+import io.flotilla.example.kv.api.TxnResult;
 import io.flotilla.example.kv.store.KvBatch;
 import io.flotilla.example.kv.store.KvCommand;
 import io.flotilla.example.kv.store.KvPage;
 import io.flotilla.example.kv.store.KvQuery;
+import io.flotilla.example.kv.store.KvTxn;
 import io.flotilla.example.kv.store.KvValue;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,38 +28,84 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Puts, deletes, conditional writes and batches. Thread safe. */
+/** Puts, deletes, conditional writes, batches and transactions. Thread safe. */
 public final class KeyWrites {
     /** Limit on the bytes that the gets of one batch return. Each group with a get has an equal share. */
     private static final int MAX_RESULT_BYTES = 8_000_000;
 
     private final SessionWriter writer;
     private final KeyReads reads;
-    private final int groups;
+    private final KeyGroups groups;
+    private final UpgradeGate gate;
 
-    public KeyWrites(SessionWriter writer, KeyReads reads, int groups) {
+    public KeyWrites(SessionWriter writer, KeyReads reads, KeyGroups groups, UpgradeGate gate) {
         this.writer = writer;
         this.reads = reads;
         this.groups = groups;
+        this.gate = gate;
     }
 
     /** Completes with the revision. */
     public CompletableFuture<Long> write(KvCommand command) {
-        return writer.propose(KeyGroups.groupOf(command.key(), groups), command).thenApply(ProposalResult::index);
+        return writer.propose(groups.groupOf(command.key()), command).thenApply(ProposalResult::index);
     }
 
     public CompletableFuture<Swap> compareAndSet(byte[] key, byte @Nullable [] value, long ifRevision) {
-        return writer.proposeBatch(KeyGroups.groupOf(key, groups), KvBatch.conditional(key, value, ifRevision))
-                .thenApply(result -> result.value() == KvBatch.APPLIED
-                        ? new Swap(true, result.index())
-                        : new Swap(false, result.value()))
-                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
-                        Failure.unwrap(failure) instanceof FlotillaException.ResultUnavailable
-                                ? new FlotillaException.Unavailable(
-                                        Outcome.UNKNOWN,
-                                        "the condition was evaluated, but its result is lost; read the key",
-                                        failure)
-                                : failure));
+        return unknownIfResultLost(
+                        writer.proposeBatch(groups.groupOf(key), KvBatch.conditional(key, value, ifRevision)))
+                .thenApply(KeyWrites::toSwap);
+    }
+
+    public CompletableFuture<Swap> putWithTtl(byte[] key, byte[] value, long ttlMs, long ifRevision) {
+        long group = groups.groupOf(key);
+        KvBatch batch = new KvBatch(List.of(new KvBatch.Op(KvBatch.Kind.PUT, key, value, ttlMs)), ifRevision, 0);
+        CompletableFuture<ProposalResult> result =
+                gate.prepare(group).thenCompose(ready -> writer.proposeBatch(group, batch));
+        return (ifRevision == KvBatch.ANY_REVISION ? result : unknownIfResultLost(result)).thenApply(KeyWrites::toSwap);
+    }
+
+    private static Swap toSwap(ProposalResult result) {
+        return result.value() == KvBatch.APPLIED ? new Swap(true, result.index()) : new Swap(false, result.value());
+    }
+
+    private static CompletableFuture<ProposalResult> unknownIfResultLost(
+            CompletableFuture<ProposalResult> conditional) {
+        return conditional.exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                Failure.unwrap(failure) instanceof FlotillaException.ResultUnavailable
+                        ? new FlotillaException.Unavailable(
+                                Outcome.UNKNOWN,
+                                "the condition was evaluated, but its result is lost; read the key",
+                                failure)
+                        : failure));
+    }
+
+    /** @throws FlotillaException.InvalidRequest if the keys are not in one group */
+    public CompletableFuture<TxnResult> transact(KvTxn txn) {
+        long group = commonGroup(txn.keys());
+        return unknownIfResultLost(gate.prepare(group).thenCompose(ready -> writer.proposeEncoded(group, txn.encode())))
+                .thenApply(result -> {
+                    boolean succeeded = result.value() == KvBatch.APPLIED;
+                    KvBatch branch = new KvBatch(
+                            succeeded ? txn.then() : txn.otherwise(), KvBatch.ANY_REVISION, KvTxn.MAX_RESULT_BYTES);
+                    return new TxnResult(succeeded, results(group, branch, result));
+                });
+    }
+
+    private long commonGroup(List<byte[]> keys) {
+        long group = groups.groupOf(keys.get(0));
+        for (byte[] key : keys) {
+            if (groups.groupOf(key) != group) {
+                throw new FlotillaException.InvalidRequest("a transaction must stay within one group, but "
+                        + describe(keys.get(0)) + " and " + describe(key) + "; "
+                        + (groups.tags() ? "" : "bootstrap or restore the cluster with --key.tags, and ")
+                        + "give the keys the same tag, as in {user1}/name and {user1}/email");
+            }
+        }
+        return group;
+    }
+
+    private String describe(byte[] key) {
+        return Excerpts.quoted(new String(key, UTF_8)) + " is in group " + groups.groupOf(key);
     }
 
     /**
@@ -65,8 +116,12 @@ public final class KeyWrites {
         Map<Long, List<Integer>> positions = new HashMap<>();
         Set<Long> reading = new HashSet<>();
         Set<Long> writing = new HashSet<>();
+        Set<CompletableFuture<?>> prepared = new HashSet<>();
         for (int i = 0; i < ops.size(); i++) {
-            long group = KeyGroups.groupOf(ops.get(i).key(), groups);
+            long group = groups.groupOf(ops.get(i).key());
+            if (ops.get(i).ttlMs() != 0) {
+                prepared.add(gate.prepare(group));
+            }
             positions.computeIfAbsent(group, id -> new ArrayList<>()).add(i);
             if (ops.get(i).kind() == KvBatch.Kind.GET) {
                 reading.add(group);
@@ -76,7 +131,8 @@ public final class KeyWrites {
         }
         int share = Math.min(Limits.MAX_PAYLOAD_BYTES, MAX_RESULT_BYTES / Math.max(1, reading.size()));
         OpResult[] results = new OpResult[ops.size()];
-        return NodeCalls.all(writing.stream().map(writer::requireSessions).toList())
+        writing.forEach(group -> prepared.add(writer.requireSessions(group)));
+        return NodeCalls.all(prepared)
                 .thenCompose(all -> NodeCalls.all(positions.entrySet().stream()
                         .map(part -> run(
                                         part.getKey(),
@@ -96,7 +152,7 @@ public final class KeyWrites {
     }
 
     private CompletableFuture<List<OpResult>> run(long group, KvBatch batch) {
-        boolean onlyReads = batch.ops().stream().allMatch(KeyWrites::isGet);
+        boolean onlyReads = batch.ops().stream().allMatch(KvBatch.Op::isGet);
         return (onlyReads ? read(group, batch) : propose(group, batch))
                 .exceptionally(thrown -> failed(group, batch, thrown));
     }
@@ -118,13 +174,15 @@ public final class KeyWrites {
     }
 
     private CompletableFuture<List<OpResult>> propose(long group, KvBatch batch) {
-        return writer.proposeBatch(group, batch).thenApply(result -> {
-            if (result.value() == KvBatch.RESULT_TOO_LARGE) {
-                throw tooLarge(group, batch);
-            }
-            byte[] data = result.data();
-            return results(batch, data == null ? List.of() : KvPage.decode(data).items(), result.index());
-        });
+        return writer.proposeBatch(group, batch).thenApply(result -> results(group, batch, result));
+    }
+
+    private static List<OpResult> results(long group, KvBatch batch, ProposalResult result) {
+        if (result.value() == KvBatch.RESULT_TOO_LARGE) {
+            throw tooLarge(group, batch);
+        }
+        byte[] data = result.data();
+        return results(batch, data == null ? List.of() : KvPage.decode(data).items(), result.index());
     }
 
     private static List<OpResult> results(KvBatch batch, List<KvPage.Item> items, long revision) {
@@ -132,7 +190,8 @@ public final class KeyWrites {
         OpResult written = new OpResult(new KvValue(null, revision), null);
         List<OpResult> results = new ArrayList<>();
         batch.ops()
-                .forEach(op -> results.add(isGet(op) ? new OpResult(found.next().value(), null) : written));
+                .forEach(
+                        op -> results.add(op.isGet() ? new OpResult(found.next().value(), null) : written));
         return results;
     }
 
@@ -148,7 +207,7 @@ public final class KeyWrites {
     static List<OpResult> failed(long group, KvBatch batch, Throwable thrown) {
         Throwable cause = Failure.unwrap(thrown);
         if (cause instanceof FlotillaException.ResultUnavailable
-                && batch.ops().stream().anyMatch(KeyWrites::isGet)) {
+                && batch.ops().stream().anyMatch(KvBatch.Op::isGet)) {
             cause = new FlotillaException.Unavailable(
                     Outcome.UNKNOWN,
                     "group " + group + " has applied or refused the batch, but its result is lost; read the keys",
@@ -157,10 +216,6 @@ public final class KeyWrites {
         Failure write = Failure.ofWrite(cause);
         OpResult ofWrite = new OpResult(KvValue.ABSENT, write.outcome() == Outcome.APPLIED ? null : write);
         OpResult ofGet = new OpResult(KvValue.ABSENT, new Failure(write.cause(), Outcome.NOT_APPLIED, write.message()));
-        return batch.ops().stream().map(op -> isGet(op) ? ofGet : ofWrite).toList();
-    }
-
-    private static boolean isGet(KvBatch.Op op) {
-        return op.kind() == KvBatch.Kind.GET;
+        return batch.ops().stream().map(op -> op.isGet() ? ofGet : ofWrite).toList();
     }
 }

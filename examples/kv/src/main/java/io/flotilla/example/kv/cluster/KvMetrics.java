@@ -1,6 +1,9 @@
 package io.flotilla.example.kv.cluster;
 
+import io.flotilla.example.kv.store.KvStore;
+import io.flotilla.example.kv.watch.WatchHub;
 import io.flotilla.micrometer.FlotillaMetrics;
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Timer;
@@ -18,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import java.util.stream.DoubleStream;
 
@@ -66,6 +70,19 @@ public final class KvMetrics implements AutoCloseable {
     /** Registers a gauge named flotilla.kv.NAME. */
     void gauge(String name, String description, Supplier<Number> value) {
         Gauge.builder("flotilla.kv." + name, value).description(description).register(registry);
+    }
+
+    /** Registers the meters of watches and TTLs. */
+    public void monitor(KvStore store, WatchHub watches) {
+        gauge("watchers", "Open watches and waits for a key", watches::watcherCount);
+        gauge("watched.groups", "Groups whose changes this node follows", watches::followedGroups);
+        gauge("history.bytes", "Memory of the history of changes", store.history()::bytes);
+        FunctionCounter.builder("flotilla.kv.watchers.evicted", watches, WatchHub::evictionCount)
+                .description("Watchers that were disconnected because they stopped reading")
+                .register(registry);
+        FunctionCounter.builder("flotilla.kv.expired.keys", store.expiredKeys(), LongAdder::sum)
+                .description("Keys that this node's replicas have deleted at the end of their TTL")
+                .register(registry);
     }
 
     String scrape() {

@@ -1,5 +1,6 @@
 package io.flotilla.example.kv.cluster;
 
+import io.flotilla.example.kv.api.KeyGroups;
 import io.flotilla.example.kv.store.KvPage;
 import io.flotilla.example.kv.store.KvQuery;
 import java.util.Arrays;
@@ -9,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 
 /**
- * One page of a scan over all groups. It reads a few groups at a time and keeps only the first keys, so its memory does
+ * One page of a scan over several groups. It reads a few groups at a time and keeps only the first keys, so its memory does
  * not depend on the number of groups or keys.
  */
 final class MergedScan {
@@ -17,7 +18,8 @@ final class MergedScan {
     private static final int MAX_PAGE_BYTES = 2_000_000;
 
     private final KvQuery.Scan scan;
-    private final int groups;
+    private final KeyGroups.Range groups;
+    private final long[] indexes;
     private final BiFunction<Long, KvQuery.Scan, CompletableFuture<KvPage>> reader;
     private final CompletableFuture<KvPage> result = new CompletableFuture<>();
     private final TreeMap<byte[], KvPage.Item> items = new TreeMap<>(Arrays::compareUnsigned);
@@ -29,9 +31,13 @@ final class MergedScan {
     private long started;
     private int finished;
 
-    MergedScan(KvQuery.Scan scan, int groups, BiFunction<Long, KvQuery.Scan, CompletableFuture<KvPage>> reader) {
+    MergedScan(
+            KvQuery.Scan scan,
+            KeyGroups.Range groups,
+            BiFunction<Long, KvQuery.Scan, CompletableFuture<KvPage>> reader) {
         this.scan = scan;
         this.groups = groups;
+        this.indexes = new long[groups.size()];
         this.reader = reader;
         this.before = scan.before();
     }
@@ -43,17 +49,22 @@ final class MergedScan {
         return result;
     }
 
+    /** The {@link KvPage#index} at which each group was read. Call after the scan has completed. */
+    synchronized long[] indexes() {
+        return indexes;
+    }
+
     private void readNext() {
         long group;
         KvQuery.Scan part;
         synchronized (this) {
-            group = started++;
-            part = new KvQuery.Scan(scan.prefix(), scan.after(), before, scan.limit());
+            group = groups.first() + started++;
+            part = new KvQuery.Scan(scan.prefix(), scan.after(), before, scan.limit(), true);
         }
-        if (group < groups && !result.isDone()) {
+        if (group < groups.end() && !result.isDone()) {
             var unused = reader.apply(group, part)
                     .thenAccept(page -> {
-                        merge(page);
+                        merge(group, page);
                         readNext();
                     })
                     .exceptionally(failure -> {
@@ -63,7 +74,8 @@ final class MergedScan {
         }
     }
 
-    private synchronized void merge(KvPage page) {
+    private synchronized void merge(long group, KvPage page) {
+        indexes[(int) group - groups.first()] = page.index();
         for (KvPage.Item item : page.items()) {
             items.put(item.key(), item);
             bytes += item.bytes();
@@ -79,7 +91,7 @@ final class MergedScan {
             bytes -= dropped.bytes();
             cutAt(dropped.key());
         }
-        if (++finished == groups) {
+        if (++finished == groups.size()) {
             result.complete(new KvPage(List.copyOf(items.values()), more));
         }
     }

@@ -28,6 +28,9 @@ final class NodeCalls {
     /** Request: the id of the view, then the last key read. Response: a page. */
     static final String READ_BACKUP = "kv.backup.read";
 
+    /** Reads a replica's history of changes; see {@link ClusterChanges}. */
+    static final String CHANGES = "kv.changes";
+
     static final Duration TIMEOUT = Duration.ofSeconds(5);
     /** The timeout of status requests. A slower node is reported as down. */
     static final Duration POLL_TIMEOUT = Duration.ofSeconds(2);

@@ -53,8 +53,13 @@ public final class SessionWriter {
 
     /** Proposes a batch. Fails with {@link FlotillaException.Unsupported} while a member runs an older release. */
     public CompletableFuture<ProposalResult> proposeBatch(long group, KvBatch batch) {
+        return proposeEncoded(group, batch.encode());
+    }
+
+    /** As {@link #proposeBatch}, for any encoded command. */
+    CompletableFuture<ProposalResult> proposeEncoded(long group, byte[] command) {
         long startNs = System.nanoTime();
-        return requireSessions(group).thenCompose(open -> proposeInSession(group, batch.encode(), startNs));
+        return requireSessions(group).thenCompose(open -> proposeInSession(group, command, startNs));
     }
 
     /** Completes once the group has a session. A failure has the outcome NOT_APPLIED, because no command was proposed. */

@@ -13,9 +13,15 @@ import org.jspecify.annotations.Nullable;
  * @param token what this node presents to seeds; null for none. Never recorded or logged
  * @param timeout of a read or write
  * @param allowedHosts the names in {@code http.allowed.hosts}; empty allows every name
+ * @param historyBytes the memory for the history of changes; 0 for the default
  */
 public record ClientSettings(
-        boolean https, @Nullable Path authFile, @Nullable String token, Duration timeout, List<String> allowedHosts) {
+        boolean https,
+        @Nullable Path authFile,
+        @Nullable String token,
+        Duration timeout,
+        List<String> allowedHosts,
+        int historyBytes) {
     /** Long enough for an election and a second attempt. */
     static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
 

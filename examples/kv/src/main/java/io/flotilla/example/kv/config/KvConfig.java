@@ -1,6 +1,7 @@
 package io.flotilla.example.kv.config;
 
 import io.flotilla.example.kv.api.HostPort;
+import io.flotilla.example.kv.api.KeyGroups;
 import io.flotilla.model.AdvertisedAddress;
 import java.nio.file.Path;
 import java.util.SortedMap;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param join the first of the seeds to join through; null if none is given
  * @param hasJoined true if a cluster accepted this host at an earlier start, so no join request is sent
  * @param groups number of Raft groups, fixed at bootstrap
+ * @param keyTags whether keys with the same tag share a group, fixed at bootstrap
  * @param dataDir data directory
  * @param httpPort HTTP port on the interface of {@code listen}; 0 for any free port
  * @param httpMaxBodyBytes maximum size of a request body
@@ -36,6 +38,7 @@ public record KvConfig(
         @Nullable HostPort join,
         boolean hasJoined,
         int groups,
+        boolean keyTags,
         Path dataDir,
         int httpPort,
         int httpMaxBodyBytes,
@@ -63,16 +66,17 @@ public record KvConfig(
     }
 
     /** Returns these settings with the name, members and group count of the cluster to join. */
-    public KvConfig withClusterInfo(String name, SortedMap<String, HostPort> hosts, int groupCount) {
-        return with(name, hosts, groupCount, isInitialMember);
+    public KvConfig withClusterInfo(String name, SortedMap<String, HostPort> hosts, int groupCount, boolean tags) {
+        return with(name, hosts, groupCount, tags, isInitialMember);
     }
 
     /** Returns these settings for an initial member. */
     public KvConfig bootstrapping(String name, SortedMap<String, HostPort> hosts, int groupCount) {
-        return with(name, hosts, groupCount, true);
+        return with(name, hosts, groupCount, keyTags, true);
     }
 
-    private KvConfig with(String name, SortedMap<String, HostPort> hosts, int groupCount, boolean initial) {
+    private KvConfig with(
+            String name, SortedMap<String, HostPort> hosts, int groupCount, boolean tags, boolean initial) {
         return new KvConfig(
                 hostId,
                 address,
@@ -83,6 +87,7 @@ public record KvConfig(
                 join,
                 hasJoined,
                 groupCount,
+                tags,
                 dataDir,
                 httpPort,
                 httpMaxBodyBytes,
@@ -108,6 +113,10 @@ public record KvConfig(
      * Returns the identity that the store records. A store refuses to open for another cluster, node or group count.
      */
     public String identity() {
-        return "deployment=" + deployment + " host=" + hostId + " groups=" + groups;
+        return "deployment=" + deployment + " host=" + hostId + " groups=" + groups + (keyTags ? " key.tags=true" : "");
+    }
+
+    public KeyGroups keyGroups() {
+        return new KeyGroups(groups, keyTags);
     }
 }

@@ -41,6 +41,7 @@ public final class KvConfigReader {
               host.listen    Raft listen address; 0.0.0.0:7001 or [::]:7001 for all interfaces (default: host.address)
               deployment     cluster name, the same on every node (default: flotilla-kv, or that of the joined cluster)
               groups         number of Raft groups, fixed at bootstrap (default: 3; 32 with bootstrap.expect)
+              key.tags       true puts keys with the same {tag} into one group; fixed at bootstrap (default: false)
               replicas       nodes per group in the first configuration (default: every node)
               replace.after  rebuild the replicas of a node that is down for this long, such as 10m, in the first
                              configuration (default: off)
@@ -54,6 +55,8 @@ public final class KvConfigReader {
               auth.token     admin token for requests to the addresses in join; not needed with http.tls
               thrift.port    Thrift port, 0 for any free port (default: disabled)
               request.timeout   deadline of a read or write, 100ms to 30s (default: 5s)
+              watch.history.bytes   memory for recent changes, from which watches resume (default: 1/16 of the heap,
+                             at most 64 MiB)
               threads        size of each thread pool: HTTP, Thrift, apply and read (default: 2)
               tls.ca, tls.cert, tls.key    PEM files for mutual TLS with peers and Thrift clients; all three or none
               insecure       true allows plaintext on non-loopback addresses (default: false)
@@ -84,16 +87,21 @@ public final class KvConfigReader {
             "http.allowed.hosts",
             "auth.file",
             "auth.token",
-            "request.timeout"));
+            "request.timeout",
+            "key.tags",
+            "watch.history.bytes"));
 
     /** The recorded settings that apply even if every start passes all flags. */
-    private static final Set<String> IDENTITY = Set.of("host.id", "deployment", "groups", "members", NodeRecord.OTHERS);
+    private static final Set<String> IDENTITY =
+            Set.of("host.id", "deployment", "groups", "key.tags", "members", NodeRecord.OTHERS);
 
     private static final String NAME = "[A-Za-z0-9._-]{1,255}";
     private static final int MAX_GROUPS = 100_000;
     private static final int MAX_THREADS = 64;
     private static final int MAX_PORT = 65_535;
     private static final int MAX_BODY_BYTES = 64 << 20;
+    private static final int MIN_HISTORY_BYTES = 4 << 20;
+    private static final int MAX_HISTORY_BYTES = 900 << 20;
 
     private final List<String> problems = new ArrayList<>();
     private final Settings settings;
@@ -130,7 +138,7 @@ public final class KvConfigReader {
                 recorded.keySet().retainAll(IDENTITY);
             }
             if (settings.get("members") != null) {
-                recorded.keySet().retainAll(Set.of("deployment", "groups"));
+                recorded.keySet().retainAll(Set.of("deployment", "groups", "key.tags"));
                 settings.addMissing(recorded);
                 return;
             }
@@ -210,6 +218,7 @@ public final class KvConfigReader {
         boolean insecure = settings.flag("insecure");
         checkPlaintext(members, listen, tls != null, insecure);
         int groups = settings.number("groups", 1, MAX_GROUPS, join == null ? 3 : KvConfig.ANY_GROUPS);
+        boolean keyTags = settings.flag("key.tags");
         int threads = settings.number("threads", 1, MAX_THREADS, 2);
         int bodyBytes = settings.number("http.max.body.bytes", 1, MAX_BODY_BYTES, 3 * 1024 * 1024 + 4 * 1024);
         settings.require("data.dir");
@@ -228,6 +237,7 @@ public final class KvConfigReader {
                 join,
                 hasJoined,
                 groups,
+                keyTags,
                 dataDir.toAbsolutePath().normalize(),
                 httpPort,
                 bodyBytes,
@@ -277,8 +287,14 @@ public final class KvConfigReader {
         }
         Path authFile = file("auth.file");
 
+        int historyBytes = settings.number("watch.history.bytes", MIN_HISTORY_BYTES, MAX_HISTORY_BYTES, 0);
         return new ClientSettings(
-                https, authFile == null ? null : authFile.toAbsolutePath(), token, timeout, allowedHosts());
+                https,
+                authFile == null ? null : authFile.toAbsolutePath(),
+                token,
+                timeout,
+                allowedHosts(),
+                historyBytes);
     }
 
     private List<String> allowedHosts() {

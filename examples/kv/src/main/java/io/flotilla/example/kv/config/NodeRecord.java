@@ -85,6 +85,9 @@ public final class NodeRecord {
         if (config.thriftPort() != KvConfig.NO_PORT) {
             settings.setProperty("thrift.port", Integer.toString(config.thriftPort()));
         }
+        if (config.keyTags()) {
+            settings.setProperty("key.tags", "true");
+        }
         SortedMap<String, HostPort> hosts = new TreeMap<>(config.members());
         if (!config.isInitialMember()) {
             hosts.remove(config.hostId());
@@ -121,6 +124,9 @@ public final class NodeRecord {
         }
         if (!cluster.zone().isEmpty()) {
             settings.setProperty("zone", cluster.zone());
+        }
+        if (clients.historyBytes() != 0) {
+            settings.setProperty("watch.history.bytes", Integer.toString(clients.historyBytes()));
         }
         if (clients.https()) {
             settings.setProperty("http.tls", "true");

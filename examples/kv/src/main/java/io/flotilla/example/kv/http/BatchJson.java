@@ -12,7 +12,9 @@ import io.flotilla.example.kv.api.Json;
 import io.flotilla.example.kv.api.OpResult;
 import io.flotilla.example.kv.api.RequestLimits;
 import io.flotilla.example.kv.api.StrictJson;
+import io.flotilla.example.kv.api.TxnResult;
 import io.flotilla.example.kv.store.KvBatch;
+import io.flotilla.example.kv.store.KvTxn;
 import io.flotilla.example.kv.store.KvValue;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -21,9 +23,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** The JSON of a batch and of its results. */
+/** The JSON of batches and transactions, and of their results. */
 final class BatchJson {
     private BatchJson() {}
 
@@ -31,33 +35,57 @@ final class BatchJson {
         JsonArray ops = StrictJson.array(
                 StrictJson.object(StrictJson.parse(body), "the batch", "ops").get("ops"), "ops");
         RequestLimits.checkOpCount(ops.size());
-        List<KvBatch.Op> parsed = new ArrayList<>();
-        for (JsonElement op : ops) {
-            try {
-                parsed.add(parse(op));
-            } catch (FlotillaException.InvalidRequest e) {
-                throw StrictJson.invalid("ops[" + parsed.size() + "]: " + e.getMessage());
-            }
-        }
-        return RequestLimits.checkedBatch(parsed);
+        return RequestLimits.checkedBatch(parseEach(ops, "ops", BatchJson::parseOp));
     }
 
-    private static KvBatch.Op parse(JsonElement json) {
-        JsonObject op = StrictJson.object(json, "the operation", "put", "val", "valBase64", "delete", "get");
+    static KvTxn parseTxn(byte[] body) {
+        JsonObject txn = StrictJson.object(StrictJson.parse(body), "the transaction", "if", "then", "else");
+        return RequestLimits.checkedTxn(new KvTxn(
+                parseOptional(txn, "if", BatchJson::parseComparison),
+                parseOptional(txn, "then", BatchJson::parseOp),
+                parseOptional(txn, "else", BatchJson::parseOp)));
+    }
+
+    private static <T> List<T> parseOptional(JsonObject parent, String name, Function<JsonElement, T> parser) {
+        return parent.has(name) ? parseEach(StrictJson.array(parent.get(name), name), name, parser) : List.of();
+    }
+
+    private static KvTxn.Comparison parseComparison(JsonElement json) {
+        JsonObject comparison = StrictJson.object(json, "the comparison", "key", "revision");
+        return new KvTxn.Comparison(
+                bytes(comparison, "key"), StrictJson.number(comparison.get("revision"), "revision", Long.MAX_VALUE));
+    }
+
+    private static <T> List<T> parseEach(JsonArray array, String name, Function<JsonElement, T> parser) {
+        List<T> parsed = new ArrayList<>();
+        for (JsonElement each : array) {
+            try {
+                parsed.add(parser.apply(each));
+            } catch (FlotillaException.InvalidRequest e) {
+                throw StrictJson.invalid(name + "[" + parsed.size() + "]: " + e.getMessage());
+            }
+        }
+        return parsed;
+    }
+
+    private static KvBatch.Op parseOp(JsonElement json) {
+        JsonObject op = StrictJson.object(json, "the operation", "put", "val", "valBase64", "delete", "get", "ttl");
         if (op.size() == 1 && op.has("get")) {
             return new KvBatch.Op(KvBatch.Kind.GET, bytes(op, "get"));
         }
         if (op.size() == 1 && op.has("delete")) {
             return new KvBatch.Op(KvBatch.Kind.DELETE, bytes(op, "delete"));
         }
-        if (op.size() != 2 || !op.has("put")) {
-            throw StrictJson.invalid("an operation must have put with either val or valBase64, or delete, or get");
+        if (op.size() != (op.has("ttl") ? 3 : 2) || !op.has("put")) {
+            throw StrictJson.invalid(
+                    "an operation must have put with either val or valBase64, or delete, or get; only a put has a ttl");
         }
         try {
             return new KvBatch.Op(
                     KvBatch.Kind.PUT,
                     bytes(op, "put"),
-                    op.has("valBase64") ? Base64.getDecoder().decode(bytes(op, "valBase64")) : bytes(op, "val"));
+                    op.has("valBase64") ? Base64.getDecoder().decode(bytes(op, "valBase64")) : bytes(op, "val"),
+                    op.has("ttl") ? RequestLimits.parseTtl(StrictJson.string(op.get("ttl"), "ttl")) : 0);
         } catch (IllegalArgumentException e) {
             throw StrictJson.invalid("valBase64 is not base64: " + e.getMessage());
         }
@@ -97,6 +125,18 @@ final class BatchJson {
                         207, new Partial(207, failures.size() + " of " + ops.size() + " operations failed", all));
     }
 
+    static Response toResponse(KvTxn txn, TxnResult result) {
+        List<KvBatch.Op> ops = result.succeeded() ? txn.then() : txn.otherwise();
+        return Response.ok(new TxnBody(
+                result.succeeded(),
+                IntStream.range(0, ops.size())
+                        .mapToObj(i -> fields(ops.get(i), result.results().get(i)))
+                        .toList()));
+    }
+
+    /** The result of a transaction. */
+    record TxnBody(boolean succeeded, List<Map<String, @Nullable Object>> results) {}
+
     /** Fast path for a response with only revisions, which needs no JSON tree. */
     private static Response revisions(List<OpResult> results) {
         StringBuilder json = new StringBuilder("{\"code\":0,\"msg\":\"\",\"result\":[");
@@ -135,6 +175,16 @@ final class BatchJson {
             fields.put("valueBase64", Base64.getEncoder().encodeToString(bytes));
         }
         fields.put("revision", found.revision());
+        if (found.hasTtl()) {
+            fields.put("ttlMs", found.expiresMs());
+        }
         return fields;
+    }
+
+    /** Returns an item of a scan, or the data of an event. */
+    static Map<String, @Nullable Object> item(byte[] key, KvValue value) {
+        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+        fields.put("key", new String(key, UTF_8));
+        return withValue(fields, value);
     }
 }

@@ -2,7 +2,9 @@ package io.flotilla.example.kv.http;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.example.kv.api.AccessRevokedException;
 import io.flotilla.example.kv.api.Failure;
+import io.flotilla.example.kv.api.HistoryGoneException;
 
 /** Maps failures to HTTP error responses. */
 final class Failures {
@@ -32,6 +34,12 @@ final class Failures {
     }
 
     static int status(Throwable failure) {
+        if (failure instanceof HistoryGoneException) {
+            return 410;
+        }
+        if (failure instanceof AccessRevokedException) {
+            return 401;
+        }
         if (failure instanceof FlotillaException.ConfigChanged) {
             return 409;
         }

@@ -1,6 +1,8 @@
 package io.flotilla.example.kv.http;
 
 import io.flotilla.Outcome;
+import io.flotilla.example.kv.api.Watch;
+import io.flotilla.example.kv.security.WatchGuard;
 import io.flotilla.example.kv.server.ClientConnection;
 import io.flotilla.example.kv.server.TimeoutHandler;
 import io.flotilla.transport.DirectMemory;
@@ -17,6 +19,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class HttpConnection extends ClientConnection {
     private final Router router;
     private final HttpLimits limits;
+    private final TimeoutHandler timeouts;
     private final DirectMemory.Share memory;
 
     /** The request whose body is being received; null between requests. */
@@ -36,6 +40,7 @@ final class HttpConnection extends ClientConnection {
     /** @param memory the budget for all request bodies of the server */
     HttpConnection(Router router, HttpLimits limits, DirectMemory.Share memory, TimeoutHandler watch) {
         super(watch);
+        this.timeouts = watch;
         this.memory = memory;
         this.router = router;
         this.limits = limits;
@@ -113,14 +118,24 @@ final class HttpConnection extends ClientConnection {
         ResponseCodec.Connection kept = isOld ? ResponseCodec.Connection.KEEP_ALIVE : ResponseCodec.Connection.DEFAULT;
         boolean isKept = HttpUtil.isKeepAlive(request);
         boolean isHead = request.method().equals(HttpMethod.HEAD);
+        WatchGuard guard =
+                new WatchGuard(ctx.channel(), router.access(), request.headers().get(HttpHeaderNames.AUTHORIZATION));
         Request whole = Request.of(
                 request.method().name(),
                 request.uri(),
                 type,
                 bytes,
-                Sender.of(request.headers(), ctx.channel(), router.access()));
-        serve(ctx, router.handle(whole), response -> {
-            if (isKept && !closesAfterNextResponse()) {
+                Sender.of(request.headers(), ctx.channel(), router.access(), guard));
+        CompletableFuture<Response> result = router.handle(whole);
+        Watch watch = guard.watch();
+        if (watch != null) {
+            markLongRequest(ctx, guard::release);
+        }
+        serve(ctx, result, response -> {
+            if (watch != null && response.contentType().equals(EventStream.CONTENT_TYPE)) {
+                new EventStream(ctx, timeouts, guard, watch, !isOld, last -> respondAndClose(ctx, last))
+                        .start(response, isHead);
+            } else if (isKept && !closesAfterNextResponse()) {
                 respond(ctx, ResponseCodec.encode(response, kept, isHead));
             } else {
                 respondAndClose(ctx, ResponseCodec.encode(response, ResponseCodec.Connection.CLOSE, isHead));

@@ -28,6 +28,13 @@ public record HttpLimits(
         return new HttpLimits(lineBytes, headerBytes, bytes, connections, requestMs, idleMs, writeMs);
     }
 
+    /** Makes room for a watch cursor in the request line and in the headers, if it could take more than half a line. */
+    public HttpLimits withCursorBytes(int bytes) {
+        int extra = bytes > lineBytes / 2 ? bytes : 0;
+        return new HttpLimits(
+                lineBytes + extra, headerBytes + extra, bodyBytes, connections, requestMs, idleMs, writeMs);
+    }
+
     public HttpLimits withTimeoutsMs(int request, int idle, int write) {
         return new HttpLimits(lineBytes, headerBytes, bodyBytes, connections, request, idle, write);
     }

@@ -2,20 +2,30 @@ package io.flotilla.example.kv.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.flotilla.example.kv.api.Durations;
+import io.flotilla.example.kv.api.KeyWait;
 import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.api.RequestLimits;
 import io.flotilla.example.kv.api.Role;
+import io.flotilla.example.kv.api.Swap;
+import io.flotilla.example.kv.api.Watch;
+import io.flotilla.example.kv.api.WatchCursor;
 import io.flotilla.example.kv.store.KvBatch;
 import io.flotilla.example.kv.store.KvCommand;
+import io.flotilla.example.kv.store.KvPage;
+import io.flotilla.example.kv.store.KvTxn;
 import io.flotilla.example.kv.store.KvValue;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Reads and writes of keys: single ones, batches and scans. */
+/** Reads and writes of keys: single ones, batches, transactions, scans and watches. */
 final class KeyRoutes {
+    private static final Duration DEFAULT_WAIT = Duration.ofSeconds(30);
+
     private final KvService service;
 
     KeyRoutes(KvService service) {
@@ -28,19 +38,54 @@ final class KeyRoutes {
                 new Route("POST", "/raft/key", Role.WRITE, this::put),
                 new Route("DELETE", "/raft/key", Role.WRITE, this::delete),
                 new Route("POST", "/raft/batch", Role.READ, this::batch),
-                new Route("GET", "/raft/keys", Role.READ, this::scan));
+                new Route("GET", "/raft/keys", Role.READ, this::scan),
+                new Route("POST", "/raft/txn", Role.READ, this::transact),
+                new Route("GET", "/raft/watch", Role.READ, this::watch));
     }
 
     private CompletableFuture<Response> get(Request request) throws BadRequestException {
-        Parameters parameters = request.parameters().allowOnly("key", "sync", "raw");
+        Parameters parameters = request.parameters().allowOnly("key", "sync", "raw", "afterRevision", "wait");
         byte[] key = keyOf(parameters);
         boolean raw = parameters.isTrue("raw");
-        return service.get(key, parameters.isTrue("sync"))
-                .thenApply(value -> valueResponse(value, raw).withRevision(value.revision()));
+        boolean linearizable = parameters.isTrue("sync");
+        boolean waits = parameters.get("afterRevision") != null || parameters.get("wait") != null;
+        return (waits ? awaitChange(request, parameters, key) : service.get(key, linearizable)).thenApply(value -> {
+            Response response = valueResponse(value, raw).withRevision(value.revision());
+            return value.hasTtl() ? response.withHeader("flotilla-ttl-ms", Long.toString(value.expiresMs())) : response;
+        });
+    }
+
+    private CompletableFuture<KvValue> awaitChange(Request request, Parameters parameters, byte[] key)
+            throws BadRequestException {
+        Duration wait = parameters.get("wait") == null
+                ? DEFAULT_WAIT
+                : RequestLimits.checkedWait(Durations.parse("wait", parameters.text("wait")));
+        return KeyWait.start(service, request.sender().watchOwner(), key, parameters.number("afterRevision"), wait);
+    }
+
+    private CompletableFuture<Response> watch(Request request) throws BadRequestException {
+        Parameters parameters = request.parameters().allowOnly("prefix", "cursor");
+        // A browser reconnects with its original URL, so the header is newer than the parameter.
+        String cursor = request.sender().lastEventId();
+        cursor = cursor.isEmpty() ? new String(parameters.orEmpty("cursor"), UTF_8) : cursor;
+        Watch watch = service.watch(
+                RequestLimits.checkedPrefix(parameters.orEmpty("prefix")),
+                cursor.isEmpty() ? null : WatchCursor.parse(cursor));
+        request.sender().watchOwner().accept(watch);
+        return watch.start().thenApply(first -> Response.content(EventStream.CONTENT_TYPE, EventStream.encode(first)));
+    }
+
+    private CompletableFuture<Response> transact(Request request) throws BadRequestException {
+        if (!request.query().isEmpty()) {
+            throw new BadRequestException("/raft/txn takes no parameters; send the transaction as JSON in the body");
+        }
+        KvTxn txn = BatchJson.parseTxn(request.body());
+        Router.authorize(request, Role.neededFor(txn.allOps()));
+        return service.transact(txn).thenApply(result -> BatchJson.toResponse(txn, result));
     }
 
     private CompletableFuture<Response> put(Request request) throws BadRequestException {
-        Parameters parameters = request.parameters().allowOnly("key", "val", "ifRevision");
+        Parameters parameters = request.parameters().allowOnly("key", "val", "ifRevision", "ttl");
         byte[] key = keyOf(parameters);
         byte[] value = parameters.require("val");
         if (value.length > KvCommand.MAX_VALUE_BYTES) {
@@ -48,6 +93,13 @@ final class KeyRoutes {
                     413,
                     "a value of " + value.length + " bytes is too long; at most " + KvCommand.MAX_VALUE_BYTES
                             + " are allowed");
+        }
+        if (parameters.get("ttl") != null) {
+            long ifRevision =
+                    parameters.get("ifRevision") == null ? KvBatch.ANY_REVISION : parameters.number("ifRevision");
+            return toResponse(
+                    service.putWithTtl(key, value, RequestLimits.parseTtl(parameters.text("ttl")), ifRevision),
+                    ifRevision);
         }
         return parameters.get("ifRevision") != null
                 ? compareAndSet(key, value, parameters.number("ifRevision"))
@@ -63,14 +115,16 @@ final class KeyRoutes {
     }
 
     private CompletableFuture<Response> compareAndSet(byte[] key, byte @Nullable [] value, long ifRevision) {
-        return service.compareAndSet(key, value, ifRevision)
-                .thenApply(swap -> (swap.applied()
-                                ? Response.DONE
-                                : Response.json(
-                                        412,
-                                        new Mismatch(
-                                                412, swap.mismatchMessage(ifRevision), "not_applied", swap.revision())))
-                        .withRevision(swap.revision()));
+        return toResponse(service.compareAndSet(key, value, ifRevision), ifRevision);
+    }
+
+    private static CompletableFuture<Response> toResponse(CompletableFuture<Swap> result, long ifRevision) {
+        return result.thenApply(swap -> (swap.applied()
+                        ? Response.DONE
+                        : Response.json(
+                                412,
+                                new Mismatch(412, swap.mismatchMessage(ifRevision), "not_applied", swap.revision())))
+                .withRevision(swap.revision()));
     }
 
     /** The body of a 412. */
@@ -81,7 +135,7 @@ final class KeyRoutes {
             throw new BadRequestException("/raft/batch takes no parameters; send the operations as JSON in the body");
         }
         List<KvBatch.Op> ops = BatchJson.parse(request.body());
-        Router.authorize(request, ops.stream().allMatch(op -> op.kind() == KvBatch.Kind.GET) ? Role.READ : Role.WRITE);
+        Router.authorize(request, Role.neededFor(ops));
         return service.batch(ops).thenApply(results -> BatchJson.toResponse(ops, results));
     }
 
@@ -91,18 +145,16 @@ final class KeyRoutes {
         return service.scan(
                         RequestLimits.checkedScan(parameters.orEmpty("prefix"), parameters.orEmpty("after"), limit),
                         parameters.isTrue("sync"))
-                .thenApply(page -> {
+                .thenApply(scanned -> {
+                    KvPage page = scanned.page();
                     Map<String, @Nullable Object> result = new LinkedHashMap<>();
                     result.put(
                             "items",
                             page.items().stream()
-                                    .map(item -> {
-                                        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-                                        fields.put("key", new String(item.key(), UTF_8));
-                                        return BatchJson.withValue(fields, item.value());
-                                    })
+                                    .map(item -> BatchJson.item(item.key(), item.value()))
                                     .toList());
                     result.put("next", page.more() ? new String(page.lastKey(), UTF_8) : null);
+                    result.put("cursor", scanned.cursor());
                     return Response.ok(result);
                 });
     }
@@ -115,6 +167,9 @@ final class KeyRoutes {
         Map<String, @Nullable Object> result = new LinkedHashMap<>();
         result.put("value", bytes == null ? null : new String(bytes, UTF_8));
         result.put("revision", found.revision());
+        if (found.hasTtl()) {
+            result.put("ttlMs", found.expiresMs());
+        }
         return Response.ok(result);
     }
 

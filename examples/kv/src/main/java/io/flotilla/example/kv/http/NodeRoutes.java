@@ -38,8 +38,13 @@ final class NodeRoutes {
     }
 
     private CompletableFuture<Response> join(Request request) throws BadRequestException {
-        Parameters parameters = request.parameters().allowOnly("addr", "host", "store", "zone");
+        Parameters parameters = request.parameters().allowOnly("addr", "host", "store", "zone", "keyTags");
         HostParameters host = HostParameters.of(parameters);
+        // Only a node's own request names its store. An older release would look for keys in the wrong groups.
+        if (host.store() != 0 && service.keyTags() && !parameters.isTrue("keyTags")) {
+            throw new BadRequestException(
+                    409, "this cluster uses key tags; join with release 0.4 or later and an empty data directory");
+        }
         return service.join(
                         host.requiredAddress(), host.id(), host.store(), new String(parameters.orEmpty("zone"), UTF_8))
                 .thenApply(NodeRoutes::toResponse);

@@ -1,6 +1,7 @@
 package io.flotilla.example.kv.http;
 
 import io.flotilla.example.kv.api.Caller;
+import io.flotilla.example.kv.api.Watch;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -26,7 +27,12 @@ record Request(
 
     /** Creates a request from an unrestricted client. */
     static Request of(String method, String uri, String contentTypeHeader, byte[] body) {
-        return of(method, uri, contentTypeHeader, body, new Sender(Caller.UNRESTRICTED, null, false, null));
+        return of(
+                method,
+                uri,
+                contentTypeHeader,
+                body,
+                new Sender(Caller.UNRESTRICTED, null, false, null, "", Watch::close));
     }
 
     static Request of(String method, String uri, String contentTypeHeader, byte[] body, Sender sender) {

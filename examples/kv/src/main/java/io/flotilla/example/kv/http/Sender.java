@@ -1,11 +1,13 @@
 package io.flotilla.example.kv.http;
 
 import io.flotilla.example.kv.api.Caller;
+import io.flotilla.example.kv.api.Watch;
 import io.flotilla.example.kv.security.AccessControl;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.net.SocketAddress;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,18 +15,24 @@ import org.jspecify.annotations.Nullable;
  *
  * @param crossOrigin whether a browser sent the request on behalf of another site's page
  * @param host the Host header; null if there is none
+ * @param lastEventId the Last-Event-ID header; empty if there is none
+ * @param watchOwner takes ownership of a watch that the request opens
  */
 record Sender(
         Caller caller,
         @Nullable SocketAddress address,
         boolean crossOrigin,
-        @Nullable String host) {
-    static Sender of(HttpHeaders headers, Channel channel, AccessControl access) {
+        @Nullable String host,
+        String lastEventId,
+        Consumer<Watch> watchOwner) {
+    static Sender of(HttpHeaders headers, Channel channel, AccessControl access, Consumer<Watch> watchOwner) {
         return new Sender(
                 access.identify(headers.get(HttpHeaderNames.AUTHORIZATION), channel),
                 channel.remoteAddress(),
                 isCrossOrigin(headers),
-                headers.get(HttpHeaderNames.HOST));
+                headers.get(HttpHeaderNames.HOST),
+                headers.get("last-event-id", ""),
+                watchOwner);
     }
 
     /** Browsers send Sec-Fetch-Site to secure origins, and Origin with every write. Other clients send neither. */

@@ -23,6 +23,12 @@ public final class GroupMachines implements ReplicaResolver, AutoCloseable {
     public synchronized KvStore store() throws KvStoreException {
         if (store == null) {
             store = KvStore.open(config.stateDir(), config.identity());
+            if (config.clients().historyBytes() != 0) {
+                store.history()
+                        .setMaxBytes(Math.min(
+                                config.clients().historyBytes(),
+                                Runtime.getRuntime().maxMemory() / 4));
+            }
         }
         return store;
     }

@@ -10,12 +10,17 @@ import io.flotilla.example.kv.api.Deployment;
 import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.api.MemberChange;
 import io.flotilla.example.kv.api.OpResult;
+import io.flotilla.example.kv.api.ScanResult;
 import io.flotilla.example.kv.api.Swap;
+import io.flotilla.example.kv.api.TxnResult;
+import io.flotilla.example.kv.api.Watch;
+import io.flotilla.example.kv.api.WatchCursor;
 import io.flotilla.example.kv.cluster.MoveProgress;
+import io.flotilla.example.kv.store.KeyFilter;
 import io.flotilla.example.kv.store.KvBatch;
 import io.flotilla.example.kv.store.KvCommand;
-import io.flotilla.example.kv.store.KvPage;
 import io.flotilla.example.kv.store.KvQuery;
+import io.flotilla.example.kv.store.KvTxn;
 import io.flotilla.example.kv.store.KvValue;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
@@ -71,8 +76,29 @@ public final class HostKvService implements KvService {
     }
 
     @Override
-    public CompletableFuture<KvPage> scan(KvQuery.Scan scan, boolean linearizable) {
-        return withLargeReadLimit(() -> parts.reads.scan(scan, linearizable));
+    public CompletableFuture<ScanResult> scan(KvQuery.Scan scan, boolean linearizable) {
+        return withLargeReadLimit(() -> parts.scans.scan(scan, linearizable));
+    }
+
+    @Override
+    public CompletableFuture<Swap> putWithTtl(byte[] key, byte[] value, long ttlMs, long ifRevision) {
+        return parts.writes.putWithTtl(key, value, ttlMs, ifRevision);
+    }
+
+    @Override
+    public CompletableFuture<TxnResult> transact(KvTxn txn) {
+        return parts.writes.transact(txn);
+    }
+
+    @Override
+    public Watch watch(KeyFilter filter, @Nullable WatchCursor cursor) {
+        parts.gate.requireUpgradedNodes();
+        return parts.watches.open(filter, cursor);
+    }
+
+    @Override
+    public boolean keyTags() {
+        return parts.keyGroups.tags();
     }
 
     private <T> CompletableFuture<T> withLargeReadLimit(Supplier<CompletableFuture<T>> read) {
@@ -106,7 +132,7 @@ public final class HostKvService implements KvService {
     @Override
     public Deployment deployment() {
         PlacementConfig config = host.placement().cached();
-        return config == null ? parts.members.deployment() : parts.placed.deployment(config);
+        return (config == null ? parts.members.deployment() : parts.placed.deployment(config)).withKeyTags(keyTags());
     }
 
     @Override

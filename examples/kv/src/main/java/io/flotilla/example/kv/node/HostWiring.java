@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds the engine, log store and transport configuration from a node's settings. */
 public final class HostWiring {
+    private static final long FIRST_REPLICA_ID_WITH_TAGS = 101;
+
     private HostWiring() {}
 
     /** Returns the host configuration for offline commands on a stopped node. */
@@ -82,11 +84,19 @@ public final class HostWiring {
         Map<Long, String> initialMembers = new TreeMap<>();
         long mine = 0;
         for (String hostId : config.members().keySet()) {
-            long replicaId = initialMembers.size() + 1L;
+            long replicaId = firstReplicaId(config) + initialMembers.size();
             initialMembers.put(replicaId, hostId);
             mine = hostId.equals(config.hostId()) ? replicaId : mine;
         }
         return GroupConfig.founding(groupId, mine, initialMembers);
+    }
+
+    /**
+     * A group's identity depends on its initial replica ids. Key tags select other ids, so nodes that disagree on the setting
+     * cannot form a group, in which they would miss each other's keys.
+     */
+    static long firstReplicaId(KvConfig config) {
+        return config.keyTags() ? FIRST_REPLICA_ID_WITH_TAGS : 1;
     }
 
     public static NettyTransportConfig transport(KvConfig config) {

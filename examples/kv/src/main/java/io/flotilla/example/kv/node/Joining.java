@@ -67,6 +67,9 @@ public final class Joining implements AutoCloseable {
             throw new JoinException("the deployment at " + asked + " has " + found.groups()
                     + " groups, but --groups is " + config.groups() + "; correct or omit it");
         }
+        if (config.keyTags() && !found.keyTags()) {
+            throw new JoinException("the deployment at " + asked + " does not use key tags; omit --key.tags");
+        }
         TreeMap<String, HostPort> hosts = new TreeMap<>();
         String own = config.address().toString();
         for (Deployment.Host host : found.hosts()) {
@@ -82,7 +85,7 @@ public final class Joining implements AutoCloseable {
             hosts.put(host.id(), parse(host, asked));
         }
         hosts.put(config.hostId(), config.address());
-        return config.withClusterInfo(found.deployment(), hosts, found.groups());
+        return config.withClusterInfo(found.deployment(), hosts, found.groups(), found.keyTags());
     }
 
     /** Asks the seeds in turn, and returns the first answer. */

@@ -43,7 +43,7 @@ final class MemberClient {
         HttpResponse<String> response = send(member, "GET", "/raft/seed");
         if (response.statusCode() == 404) {
             Deployment older = deployment(member); // release 0.2 or earlier, whose nodes are always members
-            return new SeedInfo("", older.deployment(), older.groups(), "", true, Map.of(), Map.of(), Map.of());
+            return new SeedInfo("", older.deployment(), older.groups(), false, "", true, Map.of(), Map.of(), Map.of());
         }
         try {
             SeedInfo seed = new Gson()
@@ -96,7 +96,7 @@ final class MemberClient {
                 "POST",
                 "/raft/join?host=" + config.hostId() + "&addr="
                         + URLEncoder.encode(config.address().toString(), UTF_8) + "&store=" + Long.toHexString(store)
-                        + (zone.isEmpty() ? "" : "&zone=" + zone));
+                        + (zone.isEmpty() ? "" : "&zone=" + zone) + (config.keyTags() ? "&keyTags=true" : ""));
     }
 
     private HttpResponse<String> send(HostPort member, String method, String target) throws JoinException {

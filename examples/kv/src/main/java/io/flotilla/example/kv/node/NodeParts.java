@@ -3,21 +3,28 @@ package io.flotilla.example.kv.node;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.example.kv.api.KeyGroups;
 import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.cluster.BackupViews;
 import io.flotilla.example.kv.cluster.ClusterAdmin;
+import io.flotilla.example.kv.cluster.ClusterChanges;
 import io.flotilla.example.kv.cluster.ClusterConfig;
+import io.flotilla.example.kv.cluster.ClusterId;
 import io.flotilla.example.kv.cluster.KeyReads;
+import io.flotilla.example.kv.cluster.KeyScans;
 import io.flotilla.example.kv.cluster.KeyWrites;
 import io.flotilla.example.kv.cluster.KvMetrics;
 import io.flotilla.example.kv.cluster.LocalNode;
 import io.flotilla.example.kv.cluster.PlacedMembers;
 import io.flotilla.example.kv.cluster.SessionWriter;
+import io.flotilla.example.kv.cluster.UpgradeGate;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.members.AddressBook;
 import io.flotilla.example.kv.members.MemberChanges;
 import io.flotilla.example.kv.security.AccessControl;
 import io.flotilla.example.kv.store.KvStore;
+import io.flotilla.example.kv.watch.WatchHub;
+import io.flotilla.example.kv.watch.WatchLimits;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.util.List;
@@ -45,6 +52,10 @@ public final class NodeParts implements AutoCloseable {
     final PlacedMembers placed;
     final KeyReads reads;
     final KeyWrites writes;
+    final KeyScans scans;
+    final KeyGroups keyGroups;
+    final UpgradeGate gate;
+    final WatchHub watches;
     final ClusterAdmin admin;
     final GroupReplicas replicas;
     final Readiness readiness;
@@ -75,7 +86,14 @@ public final class NodeParts implements AutoCloseable {
         cluster = new ClusterConfig(config, host, members, writer, adminPool);
         placed = new PlacedMembers(host, cluster, book, adminPool);
         reads = new KeyReads(config, host, store::lookupMayBlock, readers);
-        writes = new KeyWrites(writer, reads, config.groups());
+        keyGroups = config.keyGroups();
+        gate = new UpgradeGate(host, config.clients().timeout());
+        writes = new KeyWrites(writer, reads, keyGroups, gate);
+        ClusterId clusterId = new ClusterId(reads, writer);
+        scans = new KeyScans(keyGroups, reads, clusterId, gate);
+        ClusterChanges changes = new ClusterChanges(host, reads, clusterId, store.history(), config.groups());
+        watches = new WatchHub(keyGroups, changes, store.history(), WatchLimits.forHeap(config.groups()));
+        metrics.monitor(store, watches);
         backups = new BackupViews(host, config.hostId(), readers);
         admin = new ClusterAdmin(config, host, cluster, backups, metrics, adminPool);
         replicas = new GroupReplicas(config, host, store);
@@ -161,6 +179,7 @@ public final class NodeParts implements AutoCloseable {
             joining.close();
         }
         readiness.close();
+        watches.close();
         List.of(housekeeping, adminPool, readers).forEach(ExecutorService::shutdownNow);
     }
 }

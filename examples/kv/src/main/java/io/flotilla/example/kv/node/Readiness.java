@@ -234,6 +234,9 @@ public final class Readiness implements AutoCloseable {
         if (!joins.isEmpty()) {
             return joins + ". ";
         }
+        if (host.status().contains("has a conflicting group")) {
+            return "all initial members need the same values of members and key.tags. ";
+        }
         return joining == null && isRefused() ? LOST_STORE_ADVICE + ". " : "";
     }
 

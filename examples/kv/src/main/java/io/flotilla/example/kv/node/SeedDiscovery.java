@@ -52,6 +52,7 @@ public final class SeedDiscovery {
                 config.hostId(),
                 config.deployment().isEmpty() ? "flotilla-kv" : config.deployment(),
                 config.groups() == KvConfig.ANY_GROUPS ? DEFAULT_GROUPS : config.groups(),
+                config.keyTags(),
                 now.token(),
                 !now.initial().isEmpty(),
                 now.initial(),
@@ -128,8 +129,10 @@ public final class SeedDiscovery {
                 || Set.copyOf(addresses.values()).size() < seeds.size()) {
             pause("the seeds must have different values of host.id and host.address, but have " + addresses);
         } else if (seeds.stream()
-                .anyMatch(seed -> !seed.deployment().equals(own.deployment()) || seed.groups() != own.groups())) {
-            pause("the seeds differ in deployment or groups; give all of them the same values");
+                .anyMatch(seed -> !seed.deployment().equals(own.deployment())
+                        || seed.groups() != own.groups()
+                        || seed.keyTags() != own.keyTags())) {
+            pause("the seeds differ in deployment, groups or key.tags; give all of them the same values");
         } else {
             record = new SeedRecord(own.token(), tokens, addresses).write(config.dataDir());
         }

@@ -1,34 +1,36 @@
 package io.flotilla.example.kv.rpc;
 
-import static java.util.Objects.requireNonNull;
+import static io.flotilla.example.kv.rpc.ThriftValues.requireKey;
+import static io.flotilla.example.kv.rpc.ThriftValues.requireRevision;
+import static io.flotilla.example.kv.rpc.ThriftValues.toThriftException;
+import static io.flotilla.example.kv.rpc.ThriftValues.toThriftPage;
+import static io.flotilla.example.kv.rpc.ThriftValues.value;
 import static java.util.Objects.requireNonNullElse;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.example.kv.api.Caller;
 import io.flotilla.example.kv.api.Failure;
+import io.flotilla.example.kv.api.KeyWait;
 import io.flotilla.example.kv.api.KvService;
-import io.flotilla.example.kv.api.OpResult;
 import io.flotilla.example.kv.api.RequestLimits;
 import io.flotilla.example.kv.api.Role;
 import io.flotilla.example.kv.api.Swap;
+import io.flotilla.example.kv.api.Watch;
+import io.flotilla.example.kv.api.WatchCursor;
 import io.flotilla.example.kv.security.AccessControl;
 import io.flotilla.example.kv.store.KvBatch;
-import io.flotilla.example.kv.store.KvCommand;
-import io.flotilla.example.kv.store.KvPage;
-import io.flotilla.example.kv.store.KvValue;
-import io.flotilla.example.kv.thrift.Item;
+import io.flotilla.example.kv.store.KvTxn;
 import io.flotilla.example.kv.thrift.KeyValue;
 import io.flotilla.example.kv.thrift.KeyValueException;
 import io.flotilla.example.kv.thrift.Leaders;
 import io.flotilla.example.kv.thrift.Op;
 import io.flotilla.example.kv.thrift.OpKind;
-import io.flotilla.example.kv.thrift.OpReply;
 import io.flotilla.example.kv.thrift.Outcome;
-import io.flotilla.example.kv.thrift.Page;
-import io.flotilla.example.kv.thrift.Value;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.thrift.TApplicationException;
 import org.apache.thrift.TBase;
@@ -81,8 +83,8 @@ final class Calls {
         return access;
     }
 
-    /** Handles the call in a frame. Never throws, and the future never fails. */
-    CompletableFuture<Reply> handle(byte[] frame, Caller caller) {
+    /** Handles the call in a frame. Never throws, and the future never fails. {@code watchOwner} takes ownership of a watch that the call opens. */
+    CompletableFuture<Reply> handle(byte[] frame, Caller caller, Consumer<Watch> watchOwner) {
         TProtocol in;
         TMessage call;
         try {
@@ -94,7 +96,7 @@ final class Calls {
             return CompletableFuture.completedFuture(Reply.fatalError(TApplicationException.PROTOCOL_ERROR, message));
         }
         try {
-            return serve(call, in, caller);
+            return serve(call, in, caller, watchOwner);
         } catch (TApplicationException e) {
             return CompletableFuture.completedFuture(Reply.refusal(call, e.getType(), String.valueOf(e.getMessage())));
         } catch (TException e) {
@@ -104,7 +106,8 @@ final class Calls {
         }
     }
 
-    private CompletableFuture<Reply> serve(TMessage call, TProtocol in, Caller caller) throws TException {
+    private CompletableFuture<Reply> serve(TMessage call, TProtocol in, Caller caller, Consumer<Watch> watchOwner)
+            throws TException {
         if (call.type != TMessageType.CALL) {
             throw new TApplicationException(
                     TApplicationException.INVALID_MESSAGE_TYPE,
@@ -118,6 +121,10 @@ final class Calls {
             case "removeIf" -> removeIf(call, read(new KeyValue.removeIf_args(), in), caller);
             case "batch" -> batch(call, read(new KeyValue.batch_args(), in), caller);
             case "scan" -> scan(call, read(new KeyValue.scan_args(), in), caller);
+            case "putWithTtl" -> putWithTtl(call, read(new KeyValue.putWithTtl_args(), in), caller);
+            case "txn" -> txn(call, read(new KeyValue.txn_args(), in), caller);
+            case "awaitChange" -> awaitChange(call, read(new KeyValue.awaitChange_args(), in), caller, watchOwner);
+            case "watch" -> watch(call, read(new KeyValue.watch_args(), in), caller, watchOwner);
             case "leaders" -> leaders(call, caller);
             case PIPELINE -> CompletableFuture.completedFuture(Reply.result(call, new KeyValue.pipeline_result(), 0));
             default -> {
@@ -125,7 +132,7 @@ final class Calls {
                 throw new TApplicationException(
                         TApplicationException.UNKNOWN_METHOD,
                         "there is no method \"" + name
-                                + "\"; valid methods: get, put, remove, putIf, removeIf, batch, scan, leaders, pipeline");
+                                + "\"; valid methods: get, put, remove, putIf, removeIf, batch, scan, putWithTtl, txn, awaitChange, watch, leaders, pipeline");
             }
         };
     }
@@ -216,13 +223,6 @@ final class Calls {
                         .setRevision(swap.revision());
     }
 
-    private static long requireRevision(boolean given, long ifRevision) {
-        if (!given) {
-            throw new FlotillaException.InvalidRequest("ifRevision is missing");
-        }
-        return RequestLimits.checkedRevision(ifRevision);
-    }
-
     private CompletableFuture<Reply> batch(TMessage call, KeyValue.batch_args arguments, Caller caller) {
         List<Op> ops = requireNonNullElse(arguments.getOps(), List.of());
         KeyValue.batch_result result = new KeyValue.batch_result();
@@ -230,35 +230,15 @@ final class Calls {
                         caller,
                         ops.stream().allMatch(op -> op.getKind() == OpKind.GET) ? Role.READ : Role.WRITE,
                         () -> service.batch(RequestLimits.checkedBatch(
-                                ops.stream().map(Calls::toBatchOp).toList())))
+                                ops.stream().map(ThriftValues::toBatchOp).toList())))
                 .handle((results, thrown) -> Reply.result(
                         call,
                         thrown != null
                                 ? result.setFailure(toThriftException(Failure.ofWrite(thrown)))
-                                : result.setSuccess(
-                                        results.stream().map(Calls::toOpReply).toList()),
+                                : result.setSuccess(results.stream()
+                                        .map(ThriftValues::toOpReply)
+                                        .toList()),
                         0));
-    }
-
-    private static KvBatch.Op toBatchOp(Op op) {
-        byte[] key = requireKey(op.isSetKey(), op.getKey());
-        if (!op.isSetKind() || (op.getKind() != OpKind.PUT && op.isSetValue())) {
-            throw new FlotillaException.InvalidRequest("an operation needs a known kind, and only a put has a value");
-        }
-        return switch (op.getKind()) {
-            case PUT -> new KvBatch.Op(KvBatch.Kind.PUT, key, value(op.isSetValue(), op.getValue()));
-            case REMOVE -> new KvBatch.Op(KvBatch.Kind.DELETE, key);
-            case GET -> new KvBatch.Op(KvBatch.Kind.GET, key);
-        };
-    }
-
-    private static OpReply toOpReply(OpResult result) {
-        OpReply reply = new OpReply(result.value().revision());
-        byte[] value = result.value().value();
-        Failure failure = result.failure();
-        return failure != null
-                ? reply.setFailure(toThriftException(failure))
-                : value != null ? reply.setValue(value) : reply;
     }
 
     private CompletableFuture<Reply> scan(TMessage call, KeyValue.scan_args arguments, Caller caller) {
@@ -281,14 +261,73 @@ final class Calls {
                         0));
     }
 
-    private static Page toThriftPage(KvPage found) {
-        Page page = new Page(found.items().stream()
-                .map(item -> new Item()
-                        .setKey(item.key())
-                        .setValue(requireNonNull(item.value().value()))
-                        .setRevision(item.value().revision()))
-                .toList());
-        return found.more() ? page.setNextAfter(found.lastKey()) : page;
+    private CompletableFuture<Reply> putWithTtl(TMessage call, KeyValue.putWithTtl_args arguments, Caller caller) {
+        KeyValue.putWithTtl_result result = new KeyValue.putWithTtl_result();
+        long ifRevision = arguments.getIfRevision();
+        return startAuthorized(
+                        caller,
+                        Role.WRITE,
+                        () -> service.putWithTtl(
+                                requireKey(arguments.isSetKey(), arguments.getKey()),
+                                value(arguments.isSetValue(), arguments.getValue()),
+                                RequestLimits.checkedTtl(arguments.getTtlMs()),
+                                ifRevision == KvBatch.ANY_REVISION
+                                        ? ifRevision
+                                        : RequestLimits.checkedRevision(ifRevision)))
+                .handle((swap, thrown) -> {
+                    KeyValueException failure = failure(swap, thrown, ifRevision);
+                    return Reply.result(
+                            call, failure == null ? result.setSuccess(swap.revision()) : result.setFailure(failure), 0);
+                });
+    }
+
+    private CompletableFuture<Reply> txn(TMessage call, KeyValue.txn_args arguments, Caller caller) {
+        KeyValue.txn_result result = new KeyValue.txn_result();
+        return startAuthorized(caller, Role.READ, () -> {
+                    KvTxn txn = ThriftValues.toTxn(arguments);
+                    return startAuthorized(caller, Role.neededFor(txn.allOps()), () -> service.transact(txn));
+                })
+                .handle((done, thrown) -> thrown != null
+                        ? failed(call, result.setFailure(toThriftException(Failure.ofWrite(thrown))))
+                        : Reply.result(call, result.setSuccess(ThriftValues.toTxnReply(done)), 0));
+    }
+
+    private CompletableFuture<Reply> awaitChange(
+            TMessage call, KeyValue.awaitChange_args arguments, Caller caller, Consumer<Watch> watchOwner) {
+        KeyValue.awaitChange_result result = new KeyValue.awaitChange_result();
+        return startAuthorized(caller, Role.READ, () -> {
+                    if (arguments.getAfterRevision() < 0) {
+                        throw new FlotillaException.InvalidRequest(
+                                "afterRevision must be at least 0, not " + arguments.getAfterRevision());
+                    }
+                    Duration wait = RequestLimits.checkedWait(Duration.ofMillis(arguments.getWaitMs()));
+                    return KeyWait.start(
+                            service,
+                            watchOwner,
+                            requireKey(arguments.isSetKey(), arguments.getKey()),
+                            arguments.getAfterRevision(),
+                            wait);
+                })
+                .handle((found, thrown) -> thrown != null
+                        ? failed(call, result.setFailure(toThriftException(Failure.ofRead(thrown))))
+                        : Reply.result(call, result.setSuccess(value(found)), 0));
+    }
+
+    private CompletableFuture<Reply> watch(
+            TMessage call, KeyValue.watch_args arguments, Caller caller, Consumer<Watch> watchOwner) {
+        KeyValue.watch_result result = new KeyValue.watch_result();
+        return startAuthorized(caller, Role.READ, () -> {
+                    Duration wait = RequestLimits.checkedWait(Duration.ofMillis(arguments.getWaitMs()));
+                    String cursor = requireNonNullElse(arguments.getCursor(), "");
+                    Watch watch = service.watch(
+                            RequestLimits.checkedPrefix(requireNonNullElse(arguments.getPrefix(), new byte[0])),
+                            cursor.isEmpty() ? null : WatchCursor.parse(cursor));
+                    watchOwner.accept(watch);
+                    return cursor.isEmpty() ? watch.start() : watch.next(wait);
+                })
+                .handle((burst, thrown) -> thrown != null
+                        ? failed(call, result.setFailure(toThriftException(Failure.ofRead(thrown))))
+                        : Reply.result(call, result.setSuccess(ThriftValues.toEvents(burst)), 0));
     }
 
     private CompletableFuture<Reply> leaders(TMessage call, Caller caller) {
@@ -298,7 +337,8 @@ final class Calls {
                         call,
                         thrown != null
                                 ? result.setFailure(toThriftException(Failure.ofRead(thrown)))
-                                : result.setSuccess(new Leaders(routes.leaders(), routes.nodes())),
+                                : result.setSuccess(
+                                        new Leaders(routes.leaders(), routes.nodes()).setKeyTags(service.keyTags())),
                         0));
     }
 
@@ -315,38 +355,8 @@ final class Calls {
         }
     }
 
-    private static byte[] requireKey(boolean given, byte[] key) {
-        if (!given) {
-            throw new FlotillaException.InvalidRequest("the key is missing");
-        }
-        KvService.checkKey(key);
-        return key;
-    }
-
-    private static byte[] value(boolean given, byte[] value) {
-        if (!given) {
-            throw new FlotillaException.InvalidRequest("the value is missing (an empty value is allowed)");
-        }
-        if (value.length > KvCommand.MAX_VALUE_BYTES) {
-            throw new FlotillaException.InvalidRequest("a value of " + value.length + " bytes is too long; at most "
-                    + KvCommand.MAX_VALUE_BYTES + " are allowed");
-        }
-        return value;
-    }
-
-    private static Value value(KvValue found) {
-        Value value = new Value().setRevision(found.revision());
-        byte[] bytes = found.value();
-        return bytes == null ? value : value.setValue(bytes);
-    }
-
     private static Reply failed(TMessage call, TBase<?, ?> result) {
         return Reply.result(call, result, 0);
-    }
-
-    private static KeyValueException toThriftException(Failure failure) {
-        return new KeyValueException(Outcome.valueOf(failure.outcome().name()), failure.message())
-                .setRetryable(failure.isRetryable());
     }
 
     private static <T extends TBase<?, ?>> T read(T arguments, TProtocol in) throws TException {

@@ -1,9 +1,13 @@
 package io.flotilla.example.kv.rpc;
 
+import io.flotilla.example.kv.security.WatchGuard;
 import io.flotilla.example.kv.server.TimeoutHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * A client that has called {@code pipeline}: its calls run concurrently, and replies that are ready together share one
@@ -27,6 +31,10 @@ final class PipelinedConnection extends ChannelInboundHandlerAdapter {
     private int open;
 
     private int writing;
+
+    /** The open calls that wait for changes. They count against the node's limits on watchers instead. */
+    private final Set<WatchGuard> watches = new HashSet<>();
+
     private boolean flushing;
     private boolean ending;
 
@@ -39,7 +47,7 @@ final class PipelinedConnection extends ChannelInboundHandlerAdapter {
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
         open = 1;
-        write(ctx, first, 0);
+        write(ctx, first, () -> {});
     }
 
     @Override
@@ -51,26 +59,41 @@ final class PipelinedConnection extends ChannelInboundHandlerAdapter {
         if (FrameDecoder.isOneway(frame)) {
             return;
         }
-        int weight = CALL_BYTES + 3 * frame.length + (FrameDecoder.isPlainWrite(frame) ? 0 : READ_BYTES);
-        calls.pipelineBudget().addAndGet(-weight);
+        WatchGuard guard = new WatchGuard(ctx.channel(), calls.access(), null);
+        CompletableFuture<Reply> result = calls.handle(frame, calls.access().identify(null, ctx.channel()), guard);
+        Runnable release = reserve(frame, guard);
         open++;
         updateReadingAndTimeout(ctx);
-        calls.handle(frame, calls.access().identify(null, ctx.channel())).thenAccept(reply -> {
+        result.thenAccept(reply -> {
             if (ctx.executor().inEventLoop()) {
-                write(ctx, reply, weight);
+                write(ctx, reply, release);
             } else {
-                ctx.executor().execute(() -> write(ctx, reply, weight));
+                ctx.executor().execute(() -> write(ctx, reply, release));
             }
         });
     }
 
-    private void write(ChannelHandlerContext ctx, Reply reply, int weight) {
+    /** Accounts for an open call, and returns the task that undoes this. */
+    private Runnable reserve(byte[] frame, WatchGuard guard) {
+        if (guard.watch() != null) {
+            watches.add(guard);
+            return () -> {
+                watches.remove(guard);
+                guard.release();
+            };
+        }
+        int weight = CALL_BYTES + 3 * frame.length + (FrameDecoder.isPlainWrite(frame) ? 0 : READ_BYTES);
+        calls.pipelineBudget().addAndGet(-weight);
+        return () -> calls.pipelineBudget().addAndGet(weight);
+    }
+
+    private void write(ChannelHandlerContext ctx, Reply reply, Runnable release) {
         ending |= reply.last();
         if (writing++ == 0) {
             watch.markWriting();
         }
         ctx.write(reply.encodeFramed()).addListener(done -> {
-            calls.pipelineBudget().addAndGet(weight);
+            release.run();
             open--;
             if (--writing > 0) {
                 watch.markWriting();
@@ -98,16 +121,18 @@ final class PipelinedConnection extends ChannelInboundHandlerAdapter {
         } else if (writing == 0) {
             watch.markServing();
         }
+        int counted = open - watches.size();
         ctx.channel()
                 .config()
                 .setAutoRead(!ending
-                        && (open == 0
-                                || (open < MAX_OPEN_CALLS
+                        && (counted == 0
+                                || (counted < MAX_OPEN_CALLS
                                         && calls.pipelineBudget().get() > 0)));
     }
 
     private void end(ChannelHandlerContext ctx) {
         ending = true;
+        watches.forEach(WatchGuard::release);
         updateReadingAndTimeout(ctx);
     }
 

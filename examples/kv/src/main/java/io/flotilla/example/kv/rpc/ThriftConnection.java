@@ -1,11 +1,13 @@
 package io.flotilla.example.kv.rpc;
 
+import io.flotilla.example.kv.security.WatchGuard;
 import io.flotilla.example.kv.server.ClientConnection;
 import io.flotilla.example.kv.server.TimeoutHandler;
 import io.flotilla.example.kv.thrift.KeyValue;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
+import java.util.concurrent.CompletableFuture;
 import org.apache.thrift.TApplicationException;
 import org.apache.thrift.protocol.TMessage;
 import org.apache.thrift.protocol.TMessageType;
@@ -41,7 +43,13 @@ final class ThriftConnection extends ClientConnection {
             skipRequest(ctx); // the service has no oneway methods
             return;
         }
-        serve(ctx, calls.handle((byte[]) message, calls.access().identify(null, ctx.channel())), reply -> {
+        WatchGuard guard = new WatchGuard(ctx.channel(), calls.access(), null);
+        CompletableFuture<Reply> result =
+                calls.handle((byte[]) message, calls.access().identify(null, ctx.channel()), guard);
+        if (guard.watch() != null) {
+            markLongRequest(ctx, guard::release);
+        }
+        serve(ctx, result, reply -> {
             if (reply.last() || closesAfterNextResponse()) {
                 respondAndClose(ctx, reply.encodeFramed());
             } else if (reply.body() instanceof KeyValue.pipeline_result) {

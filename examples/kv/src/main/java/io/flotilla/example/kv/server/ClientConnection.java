@@ -5,12 +5,14 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
+import io.netty.handler.flow.FlowControlHandler;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A client connection that serves one request at a time: it reads the next request only after the previous response is
@@ -38,6 +40,9 @@ public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
 
     /** Whether the final response has been sent. Further input is discarded. */
     private boolean ending;
+
+    /** Ends the current request if it is a watch or a wait; otherwise null. */
+    private @Nullable Runnable endLongRequest;
 
     protected ClientConnection(TimeoutHandler watch) {
         this.watch = watch;
@@ -87,6 +92,29 @@ public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
                 ctx.executor().execute(() -> then.accept(value));
             }
         });
+    }
+
+    /**
+     * Marks the current request as one that may wait for long. {@code end} runs when its response is written, or when the
+     * client closes its side of the connection.
+     */
+    protected final void markLongRequest(ChannelHandlerContext ctx, Runnable end) {
+        endLongRequest = end;
+        ChannelHandlerContext queue = ctx.pipeline().context(FlowControlHandler.class);
+        if (queue != null) {
+            // Only a read notices that the client has gone. A further request stays in the queue.
+            ctx.executor().execute(queue::read);
+        }
+        if (inputEnded) {
+            finishLongRequest();
+        }
+    }
+
+    private void finishLongRequest() {
+        if (endLongRequest != null) {
+            endLongRequest.run();
+            endLongRequest = null;
+        }
     }
 
     /** True once {@link #respondAndClose} was called. */
@@ -167,6 +195,7 @@ public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
             onRequestTimeout(ctx);
         } else if (event instanceof ChannelInputShutdownEvent || event instanceof SslCloseCompletionEvent) {
             inputEnded = true;
+            finishLongRequest();
             if (ending) {
                 ctx.close();
             } else {
@@ -188,6 +217,7 @@ public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
 
     /** Reads the next request. Requests that a client sent before it shut down its output are still served. */
     private void startNextRequest(ChannelHandlerContext ctx) {
+        finishLongRequest();
         serving = false;
         watch.markIdle();
         readNext(ctx);

@@ -12,6 +12,7 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.io.IOException;
@@ -32,6 +33,8 @@ public final class Listener implements AutoCloseable {
 
     /** A client that got a response this recently may have sent another request, which is not read yet. */
     private static final long IDLE_GRACE_NS = 250_000_000;
+
+    private static final AttributeKey<Slot> SLOT = AttributeKey.valueOf(Listener.class, "slot");
 
     private final String protocol;
     private final int maxConnections;
@@ -210,12 +213,45 @@ public final class Listener implements AutoCloseable {
 
     private void accept(SocketChannel channel) {
         int count = connections.incrementAndGet();
-        channel.closeFuture().addListener(closed -> connections.decrementAndGet());
-        if (count > 2 * maxConnections) {
+        Slot slot = new Slot();
+        channel.attr(SLOT).set(slot);
+        channel.closeFuture().addListener(closed -> slot.release());
+        // Connections whose watches have ended can exceed the limit, and are idle.
+        if (count > 2 * maxConnections && !evictIdleConnection()) {
             channel.close(); // limits the connections that are open only to receive a rejection
             return;
         }
         initializer.initialize(channel.pipeline(), count > maxConnections && !evictIdleConnection());
         open.add(channel);
+    }
+
+    /**
+     * Stops counting a connection against the limit, until the returned task is run. The caller must apply a limit of its own.
+     * Call both on the connection's event loop.
+     */
+    public static Runnable exemptFromLimit(Channel channel) {
+        Slot slot = channel.attr(SLOT).get();
+        if (slot == null) {
+            return () -> {};
+        }
+        slot.release();
+        return slot::reclaim;
+    }
+
+    /** A connection's share of the limit. It is counted while every release has been reclaimed. */
+    private final class Slot {
+        private int releases;
+
+        void release() {
+            if (releases++ == 0) {
+                connections.decrementAndGet();
+            }
+        }
+
+        void reclaim() {
+            if (--releases == 0) {
+                connections.incrementAndGet();
+            }
+        }
     }
 }

@@ -21,11 +21,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * A backup of all groups. Big-endian: the magic "FKVB", u16 version, the cluster's name as in {@link DataOutputStream#writeUTF},
  * i32 number of groups; then each group in {@link SnapshotFormat}; then the CRC-32 of all bytes before it, as i32.
- * Read sequentially by one thread.
+ * Version 2 has the same layout, and means that the cluster uses key tags. Read sequentially by one thread.
  */
 public final class BackupFile implements AutoCloseable {
     private static final int MAGIC = 0x464B5642;
     private static final int VERSION = 1;
+    private static final int VERSION_WITH_TAGS = 2;
     private static final int BUFFER_BYTES = 64 << 10;
 
     private final CRC32 crc = new CRC32();
@@ -33,9 +34,11 @@ public final class BackupFile implements AutoCloseable {
     private final DataInputStream in;
     private final String deployment;
     private final int groups;
+    private final boolean keyTags;
 
     /** A summary of a backup. {@code highestIndex} bounds its revisions; {@code checksum} is hexadecimal. */
-    public record Summary(String deployment, int groups, long keys, long highestIndex, String checksum) {}
+    public record Summary(
+            String deployment, int groups, long keys, long highestIndex, String checksum, boolean keyTags) {}
 
     /** Reads the header from a stream, which {@link #close} closes. */
     public BackupFile(InputStream source) throws IOException, KvStoreException {
@@ -46,8 +49,9 @@ public final class BackupFile implements AutoCloseable {
                 throw new KvStoreException("it is not a flotilla-kv backup");
             }
             int version = in.readUnsignedShort();
-            if (version != VERSION) {
-                throw new KvStoreException("it has format " + version + ", but this release reads format " + VERSION);
+            keyTags = version == VERSION_WITH_TAGS;
+            if (version != VERSION && !keyTags) {
+                throw new KvStoreException("it has format " + version + ", but this release reads formats 1 and 2");
             }
             deployment = in.readUTF();
             groups = in.readInt();
@@ -62,12 +66,19 @@ public final class BackupFile implements AutoCloseable {
         SnapshotFormat.Writer writer =
                 new SnapshotFormat.Writer(new BufferedOutputStream(out, BUFFER_BYTES), appliedIndex);
         for (SnapshotFormat.Item item = reader.next(); item != null; item = reader.next()) {
-            writer.write(
-                    item.key(),
-                    item.value().revision(),
-                    requireNonNull(item.value().value()));
+            writer.write(item.key(), item.value());
         }
         writer.end();
+    }
+
+    /** Adds the keys of all groups to {@code target}. */
+    public void copyAll(Regrouping target) throws IOException, KvStoreException {
+        for (int group = 0; group < groups; group++) {
+            SnapshotFormat.Reader reader = new SnapshotFormat.Reader(in);
+            for (SnapshotFormat.Item item = reader.next(); item != null; item = reader.next()) {
+                target.add(new KvPage.Item(item.key(), item.value()));
+            }
+        }
     }
 
     /** Reads all groups and verifies every checksum. */
@@ -81,7 +92,7 @@ public final class BackupFile implements AutoCloseable {
                 keys++;
             }
         }
-        return new Summary(deployment, groups, keys, highestIndex, checksum());
+        return new Summary(deployment, groups, keys, highestIndex, checksum(), keyTags);
     }
 
     /** Verifies and returns the checksum that follows the last group. */
@@ -109,10 +120,10 @@ public final class BackupFile implements AutoCloseable {
         private SnapshotFormat.@Nullable Writer group;
 
         /** The caller keeps ownership of the stream. */
-        public Writer(OutputStream file, String deployment, int groups) throws IOException {
+        public Writer(OutputStream file, String deployment, int groups, boolean keyTags) throws IOException {
             out = new DataOutputStream(new BufferedOutputStream(new CheckedOutputStream(file, crc), BUFFER_BYTES));
             out.writeInt(MAGIC);
-            out.writeShort(VERSION);
+            out.writeShort(keyTags ? VERSION_WITH_TAGS : VERSION);
             out.writeUTF(deployment);
             out.writeInt(groups);
         }
@@ -123,11 +134,7 @@ public final class BackupFile implements AutoCloseable {
 
         public void write(KvPage page) throws IOException {
             for (KvPage.Item item : page.items()) {
-                requireNonNull(group)
-                        .write(
-                                item.key(),
-                                item.value().revision(),
-                                requireNonNull(item.value().value()));
+                requireNonNull(group).write(item.key(), item.value());
             }
         }
 

@@ -5,66 +5,144 @@ import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.Result;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Executes consecutive commands of one group, and collects their writes. Later commands see the earlier writes. */
+/**
+ * Executes consecutive commands of one group, or one timer, and then applies their writes atomically. Later commands see
+ * the earlier writes. If a command is malformed, nothing is applied.
+ */
 final class CommandRun {
     private final KvStore store;
     private final long groupId;
-    private final int generation;
+    private final Deadlines deadlines;
+    private final GroupRecord before;
     private final Map<DataKey, KvValue> writes = new HashMap<>();
+    private final List<Change> changes = new ArrayList<>();
 
-    CommandRun(KvStore store, long groupId, int generation) {
+    // The log index and group time of the current entry.
+    private long index;
+    private long timeMs;
+
+    CommandRun(KvStore store, long groupId, Deadlines deadlines) {
         this.store = store;
         this.groupId = groupId;
-        this.generation = generation;
+        this.deadlines = deadlines;
+        this.before = store.latestRecord(groupId);
     }
 
-    /** Returns the last write to each key; {@link KvValue#ABSENT} for a deletion. */
-    Map<DataKey, KvValue> execute(CommandBatch batch) throws KvStoreException {
+    /** Returns the group time of the last command. */
+    long apply(CommandBatch batch) throws KvStoreException {
         while (batch.next()) {
             Command entry = batch.command();
+            index = entry.index();
+            timeMs = entry.timeMs();
             if (KvBatch.isBatch(entry.buffer(), entry.offset(), entry.length())) {
-                batch.result(execute(KvBatch.decode(entry.copyBytes()), entry.index()));
+                batch.result(execute(KvBatch.decode(entry.copyBytes())));
+            } else if (KvTxn.isTxn(entry.buffer(), entry.offset(), entry.length())) {
+                batch.result(execute(KvTxn.decode(entry.copyBytes())));
             } else {
                 KvCommand command = KvCommand.decode(entry.buffer(), entry.offset(), entry.length());
                 byte[] value = command.value();
-                writes.put(keyOf(command.key()), value == null ? KvValue.ABSENT : new KvValue(value, entry.index()));
+                write(keyOf(command.key()), value == null ? KvValue.ABSENT : new KvValue(value, index));
                 batch.result(entry.length());
             }
         }
-        return writes;
+        commit(batch.lastIndex());
+        return timeMs;
     }
 
-    private Result execute(KvBatch batch, long index) throws KvStoreException {
+    /** Deletes a bounded number of expired keys. */
+    void expire(Command timer) throws KvStoreException {
+        timeMs = timer.timeMs();
+        for (byte[] indexKey : deadlines.pollExpired(timeMs)) {
+            byte[] key = ExpiryKey.keyOf(indexKey);
+            writes.put(keyOf(indexKey), KvValue.ABSENT);
+            writes.put(keyOf(key), KvValue.ABSENT);
+            changes.add(new Change(key, null, timer.index()));
+        }
+        commit(timer.index());
+        store.expiredKeys().add(changes.size());
+    }
+
+    private void commit(long lastIndex) throws KvStoreException {
+        long changedIndex = changes.isEmpty()
+                ? before.changedIndex()
+                : changes.get(changes.size() - 1).revision();
+        store.update(groupId, writes, new GroupRecord(before.generation(), lastIndex, timeMs, changedIndex));
+        store.history().ofReplica(groupId).append(before.appliedIndex(), new Changes(changes, lastIndex));
+    }
+
+    private Result execute(KvBatch batch) throws KvStoreException {
         if (batch.ifRevision() != KvBatch.ANY_REVISION) {
             long revision = read(keyOf(batch.ops().get(0).key())).revision();
             if (revision != batch.ifRevision()) {
                 return Result.of(revision);
             }
         }
-        Map<DataKey, KvValue> staged = new HashMap<>();
+        return execute(batch.ops(), batch.maxResultBytes(), KvBatch.APPLIED);
+    }
+
+    private Result execute(KvTxn txn) throws KvStoreException {
+        for (KvTxn.Comparison comparison : txn.comparisons()) {
+            if (read(keyOf(comparison.key())).revision() != comparison.revision()) {
+                return execute(txn.otherwise(), KvTxn.MAX_RESULT_BYTES, KvTxn.OTHERWISE_APPLIED);
+            }
+        }
+        return execute(txn.then(), KvTxn.MAX_RESULT_BYTES, KvBatch.APPLIED);
+    }
+
+    private Result execute(List<KvBatch.Op> ops, int maxResultBytes, long resultIfApplied) throws KvStoreException {
+        Map<DataKey, KvValue> staged = new LinkedHashMap<>();
         List<KvPage.Item> found = new ArrayList<>();
         long resultBytes = 0;
-        for (KvBatch.Op op : batch.ops()) {
+        for (KvBatch.Op op : ops) {
             DataKey key = keyOf(op.key());
-            if (op.kind() != KvBatch.Kind.GET) {
-                staged.put(key, op.kind() == KvBatch.Kind.PUT ? new KvValue(op.value(), index) : KvValue.ABSENT);
+            if (!op.isGet()) {
+                long deadlineMs = op.ttlMs() == 0 ? 0 : timeMs + op.ttlMs();
+                staged.put(
+                        key,
+                        op.kind() == KvBatch.Kind.PUT ? new KvValue(op.value(), index, deadlineMs) : KvValue.ABSENT);
                 continue;
             }
             KvValue own = staged.get(key);
-            KvPage.Item item = new KvPage.Item(new byte[0], own != null ? own : read(key));
+            KvPage.Item item = new KvPage.Item(new byte[0], (own != null ? own : read(key)).relativeTo(timeMs));
             found.add(item);
             resultBytes += item.bytes();
-            if (resultBytes > batch.maxResultBytes()) {
+            if (resultBytes > maxResultBytes) {
                 return Result.of(KvBatch.RESULT_TOO_LARGE);
             }
         }
-        writes.putAll(staged);
+        for (Map.Entry<DataKey, KvValue> each : staged.entrySet()) {
+            write(each.getKey(), each.getValue());
+        }
         return found.isEmpty()
-                ? Result.of(KvBatch.APPLIED)
-                : new Result(KvBatch.APPLIED, new KvPage(found, false).encode());
+                ? Result.of(resultIfApplied)
+                : new Result(resultIfApplied, new KvPage(found, false).encode());
+    }
+
+    /** Writes a key, updates the expiry index and records the change. A put in a group without TTLs needs no read. */
+    private void write(DataKey key, KvValue value) throws KvStoreException {
+        boolean deletes = value.value() == null;
+        if (deletes || !deadlines.isEmpty()) {
+            KvValue previous = read(key);
+            if (deletes && previous.value() == null) {
+                return;
+            }
+            if (previous.hasTtl()) {
+                writes.put(keyOf(ExpiryKey.of(previous.expiresMs(), key.key())), KvValue.ABSENT);
+            }
+        }
+        if (value.hasTtl()) {
+            byte[] indexKey = ExpiryKey.of(value.expiresMs(), key.key());
+            writes.put(keyOf(indexKey), ExpiryKey.ENTRY);
+            deadlines.onAdded(indexKey);
+        }
+        writes.put(key, value);
+        if (!key.isInternal()) {
+            changes.add(new Change(key.key(), value.value(), index));
+        }
     }
 
     private KvValue read(DataKey key) throws KvStoreException {
@@ -73,6 +151,6 @@ final class CommandRun {
     }
 
     private DataKey keyOf(byte[] key) {
-        return new DataKey(groupId, generation, key);
+        return new DataKey(groupId, before.generation(), key);
     }
 }

@@ -21,6 +21,14 @@ record DataKey(long groupId, int generation, byte[] key) implements Comparable<D
     static final int GENERATION_OFFSET = 8;
     static final int KEY_OFFSET = 12;
 
+    /** The longest key that LMDB accepts. */
+    static final int MAX_BYTES = 511;
+
+    /** Internal keys start with 0xFF. That is not valid UTF-8, so no client can access them. */
+    boolean isInternal() {
+        return key[0] == (byte) 0xFF;
+    }
+
     /** Encodes the key at offset 0, and returns its length. */
     int encode(MutableDirectBuffer buffer) {
         encodePrefix(buffer, groupId, generation);

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   command    u8 version, u8 type 3, i64 ifRevision, i32 maxResultBytes, then operations up to the end
- *   operation  u8 kind (0 put, 1 delete, 2 get), u16 key length, key, i32 value length, value
+ *   operation  u8 kind (0 put, 1 delete, 2 get, 3 put with TTL), u16 key length, key, i32 value length, value,
+ *              and for kind 3, which needs release 0.4, i64 TTL in ms
  * </pre>
  *
  * @param ifRevision the revision that the first operation's key must have: 0 for absent, or {@link #ANY_REVISION}
@@ -35,6 +36,7 @@ public record KvBatch(List<Op> ops, long ifRevision, int maxResultBytes) {
     private static final byte TYPE = 3;
     private static final int HEADER_BYTES = 14;
     private static final int OP_BYTES = 7;
+    private static final int PUT_WITH_TTL = 3;
 
     /** The kinds of operation. Their order is part of the log format. */
     public enum Kind {
@@ -43,15 +45,46 @@ public record KvBatch(List<Op> ops, long ifRevision, int maxResultBytes) {
         GET
     }
 
-    /** One operation. {@code value} is empty unless it is a put. */
+    /** One operation. {@code value} is empty unless it is a put, and {@code ttlMs} is 0 unless it is a put with a TTL. */
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
-    public record Op(Kind kind, byte[] key, byte[] value) {
+    public record Op(Kind kind, byte[] key, byte[] value, long ttlMs) {
         public Op {
             KvCommand.checkKey(key);
         }
 
         public Op(Kind kind, byte[] key) {
             this(kind, key, new byte[0]);
+        }
+
+        public Op(Kind kind, byte[] key, byte[] value) {
+            this(kind, key, value, 0);
+        }
+
+        public boolean isGet() {
+            return kind == Kind.GET;
+        }
+
+        int encodedBytes() {
+            return OP_BYTES + key.length + value.length + (ttlMs == 0 ? 0 : Long.BYTES);
+        }
+
+        @SuppressWarnings("EnumOrdinal") // the order of Kind is part of the log format
+        void encode(ByteBuffer out) {
+            out.put((byte) (ttlMs == 0 ? kind.ordinal() : PUT_WITH_TTL));
+            out.putChar((char) key.length).put(key).putInt(value.length).put(value);
+            if (ttlMs != 0) {
+                out.putLong(ttlMs);
+            }
+        }
+
+        @SuppressWarnings("EnumOrdinal") // as above
+        static Op decode(ByteBuffer in) {
+            int kind = in.get();
+            byte[] key = KvPage.readBytes(in, in.getChar());
+            byte[] value = KvPage.readBytes(in, in.getInt());
+            return kind == PUT_WITH_TTL
+                    ? new Op(Kind.PUT, key, value, in.getLong())
+                    : new Op(Kind.values()[kind], key, value);
         }
     }
 
@@ -62,11 +95,10 @@ public record KvBatch(List<Op> ops, long ifRevision, int maxResultBytes) {
     }
 
     /** Returns the bytes to propose. */
-    @SuppressWarnings("EnumOrdinal") // the order of Kind is part of the log format
     public byte[] encode() {
         int length = HEADER_BYTES;
         for (Op op : ops) {
-            length += OP_BYTES + op.key.length + op.value.length;
+            length += op.encodedBytes();
         }
         ByteBuffer out = ByteBuffer.allocate(length)
                 .put(VERSION)
@@ -74,8 +106,7 @@ public record KvBatch(List<Op> ops, long ifRevision, int maxResultBytes) {
                 .putLong(ifRevision)
                 .putInt(maxResultBytes);
         for (Op op : ops) {
-            out.put((byte) op.kind.ordinal()).putChar((char) op.key.length).put(op.key);
-            out.putInt(op.value.length).put(op.value);
+            op.encode(out);
         }
         return out.array();
     }
@@ -89,10 +120,10 @@ public record KvBatch(List<Op> ops, long ifRevision, int maxResultBytes) {
             ByteBuffer in = ByteBuffer.wrap(bytes).position(2);
             long ifRevision = in.getLong();
             int maxResultBytes = in.getInt();
-            Kind[] kinds = Kind.values();
+
             List<Op> ops = new ArrayList<>();
             while (in.hasRemaining()) {
-                ops.add(new Op(kinds[in.get()], KvPage.readBytes(in, in.getChar()), KvPage.readBytes(in, in.getInt())));
+                ops.add(Op.decode(in));
             }
             return new KvBatch(ops, ifRevision, maxResultBytes);
         } catch (BufferUnderflowException | IndexOutOfBoundsException | FlotillaException e) {

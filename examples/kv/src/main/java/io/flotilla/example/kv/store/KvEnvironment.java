@@ -128,13 +128,11 @@ final class KvEnvironment implements AutoCloseable {
 
     /** Stores a value, or deletes the key if the value is absent. */
     void put(Txn<DirectBuffer> txn, DirectBuffer key, KvValue value) {
-        byte[] bytes = value.value();
-        if (bytes == null) {
+        if (value.value() == null) {
             data.delete(txn, key);
             return;
         }
-        int length = StoredValue.VALUE_OFFSET + bytes.length;
-        StoredValue.encode(key, value.revision(), bytes, (MutableDirectBuffer) data.reserve(txn, key, length));
+        StoredValue.encode(key, value, (MutableDirectBuffer) data.reserve(txn, key, StoredValue.length(value)));
     }
 
     @Override

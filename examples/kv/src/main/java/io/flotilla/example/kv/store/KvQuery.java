@@ -25,23 +25,24 @@ public sealed interface KvQuery {
      * @param after exclusive; empty to start at the first key
      * @param before exclusive
      * @param limit the most items, at least 1
+     * @param wantsIndex whether the page must have its log index. Release 0.3 ignores this, and cannot read such a page
      */
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
-    record Scan(byte[] prefix, byte[] after, byte[] before, int limit) implements KvQuery {
+    record Scan(byte[] prefix, byte[] after, byte[] before, int limit, boolean wantsIndex) implements KvQuery {
         /**
          * Returns a scan that covers only clients' keys. These are UTF-8, so they sort before internal keys, which
          * start with 0xFF.
          */
         public static Scan of(byte[] prefix, byte[] after, int limit) {
-            return new Scan(prefix, after, new byte[] {(byte) 0xFF}, limit);
+            return new Scan(prefix, after, new byte[] {(byte) 0xFF}, limit, false);
         }
 
         public byte[] encode() {
-            ByteBuffer out = ByteBuffer.allocate(11 + prefix.length + after.length + before.length)
+            ByteBuffer out = ByteBuffer.allocate(12 + prefix.length + after.length + before.length)
                     .put((byte) 'S');
             List.of(prefix, after, before)
                     .forEach(key -> out.putChar((char) key.length).put(key));
-            return out.putInt(limit).array();
+            return out.putInt(limit).put((byte) (wantsIndex ? 1 : 0)).array();
         }
     }
 
@@ -77,7 +78,7 @@ public sealed interface KvQuery {
     /** Captures the group's current state. The result is a {@link KvView} that the caller must close. */
     record Freeze() implements KvQuery {}
 
-    /** Reads an encoded {@link Get}, {@link Gets} or {@link Scan}, and throws an unchecked exception for anything else. */
+    /** Reads an encoded query, and throws an unchecked exception for anything else. */
     static KvQuery decode(byte[] bytes) {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         return switch (in.get()) {
@@ -88,11 +89,18 @@ public sealed interface KvQuery {
                         KvPage.readBytes(in, in.getChar()),
                         KvPage.readBytes(in, in.getChar()),
                         KvPage.readBytes(in, in.getChar()),
-                        in.getInt());
+                        in.getInt(),
+                        in.hasRemaining() && in.get() == 1);
+            case 'A' -> new Applied();
             default -> throw new IllegalArgumentException("unknown query type " + bytes[0]);
         };
     }
 
     /** Reads the replica's applied index, as a {@link Long}. */
-    record Applied() implements KvQuery {}
+    record Applied() implements KvQuery {
+        /** Encodes the query for another node, which responds with an empty {@link KvPage} that has the index. */
+        public byte[] encode() {
+            return new byte[] {'A'};
+        }
+    }
 }

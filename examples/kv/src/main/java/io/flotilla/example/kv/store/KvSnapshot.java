@@ -37,15 +37,16 @@ public final class KvSnapshot {
         BufferedOutputStream buffered = new BufferedOutputStream(out, BUFFER_BYTES);
         try (Cursor<DirectBuffer> cursor = environment.data.openCursor(txn)) {
             SnapshotFormat.Writer writer = new SnapshotFormat.Writer(buffered, record.appliedIndex());
+            writer.writeClock(record);
             MutableDirectBuffer first = KvEnvironment.allocateDirect(DataKey.KEY_OFFSET);
             DataKey.encodePrefix(first, groupId, record.generation());
             boolean found = cursor.get(first, GetOp.MDB_SET_RANGE);
             while (found && belongsToSnapshot(cursor.key())) {
                 stop.throwIfStopped();
                 KvValue value = StoredValue.decode(cursor.key(), cursor.val());
-                byte[] bytes = value.value();
-                if (bytes != null) {
-                    writer.write(DataKey.keyOf(cursor.key()), value.revision(), bytes);
+                byte[] key = DataKey.keyOf(cursor.key());
+                if (!ExpiryKey.isIndexKey(key)) {
+                    writer.write(key, value);
                 }
                 found = cursor.next();
             }

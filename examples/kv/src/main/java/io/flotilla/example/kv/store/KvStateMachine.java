@@ -1,22 +1,25 @@
 package io.flotilla.example.kv.store;
 
 import io.flotilla.StateHash;
+import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.OnDiskStateMachine;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StorageFullException;
+import io.flotilla.statemachine.TimedStateMachine;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The state machine of one group, backed by the host's {@link KvStore}, which outlives it. Commands are {@link
- * KvCommand}s and {@link KvBatch}es; queries are {@link KvQuery}s.
+ * KvCommand}s, {@link KvBatch}es and {@link KvTxn}s; queries are {@link KvQuery}s.
  */
-public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot> {
+public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot>, TimedStateMachine {
     private final KvStore store;
     private final long groupId;
 
@@ -29,23 +32,72 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot> {
     /** Excludes updates during lookups of several keys, which must see each batch atomically. */
     private final Object updating = new Object();
 
+    private final Deadlines deadlines;
+    private volatile Timestamp last = new Timestamp(0, System.nanoTime());
     private volatile boolean closed;
+
+    /** The group time of an entry, and the local time at which it was applied. */
+    private record Timestamp(long timeMs, long appliedNs) {}
 
     public KvStateMachine(KvStore store, long groupId) {
         this.store = store;
         this.groupId = groupId;
+        this.deadlines = new Deadlines(store, groupId);
     }
 
     @Override
-    public long open(StopSignal stop) {
+    public long open(StopSignal stop) throws KvStoreException {
+        load();
         return store.appliedIndex(groupId);
+    }
+
+    private void load() throws KvStoreException {
+        GroupRecord record = store.latestRecord(groupId);
+        last = new Timestamp(record.timeMs(), System.nanoTime());
+        deadlines.load();
+        store.history().ofReplica(groupId).reset(record.changedIndex(), record.appliedIndex());
     }
 
     @Override
     public void update(CommandBatch batch) throws KvStoreException {
         synchronized (updating) {
-            store.update(groupId, batch);
+            last = new Timestamp(new CommandRun(store, groupId, deadlines).apply(batch), System.nanoTime());
         }
+    }
+
+    @Override
+    public void onTimer(Command timer) throws KvStoreException {
+        synchronized (updating) {
+            new CommandRun(store, groupId, deadlines).expire(timer);
+            last = new Timestamp(timer.timeMs(), System.nanoTime());
+        }
+    }
+
+    @Override
+    public long lastTimeMs() {
+        return last.timeMs;
+    }
+
+    @Override
+    public long nextDeadlineMs() {
+        return deadlines.nextMs();
+    }
+
+    /** A group stays compatible with release 0.3 until its first TTL or transaction. */
+    @Override
+    public boolean startsTimeAutomatically() {
+        return false;
+    }
+
+    /** Estimates the group time. An entry is applied after it got its timestamp, so the estimate does not run ahead. */
+    private long nowMs() {
+        Timestamp anchor = last;
+        return anchor.timeMs + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - anchor.appliedNs);
+    }
+
+    private KvValue get(byte[] key) throws KvStoreException {
+        KvValue value = store.get(groupId, key);
+        return value.hasTtl() ? value.relativeTo(nowMs()) : value;
     }
 
     @Override
@@ -76,22 +128,27 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot> {
         }
         if (query instanceof byte[] bytes) {
             KvQuery decoded = KvQuery.decode(bytes);
+            if (decoded instanceof KvQuery.Applied) {
+                return new KvPage(List.of(), false, store.appliedIndex(groupId)).encode();
+            }
             return decoded instanceof KvQuery.Get get
-                    ? new KvPage(List.of(new KvPage.Item(new byte[0], store.get(groupId, get.key()))), false).encode()
+                    ? new KvPage(List.of(new KvPage.Item(new byte[0], get(get.key()))), false).encode()
                     : lookup(decoded);
         }
         if (!(query instanceof KvQuery known)) {
             throw new IllegalArgumentException("the query must be a KvQuery, not " + query.getClass());
         }
         if (known instanceof KvQuery.Get get) {
-            return store.get(groupId, get.key());
+            return get(get.key());
         }
         if (known instanceof KvQuery.Gets gets) {
             return read(gets).encode();
         }
         if (known instanceof KvQuery.Scan scan) {
             synchronized (updating) {
-                return store.scan(groupId, scan).encode();
+                try (KvView view = store.liveView(groupId, nowMs())) {
+                    return view.scan(scan).encode();
+                }
             }
         }
         return known instanceof KvQuery.Freeze ? freeze() : store.appliedIndex(groupId);
@@ -102,7 +159,7 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot> {
         long bytes = 0;
         synchronized (updating) {
             for (byte[] key : gets.keys()) {
-                KvPage.Item item = new KvPage.Item(new byte[0], store.get(groupId, key));
+                KvPage.Item item = new KvPage.Item(new byte[0], get(key));
                 bytes += item.bytes();
                 if (bytes > gets.maxResultBytes()) {
                     return new KvPage(List.of(), true);
@@ -115,7 +172,7 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot> {
 
     private KvView freeze() throws KvStoreException {
         synchronized (updating) {
-            return store.freeze(groupId);
+            return store.freeze(groupId, nowMs());
         }
     }
 
@@ -144,11 +201,13 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot> {
     @Override
     public void recoverFromSnapshot(InputStream in, StopSignal stop) throws Exception {
         store.recover(groupId, in, stop);
+        load();
     }
 
     @Override
     public void close() {
         closed = true;
+        store.history().ofReplica(groupId).clear();
         prepared.forEach(store::release);
         prepared.clear();
     }

@@ -1,7 +1,6 @@
 package io.flotilla.example.kv.store;
 
 import io.flotilla.logdb.LmdbCompaction;
-import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StorageFullException;
 import java.io.IOException;
@@ -17,6 +16,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -48,8 +48,8 @@ public final class KvStore implements AutoCloseable {
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** LMDB needs off-heap keys, and only garbage collection frees such buffers, so each thread reuses one. */
-    private static final ThreadLocal<MutableDirectBuffer> LOOKUP_KEY = ThreadLocal.withInitial(
-            () -> KvEnvironment.allocateDirect(DataKey.KEY_OFFSET + KvCommand.MAX_KEY_BYTES + 1));
+    private static final ThreadLocal<MutableDirectBuffer> LOOKUP_KEY =
+            ThreadLocal.withInitial(() -> KvEnvironment.allocateDirect(DataKey.MAX_BYTES));
 
     private final KvEnvironment environment;
     private final Map<Long, GroupRecord> groups = new ConcurrentHashMap<>();
@@ -71,6 +71,8 @@ public final class KvStore implements AutoCloseable {
 
     private final PageFaults faults = new PageFaults(Path.of("/proc/self/stat"));
     private final LayerFlusher flusher;
+    private final ChangeHistory history = new ChangeHistory();
+    private final LongAdder expiredKeys = new LongAdder();
     private volatile @Nullable Throwable failure;
     /** Whether the last write failed for lack of space. */
     private volatile boolean full;
@@ -113,25 +115,38 @@ public final class KvStore implements AutoCloseable {
 
     /** Log index of the last command of a group that this store holds, in memory or on disk; 0 when there is none. */
     public long appliedIndex(long groupId) {
-        Layers now = layers;
-        Long pending = now.active().appliedByGroup().get(groupId);
-        if (pending == null && now.writing() != null) {
-            pending = now.writing().appliedByGroup().get(groupId);
-        }
-        return pending != null ? pending : getOrCreateRecord(groupId).appliedIndex();
+        return latestRecord(groupId).appliedIndex();
     }
 
-    /** Applies a batch of commands atomically. If one is malformed, none is applied. */
-    void update(long groupId, CommandBatch batch) throws KvStoreException {
+    /** The record of a group, including its pending writes. */
+    GroupRecord latestRecord(long groupId) {
+        Layers now = layers;
+        GroupRecord pending = now.active().records().get(groupId);
+        if (pending == null && now.writing() != null) {
+            pending = now.writing().records().get(groupId);
+        }
+        return pending != null ? pending : getOrCreateRecord(groupId);
+    }
+
+    /** The recent changes of all groups. */
+    public ChangeHistory history() {
+        return history;
+    }
+
+    /** The number of keys that this store's replicas have deleted at the end of their TTL, since it was opened. */
+    public LongAdder expiredKeys() {
+        return expiredKeys;
+    }
+
+    /** Applies writes atomically with the group's new record. {@link KvValue#ABSENT} deletes a key. */
+    void update(long groupId, Map<DataKey, KvValue> writes, GroupRecord record) throws KvStoreException {
         requireUsable();
         awaitCapacity();
-        Map<DataKey, KvValue> writes =
-                new CommandRun(this, groupId, getOrCreateRecord(groupId).generation()).execute(batch);
         rotating.readLock().lock();
         try {
             PendingLayer active = layers.active();
             writes.forEach(active::put);
-            active.setAppliedIndex(groupId, batch.lastIndex());
+            active.setRecord(groupId, record);
         } finally {
             rotating.readLock().unlock();
         }
@@ -223,17 +238,21 @@ public final class KvStore implements AutoCloseable {
      * during the call.
      */
     public KvView freeze(long groupId) throws KvStoreException {
-        return view(groupId, TreeMap::new);
+        return freeze(groupId, latestRecord(groupId).timeMs());
     }
 
-    /** Reads a page of a group. No update of the group may run during the call. */
-    KvPage scan(long groupId, KvQuery.Scan scan) throws KvStoreException {
-        try (KvView view = view(groupId, UnaryOperator.identity())) {
-            return view.scan(scan);
-        }
+    /** As {@link #freeze(long)}, with remaining TTLs counted from the group time {@code nowMs}. */
+    KvView freeze(long groupId, long nowMs) throws KvStoreException {
+        return view(groupId, nowMs, TreeMap::new);
     }
 
-    private KvView view(long groupId, UnaryOperator<NavigableMap<DataKey, KvValue>> capture) throws KvStoreException {
+    /** As {@link #freeze(long, long)}, without copying pending writes. No update of the group may run until it is closed. */
+    KvView liveView(long groupId, long nowMs) throws KvStoreException {
+        return view(groupId, nowMs, UnaryOperator.identity());
+    }
+
+    private KvView view(long groupId, long nowMs, UnaryOperator<NavigableMap<DataKey, KvValue>> capture)
+            throws KvStoreException {
         while (true) {
             int generation = getOrCreateRecord(groupId).generation();
             // The layers are read first, so any layer that was flushed before is visible in the transaction.
@@ -248,6 +267,7 @@ public final class KvStore implements AutoCloseable {
                     whileOpen(KvEnvironment::beginRead),
                     groupId,
                     new GroupRecord(generation, appliedIndex(groupId)),
+                    nowMs,
                     pending);
             if (getOrCreateRecord(groupId).generation() == generation) {
                 return view;
@@ -454,25 +474,20 @@ public final class KvStore implements AutoCloseable {
         } finally {
             closing.readLock().unlock();
         }
-        layer.appliedByGroup()
-                .forEach((groupId, applied) ->
-                        groups.computeIfPresent(groupId, (id, r) -> new GroupRecord(r.generation(), applied)));
+        groups.putAll(layer.records());
         layers = new Layers(layers.active(), null);
         full = false;
     }
 
     private void commit(PendingLayer layer) {
-        MutableDirectBuffer key = KvEnvironment.allocateDirect(DataKey.KEY_OFFSET + KvCommand.MAX_KEY_BYTES);
+        MutableDirectBuffer key = KvEnvironment.allocateDirect(DataKey.MAX_BYTES);
         UnsafeBuffer keyView = new UnsafeBuffer(0, 0);
         try (Txn<DirectBuffer> txn = environment.beginWrite()) {
             for (Map.Entry<DataKey, KvValue> entry : layer.writes().entrySet()) {
                 keyView.wrap(key, 0, entry.getKey().encode(key));
                 environment.put(txn, keyView, entry.getValue());
             }
-            for (Map.Entry<Long, Long> entry : layer.appliedByGroup().entrySet()) {
-                GroupRecord previous = getOrCreateRecord(entry.getKey());
-                writeRecord(environment, txn, entry.getKey(), new GroupRecord(previous.generation(), entry.getValue()));
-            }
+            layer.records().forEach((groupId, record) -> writeRecord(environment, txn, groupId, record));
             txn.commit();
         }
     }
@@ -491,8 +506,9 @@ public final class KvStore implements AutoCloseable {
     static void writeRecord(KvEnvironment environment, Txn<DirectBuffer> txn, long groupId, GroupRecord record) {
         MutableDirectBuffer key = KvEnvironment.allocateDirect(Long.BYTES);
         key.putLong(0, groupId, ByteOrder.BIG_ENDIAN);
-        MutableDirectBuffer value = KvEnvironment.allocateDirect(GroupRecord.LENGTH);
-        record.encode(value);
+        byte[] bytes = record.encode();
+        MutableDirectBuffer value = KvEnvironment.allocateDirect(bytes.length);
+        value.putBytes(0, bytes);
         environment.groups.put(txn, key, value);
     }
 

@@ -8,14 +8,33 @@ import org.jspecify.annotations.Nullable;
  *
  * @param value null if the key is absent; must not be modified
  * @param revision log index of the last write; 0 if the key is absent
+ * @param expiresMs when the key expires, or 0 for never. The store counts in group time. Query results and backups count
+ *     from the time of the read, so there it is the remaining time
  */
 @SuppressWarnings("ArrayRecordComponent") // equality by content is defined below
-public record KvValue(byte @Nullable [] value, long revision) {
+public record KvValue(byte @Nullable [] value, long revision, long expiresMs) {
     public static final KvValue ABSENT = new KvValue(null, 0);
+
+    /** Creates a value without a TTL. */
+    public KvValue(byte @Nullable [] value, long revision) {
+        this(value, revision, 0);
+    }
+
+    public boolean hasTtl() {
+        return expiresMs != 0;
+    }
+
+    /** Counts the expiry from a group time. A key that is overdue but not deleted yet has 1 ms left. */
+    KvValue relativeTo(long nowMs) {
+        return hasTtl() ? new KvValue(value, revision, Math.max(1, expiresMs - nowMs)) : this;
+    }
 
     @Override
     public boolean equals(@Nullable Object other) {
-        return other instanceof KvValue v && v.revision == revision && Arrays.equals(v.value, value);
+        return other instanceof KvValue v
+                && v.revision == revision
+                && v.expiresMs == expiresMs
+                && Arrays.equals(v.value, value);
     }
 
     @Override

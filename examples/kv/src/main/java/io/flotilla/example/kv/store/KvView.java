@@ -29,6 +29,9 @@ public final class KvView implements AutoCloseable {
     private final Txn<DirectBuffer> txn;
     private final long groupId;
     private final GroupRecord record;
+
+    /** The group time from which scans count the remaining TTLs. */
+    private final long nowMs;
     /** The layers of unflushed writes, newest first. */
     private final List<NavigableMap<DataKey, KvValue>> pending;
 
@@ -39,11 +42,13 @@ public final class KvView implements AutoCloseable {
             Txn<DirectBuffer> txn,
             long groupId,
             GroupRecord record,
+            long nowMs,
             List<NavigableMap<DataKey, KvValue>> pending) {
         this.store = store;
         this.txn = txn;
         this.groupId = groupId;
         this.record = record;
+        this.nowMs = nowMs;
         this.pending = pending;
     }
 
@@ -70,9 +75,10 @@ public final class KvView implements AutoCloseable {
             }
             bytes[0] += item.bytes();
             more[0] = items.size() >= scan.limit() || (bytes[0] > KvPage.MAX_BYTES && !items.isEmpty());
-            return !more[0] && items.add(item);
+            return !more[0]
+                    && items.add(new KvPage.Item(item.key(), item.value().relativeTo(nowMs)));
         });
-        return new KvPage(items, more[0]);
+        return new KvPage(items, more[0], scan.wantsIndex() ? appliedIndex() : KvPage.NO_INDEX);
     }
 
     /** Returns the SHA-256 of all keys, revisions and values. Reading them verifies their checksums. */
@@ -88,7 +94,8 @@ public final class KvView implements AutoCloseable {
         return digest.digest();
     }
 
-    private synchronized void visit(byte[] first, Visitor visitor) throws KvStoreException {
+    /** Visits the stored items from the key {@code first} on. */
+    synchronized void visit(byte[] first, Visitor visitor) throws KvStoreException {
         if (closed) {
             throw new KvStoreException("the view of group " + groupId + " is closed");
         }

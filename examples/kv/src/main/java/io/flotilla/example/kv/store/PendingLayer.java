@@ -18,7 +18,7 @@ final class PendingLayer {
     /** The last write to each key; {@link KvValue#ABSENT} for a deletion. */
     private final NavigableMap<DataKey, KvValue> writes = new ConcurrentSkipListMap<>();
 
-    private final Map<Long, Long> appliedByGroup = new ConcurrentHashMap<>();
+    private final Map<Long, GroupRecord> records = new ConcurrentHashMap<>();
     private final AtomicLong sizeBytes = new AtomicLong();
 
     void put(DataKey key, KvValue value) {
@@ -27,8 +27,8 @@ final class PendingLayer {
         sizeBytes.addAndGet(key.key().length + (bytes == null ? 0 : bytes.length) + (long) ENTRY_OVERHEAD_BYTES);
     }
 
-    void setAppliedIndex(long groupId, long index) {
-        appliedByGroup.put(groupId, index);
+    void setRecord(long groupId, GroupRecord record) {
+        records.put(groupId, record);
     }
 
     /** The last write to a key, {@link KvValue#ABSENT} for a deletion, null if there was none. */
@@ -41,8 +41,8 @@ final class PendingLayer {
         return writes;
     }
 
-    Map<Long, Long> appliedByGroup() {
-        return appliedByGroup;
+    Map<Long, GroupRecord> records() {
+        return records;
     }
 
     /** Returns the bytes added to this layer, including overwritten values. */
@@ -51,7 +51,7 @@ final class PendingLayer {
     }
 
     boolean isEmpty() {
-        return appliedByGroup.isEmpty();
+        return records.isEmpty();
     }
 
     /** A live, ordered view of the writes to one generation of a group. */

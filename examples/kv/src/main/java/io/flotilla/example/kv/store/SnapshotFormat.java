@@ -1,5 +1,7 @@
 package io.flotilla.example.kv.store;
 
+import static java.util.Objects.requireNonNull;
+
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
@@ -16,14 +18,20 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   header   magic "FKVS", version u16, reserved u16, applied index i64
- *   record   key length i32 (1..480), key, revision i64, value length i32, value         any number of them, in key order
+ *   record   key length i32 (1..480), key, revision i64, value length i32, value         any number of them
+ *   deadline -2 as i32, group time i64                                                  before a record that has a TTL
+ *   clock    -3 as i32, group time i64, changed index i64                               first, if group time is in use
  *   end      -1 as i32, number of records i64, CRC32C of all bytes before it i32
  * </pre>
+ *
+ * Release 0.3 refuses a stream with a deadline or a clock. A backup has no clock, so its deadlines are remaining times.
  */
 final class SnapshotFormat {
     private static final int MAGIC = 0x464B5653;
     private static final int VERSION = 1;
     private static final int END = -1;
+    private static final int DEADLINE = -2;
+    private static final int CLOCK = -3;
 
     /** Limit on the value size that a reader allocates. No log entry is larger. */
     private static final int MAX_VALUE_BYTES = 1 << 20;
@@ -42,6 +50,23 @@ final class SnapshotFormat {
             out.writeShort(VERSION);
             out.writeShort(0);
             out.writeLong(appliedIndex);
+        }
+
+        /** Call before the first record. */
+        void writeClock(GroupRecord record) throws IOException {
+            if (record.timeMs() != 0) {
+                out.writeInt(CLOCK);
+                out.writeLong(record.timeMs());
+                out.writeLong(record.changedIndex());
+            }
+        }
+
+        void write(byte[] key, KvValue value) throws IOException {
+            if (value.hasTtl()) {
+                out.writeInt(DEADLINE);
+                out.writeLong(value.expiresMs());
+            }
+            write(key, value.revision(), requireNonNull(value.value()));
         }
 
         void write(byte[] key, long revision, byte[] value) throws IOException {
@@ -69,6 +94,8 @@ final class SnapshotFormat {
         private final CRC32C checksum = new CRC32C();
         private final DataInputStream in;
         private final long appliedIndex;
+        private long timeMs;
+        private long changedIndex;
         private long count;
 
         Reader(InputStream below) throws IOException, KvStoreException {
@@ -82,6 +109,7 @@ final class SnapshotFormat {
                         "begins with " + Integer.toHexString(magic) + " version " + version + "; expected "
                                 + Integer.toHexString(MAGIC) + " version " + VERSION);
                 appliedIndex = in.readLong();
+                changedIndex = appliedIndex;
                 require(appliedIndex >= 0, "has the invalid applied index " + appliedIndex);
             } catch (EOFException e) {
                 throw truncated(e);
@@ -92,14 +120,30 @@ final class SnapshotFormat {
             return appliedIndex;
         }
 
+        /** Returns the record of the snapshot's state. Call after {@link #next}. */
+        GroupRecord record(int generation) {
+            return new GroupRecord(generation, appliedIndex, timeMs, changedIndex);
+        }
+
         /** Returns the next item, or null after verifying the end of the stream. */
         @Nullable
         Item next() throws IOException, KvStoreException {
             try {
                 int keyLength = in.readInt();
+                if (keyLength == CLOCK && count == 0) {
+                    timeMs = in.readLong();
+                    changedIndex = in.readLong();
+                    keyLength = in.readInt();
+                }
                 if (keyLength == END) {
                     checkEnd();
                     return null;
+                }
+                long deadlineMs = 0;
+                if (keyLength == DEADLINE) {
+                    deadlineMs = in.readLong();
+                    require(deadlineMs > 0, "holds the deadline " + deadlineMs);
+                    keyLength = in.readInt();
                 }
                 require(
                         keyLength >= 1 && keyLength <= KvCommand.MAX_KEY_BYTES,
@@ -107,6 +151,7 @@ final class SnapshotFormat {
                 byte[] key = new byte[keyLength];
                 in.readFully(key);
                 long revision = in.readLong();
+                require(revision >= 0, "holds the revision " + revision);
                 int valueLength = in.readInt();
                 require(
                         valueLength >= 0 && valueLength <= MAX_VALUE_BYTES,
@@ -114,7 +159,7 @@ final class SnapshotFormat {
                 byte[] value = new byte[valueLength];
                 in.readFully(value);
                 count++;
-                return new Item(key, new KvValue(value, revision));
+                return new Item(key, new KvValue(value, revision, deadlineMs));
             } catch (EOFException e) {
                 throw truncated(e);
             }

@@ -47,7 +47,7 @@ final class SnapshotRecovery {
             while (more) {
                 more = copyBatch(reader, generation, stop);
             }
-            return switchTo(new GroupRecord(generation, reader.appliedIndex()));
+            return switchTo(reader.record(generation));
         } catch (Exception e) {
             cleanUpAfterFailure(e, generation);
             throw e;
@@ -104,7 +104,7 @@ final class SnapshotRecovery {
 
     /** Copies items in one transaction. Returns false at the end of the stream. */
     private boolean copyBatch(SnapshotFormat.Reader reader, int generation, StopSignal stop) throws Exception {
-        MutableDirectBuffer key = KvEnvironment.allocateDirect(DataKey.KEY_OFFSET + KvCommand.MAX_KEY_BYTES);
+        MutableDirectBuffer key = KvEnvironment.allocateDirect(DataKey.MAX_BYTES);
         long copiedBytes = 0;
         try (Txn<DirectBuffer> txn = environment.beginWrite()) {
             while (copiedBytes < TRANSACTION_BYTES) {
@@ -116,6 +116,11 @@ final class SnapshotRecovery {
                 }
                 int length = new DataKey(groupId, generation, item.key()).encode(key);
                 environment.put(txn, new UnsafeBuffer(key, 0, length), item.value());
+                if (item.value().hasTtl()) {
+                    DataKey entry = new DataKey(
+                            groupId, generation, ExpiryKey.of(item.value().expiresMs(), item.key()));
+                    environment.put(txn, new UnsafeBuffer(key, 0, entry.encode(key)), ExpiryKey.ENTRY);
+                }
                 byte[] value = item.value().value();
                 copiedBytes += length + (value == null ? 0 : value.length);
             }

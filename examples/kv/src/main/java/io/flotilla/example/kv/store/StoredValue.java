@@ -1,5 +1,8 @@
 package io.flotilla.example.kv.store;
 
+import static java.util.Objects.requireNonNull;
+
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
@@ -14,13 +17,33 @@ import org.agrona.MutableDirectBuffer;
  *   revision  CRC32C of encoded key, revision and value  value ...
  * </pre>
  *
- * <p>The checksum covers the key, so that a misplaced page is detected too.
+ * <p>The checksum covers the key, so that a misplaced page is detected too. A value with a TTL has its revision
+ * negated, and begins with its deadline as i64.
  */
 final class StoredValue {
     static final int CHECKSUM_OFFSET = 8;
     static final int VALUE_OFFSET = 12;
 
     private StoredValue() {}
+
+    static int length(KvValue value) {
+        return VALUE_OFFSET + (value.hasTtl() ? Long.BYTES : 0) + requireNonNull(value.value()).length;
+    }
+
+    /** Writes the {@link #length} bytes of a value that is not absent. */
+    static void encode(DirectBuffer key, KvValue value, MutableDirectBuffer place) {
+        byte[] bytes = requireNonNull(value.value());
+        if (value.hasTtl()) {
+            ByteBuffer body = ByteBuffer.allocate(Long.BYTES + bytes.length);
+            encode(
+                    key,
+                    -value.revision(),
+                    body.putLong(value.expiresMs()).put(bytes).array(),
+                    place);
+        } else {
+            encode(key, value.revision(), bytes, place);
+        }
+    }
 
     /** Writes a value of {@code VALUE_OFFSET + bytes.length} bytes. */
     static void encode(DirectBuffer key, long revision, byte[] bytes, MutableDirectBuffer place) {
@@ -49,7 +72,12 @@ final class StoredValue {
                     key,
                     "has the checksum " + Integer.toHexString(found) + ", expected " + Integer.toHexString(expected));
         }
-        return new KvValue(bytes, revision);
+        return revision >= 0
+                ? new KvValue(bytes, revision)
+                : new KvValue(
+                        Arrays.copyOfRange(bytes, Long.BYTES, length),
+                        -revision,
+                        ByteBuffer.wrap(bytes).getLong());
     }
 
     private static int checksum(DirectBuffer key, long revision, byte[] bytes) {

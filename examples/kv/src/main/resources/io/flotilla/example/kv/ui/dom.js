@@ -16,18 +16,20 @@ export function notify(text) {
   byId('notice').hidden = !text;
 }
 
-/** Returns the body of a successful response, or throws an error with its HTTP status. */
-async function send(method, path, parameters = {}) {
+/** Returns a successful response, or throws an error with its HTTP status. */
+export async function request(method, path, parameters, signal) {
   const token = sessionStorage.getItem('token');
   const response = await fetch(`${path}?${new URLSearchParams(parameters)}`, {
     method,
     headers: token ? { Authorization: `Bearer ${token}` } : {},
-    signal: AbortSignal.timeout(20000),
+    signal,
   });
-  const body = await response.json();
-  if (!response.ok) throw Object.assign(new Error(body.msg), { status: response.status });
-  return body;
+  if (!response.ok) throw Object.assign(new Error((await response.json()).msg), { status: response.status });
+  return response;
 }
+
+const send = async (method, path, parameters = {}) =>
+  (await request(method, path, parameters, AbortSignal.timeout(20000))).json();
 
 /** Returns the result of a request, or throws an error with its HTTP status. */
 export const call = async (method, path, parameters) => (await send(method, path, parameters)).result;

@@ -54,7 +54,7 @@ class KilledReaderTest {
     private static void rewrite(KvStore store, int first, int last) throws Exception {
         for (int i = first; i <= last; i++) {
             KvCommand put = KvCommand.put(new byte[] {1}, new byte[VALUE_BYTES - 100_000]);
-            store.update(1, new CommandList(i, List.of(put.encode())));
+            new KvStateMachine(store, 1).update(new CommandList(i, List.of(put.encode())));
             store.sync();
         }
     }

@@ -136,9 +136,8 @@ class KvFullDiskTest {
         for (int i = first; i <= last; i++) {
             byte[] value = new byte[VALUE_BYTES];
             value[0] = (byte) i;
-            store.update(
-                    1,
-                    new CommandList(
+            new KvStateMachine(store, 1)
+                    .update(new CommandList(
                             i,
                             List.of(KvCommand.put(new byte[] {(byte) i}, value).encode())));
         }

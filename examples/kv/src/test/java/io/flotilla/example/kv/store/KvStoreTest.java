@@ -129,7 +129,7 @@ class KvStoreTest {
             byte[] good = KvCommand.put("a".getBytes(UTF_8), new byte[] {1}).encode();
             CommandList batch = new CommandList(1, List.of(good, new byte[] {1, 9, 1, 0, 'a'}));
 
-            assertThatThrownBy(() -> store.update(1, batch))
+            assertThatThrownBy(() -> new KvStateMachine(store, 1).update(batch))
                     .isInstanceOf(KvStoreException.class)
                     .hasMessageContaining("type 9");
             assertThat(get(store, 1, "a")).isEqualTo(KvValue.ABSENT);
@@ -300,7 +300,7 @@ class KvStoreTest {
             for (int i = 0; i < keys; i++) {
                 large[i] = 1;
                 byte[] command = KvCommand.put(("k" + i).getBytes(UTF_8), large).encode();
-                source.update(1, new CommandList(i + 1, List.of(command)));
+                new KvStateMachine(source, 1).update(new CommandList(i + 1, List.of(command)));
             }
             stream = save(source, 1);
         }
@@ -389,7 +389,7 @@ class KvStoreTest {
             throws KvStoreException {
         byte[] bytes = key.getBytes(UTF_8);
         KvCommand command = value == null ? KvCommand.delete(bytes) : KvCommand.put(bytes, value.getBytes(UTF_8));
-        store.update(groupId, new CommandList(index, List.of(command.encode())));
+        new KvStateMachine(store, groupId).update(new CommandList(index, List.of(command.encode())));
     }
 
     private static KvValue get(KvStore store, long groupId, String key) throws KvStoreException {

@@ -13,6 +13,7 @@ public class Item implements org.apache.thrift.TBase<Item, Item._Fields>, java.i
   private static final org.apache.thrift.protocol.TField KEY_FIELD_DESC = new org.apache.thrift.protocol.TField("key", org.apache.thrift.protocol.TType.STRING, (short)1);
   private static final org.apache.thrift.protocol.TField VALUE_FIELD_DESC = new org.apache.thrift.protocol.TField("value", org.apache.thrift.protocol.TType.STRING, (short)2);
   private static final org.apache.thrift.protocol.TField REVISION_FIELD_DESC = new org.apache.thrift.protocol.TField("revision", org.apache.thrift.protocol.TType.I64, (short)3);
+  private static final org.apache.thrift.protocol.TField TTL_MS_FIELD_DESC = new org.apache.thrift.protocol.TField("ttlMs", org.apache.thrift.protocol.TType.I64, (short)4);
 
   private static final org.apache.thrift.scheme.SchemeFactory STANDARD_SCHEME_FACTORY = new ItemStandardSchemeFactory();
   private static final org.apache.thrift.scheme.SchemeFactory TUPLE_SCHEME_FACTORY = new ItemTupleSchemeFactory();
@@ -20,12 +21,20 @@ public class Item implements org.apache.thrift.TBase<Item, Item._Fields>, java.i
   public @org.apache.thrift.annotation.Nullable java.nio.ByteBuffer key; // required
   public @org.apache.thrift.annotation.Nullable java.nio.ByteBuffer value; // required
   public long revision; // required
+  /**
+   * The time until the key expires, if it has a TTL.
+   */
+  public long ttlMs; // optional
 
   /** The set of fields this struct contains, along with convenience methods for finding and manipulating them. */
   public enum _Fields implements org.apache.thrift.TFieldIdEnum {
     KEY((short)1, "key"),
     VALUE((short)2, "value"),
-    REVISION((short)3, "revision");
+    REVISION((short)3, "revision"),
+    /**
+     * The time until the key expires, if it has a TTL.
+     */
+    TTL_MS((short)4, "ttlMs");
 
     private static final java.util.Map<java.lang.String, _Fields> byName = new java.util.HashMap<java.lang.String, _Fields>();
 
@@ -47,6 +56,8 @@ public class Item implements org.apache.thrift.TBase<Item, Item._Fields>, java.i
           return VALUE;
         case 3: // REVISION
           return REVISION;
+        case 4: // TTL_MS
+          return TTL_MS;
         default:
           return null;
       }
@@ -91,7 +102,9 @@ public class Item implements org.apache.thrift.TBase<Item, Item._Fields>, java.i
 
   // isset id assignments
   private static final int __REVISION_ISSET_ID = 0;
+  private static final int __TTLMS_ISSET_ID = 1;
   private byte __isset_bitfield = 0;
+  private static final _Fields optionals[] = {_Fields.TTL_MS};
   public static final java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> metaDataMap;
   static {
     java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> tmpMap = new java.util.EnumMap<_Fields, org.apache.thrift.meta_data.FieldMetaData>(_Fields.class);
@@ -100,6 +113,8 @@ public class Item implements org.apache.thrift.TBase<Item, Item._Fields>, java.i
     tmpMap.put(_Fields.VALUE, new org.apache.thrift.meta_data.FieldMetaData("value", org.apache.thrift.TFieldRequirementType.DEFAULT, 
         new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.STRING        , true)));
     tmpMap.put(_Fields.REVISION, new org.apache.thrift.meta_data.FieldMetaData("revision", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+        new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.I64)));
+    tmpMap.put(_Fields.TTL_MS, new org.apache.thrift.meta_data.FieldMetaData("ttlMs", org.apache.thrift.TFieldRequirementType.OPTIONAL, 
         new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.I64)));
     metaDataMap = java.util.Collections.unmodifiableMap(tmpMap);
     org.apache.thrift.meta_data.FieldMetaData.addStructMetaDataMap(Item.class, metaDataMap);
@@ -132,6 +147,7 @@ public class Item implements org.apache.thrift.TBase<Item, Item._Fields>, java.i
       this.value = org.apache.thrift.TBaseHelper.copyBinary(other.value);
     }
     this.revision = other.revision;
+    this.ttlMs = other.ttlMs;
   }
 
   @Override
@@ -145,6 +161,8 @@ public class Item implements org.apache.thrift.TBase<Item, Item._Fields>, java.i
     this.value = null;
     setRevisionIsSet(false);
     this.revision = 0;
+    setTtlMsIsSet(false);
+    this.ttlMs = 0;
   }
 
   public byte[] getKey() {
@@ -238,6 +256,35 @@ public class Item implements org.apache.thrift.TBase<Item, Item._Fields>, java.i
     __isset_bitfield = org.apache.thrift.EncodingUtils.setBit(__isset_bitfield, __REVISION_ISSET_ID, value);
   }
 
+  /**
+   * The time until the key expires, if it has a TTL.
+   */
+  public long getTtlMs() {
+    return this.ttlMs;
+  }
+
+  /**
+   * The time until the key expires, if it has a TTL.
+   */
+  public Item setTtlMs(long ttlMs) {
+    this.ttlMs = ttlMs;
+    setTtlMsIsSet(true);
+    return this;
+  }
+
+  public void unsetTtlMs() {
+    __isset_bitfield = org.apache.thrift.EncodingUtils.clearBit(__isset_bitfield, __TTLMS_ISSET_ID);
+  }
+
+  /** Returns true if field ttlMs is set (has been assigned a value) and false otherwise */
+  public boolean isSetTtlMs() {
+    return org.apache.thrift.EncodingUtils.testBit(__isset_bitfield, __TTLMS_ISSET_ID);
+  }
+
+  public void setTtlMsIsSet(boolean value) {
+    __isset_bitfield = org.apache.thrift.EncodingUtils.setBit(__isset_bitfield, __TTLMS_ISSET_ID, value);
+  }
+
   @Override
   public void setFieldValue(_Fields field, @org.apache.thrift.annotation.Nullable java.lang.Object value) {
     switch (field) {
@@ -273,6 +320,14 @@ public class Item implements org.apache.thrift.TBase<Item, Item._Fields>, java.i
       }
       break;
 
+    case TTL_MS:
+      if (value == null) {
+        unsetTtlMs();
+      } else {
+        setTtlMs((java.lang.Long)value);
+      }
+      break;
+
     }
   }
 
@@ -288,6 +343,9 @@ public class Item implements org.apache.thrift.TBase<Item, Item._Fields>, java.i
 
     case REVISION:
       return getRevision();
+
+    case TTL_MS:
+      return getTtlMs();
 
     }
     throw new java.lang.IllegalStateException();
@@ -307,6 +365,8 @@ public class Item implements org.apache.thrift.TBase<Item, Item._Fields>, java.i
       return isSetValue();
     case REVISION:
       return isSetRevision();
+    case TTL_MS:
+      return isSetTtlMs();
     }
     throw new java.lang.IllegalStateException();
   }
@@ -351,6 +411,15 @@ public class Item implements org.apache.thrift.TBase<Item, Item._Fields>, java.i
         return false;
     }
 
+    boolean this_present_ttlMs = true && this.isSetTtlMs();
+    boolean that_present_ttlMs = true && that.isSetTtlMs();
+    if (this_present_ttlMs || that_present_ttlMs) {
+      if (!(this_present_ttlMs && that_present_ttlMs))
+        return false;
+      if (this.ttlMs != that.ttlMs)
+        return false;
+    }
+
     return true;
   }
 
@@ -367,6 +436,10 @@ public class Item implements org.apache.thrift.TBase<Item, Item._Fields>, java.i
       hashCode = hashCode * 8191 + value.hashCode();
 
     hashCode = hashCode * 8191 + org.apache.thrift.TBaseHelper.hashCode(revision);
+
+    hashCode = hashCode * 8191 + ((isSetTtlMs()) ? 131071 : 524287);
+    if (isSetTtlMs())
+      hashCode = hashCode * 8191 + org.apache.thrift.TBaseHelper.hashCode(ttlMs);
 
     return hashCode;
   }
@@ -405,6 +478,16 @@ public class Item implements org.apache.thrift.TBase<Item, Item._Fields>, java.i
     }
     if (isSetRevision()) {
       lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.revision, other.revision);
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+    }
+    lastComparison = java.lang.Boolean.compare(isSetTtlMs(), other.isSetTtlMs());
+    if (lastComparison != 0) {
+      return lastComparison;
+    }
+    if (isSetTtlMs()) {
+      lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.ttlMs, other.ttlMs);
       if (lastComparison != 0) {
         return lastComparison;
       }
@@ -452,6 +535,12 @@ public class Item implements org.apache.thrift.TBase<Item, Item._Fields>, java.i
     sb.append("revision:");
     sb.append(this.revision);
     first = false;
+    if (isSetTtlMs()) {
+      if (!first) sb.append(", ");
+      sb.append("ttlMs:");
+      sb.append(this.ttlMs);
+      first = false;
+    }
     sb.append(")");
     return sb.toString();
   }
@@ -507,6 +596,14 @@ public class Item implements org.apache.thrift.TBase<Item, Item._Fields>, java.i
               org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
             }
             break;
+          case 4: // TTL_MS
+            if (schemeField.type == org.apache.thrift.protocol.TType.I64) {
+              struct.ttlMs = iprot.readI64();
+              struct.setTtlMsIsSet(true);
+            } else { 
+              org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+            }
+            break;
           default:
             org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
         }
@@ -536,6 +633,11 @@ public class Item implements org.apache.thrift.TBase<Item, Item._Fields>, java.i
       oprot.writeFieldBegin(REVISION_FIELD_DESC);
       oprot.writeI64(struct.revision);
       oprot.writeFieldEnd();
+      if (struct.isSetTtlMs()) {
+        oprot.writeFieldBegin(TTL_MS_FIELD_DESC);
+        oprot.writeI64(struct.ttlMs);
+        oprot.writeFieldEnd();
+      }
       oprot.writeFieldStop();
       oprot.writeStructEnd();
     }
@@ -564,7 +666,10 @@ public class Item implements org.apache.thrift.TBase<Item, Item._Fields>, java.i
       if (struct.isSetRevision()) {
         optionals.set(2);
       }
-      oprot.writeBitSet(optionals, 3);
+      if (struct.isSetTtlMs()) {
+        optionals.set(3);
+      }
+      oprot.writeBitSet(optionals, 4);
       if (struct.isSetKey()) {
         oprot.writeBinary(struct.key);
       }
@@ -574,12 +679,15 @@ public class Item implements org.apache.thrift.TBase<Item, Item._Fields>, java.i
       if (struct.isSetRevision()) {
         oprot.writeI64(struct.revision);
       }
+      if (struct.isSetTtlMs()) {
+        oprot.writeI64(struct.ttlMs);
+      }
     }
 
     @Override
     public void read(org.apache.thrift.protocol.TProtocol prot, Item struct) throws org.apache.thrift.TException {
       org.apache.thrift.protocol.TTupleProtocol iprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
-      java.util.BitSet incoming = iprot.readBitSet(3);
+      java.util.BitSet incoming = iprot.readBitSet(4);
       if (incoming.get(0)) {
         struct.key = iprot.readBinary();
         struct.setKeyIsSet(true);
@@ -591,6 +699,10 @@ public class Item implements org.apache.thrift.TBase<Item, Item._Fields>, java.i
       if (incoming.get(2)) {
         struct.revision = iprot.readI64();
         struct.setRevisionIsSet(true);
+      }
+      if (incoming.get(3)) {
+        struct.ttlMs = iprot.readI64();
+        struct.setTtlMsIsSet(true);
       }
     }
   }

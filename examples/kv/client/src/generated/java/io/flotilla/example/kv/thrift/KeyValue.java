@@ -73,6 +73,43 @@ public class KeyValue {
     public Page scan(java.nio.ByteBuffer prefix, java.nio.ByteBuffer after, int limit, boolean linearizable) throws KeyValueException, org.apache.thrift.TException;
 
     /**
+     * As putIf, for a key that expires after 1 ms to 365 days. With ifRevision -1, the put is unconditional.
+     * 
+     * @param key
+     * @param value
+     * @param ttlMs
+     * @param ifRevision
+     */
+    public long putWithTtl(java.nio.ByteBuffer key, java.nio.ByteBuffer value, long ttlMs, long ifRevision) throws KeyValueException, org.apache.thrift.TException;
+
+    /**
+     * Runs thenOps if all comparisons hold, and otherwise elseOps, atomically. All keys must belong to one group.
+     * 
+     * @param comparisons
+     * @param thenOps
+     * @param elseOps
+     */
+    public TxnReply txn(java.util.List<Comparison> comparisons, java.util.List<Op> thenOps, java.util.List<Op> elseOps) throws KeyValueException, org.apache.thrift.TException;
+
+    /**
+     * Reads a key linearizably, once its revision differs from afterRevision or waitMs (up to 10 minutes) have passed.
+     * 
+     * @param key
+     * @param afterRevision
+     * @param waitMs
+     */
+    public Value awaitChange(java.nio.ByteBuffer key, long afterRevision, int waitMs) throws KeyValueException, org.apache.thrift.TException;
+
+    /**
+     * Returns the changes after a cursor, or none after waitMs. Without a cursor, it returns the current one at once.
+     * 
+     * @param prefix
+     * @param cursor
+     * @param waitMs
+     */
+    public Events watch(java.nio.ByteBuffer prefix, java.lang.String cursor, int waitMs) throws KeyValueException, org.apache.thrift.TException;
+
+    /**
      * Tells a client where to send each key.
      */
     public Leaders leaders() throws KeyValueException, org.apache.thrift.TException;
@@ -99,6 +136,14 @@ public class KeyValue {
     public void batch(java.util.List<Op> ops, org.apache.thrift.async.AsyncMethodCallback<java.util.List<OpReply>> resultHandler) throws org.apache.thrift.TException;
 
     public void scan(java.nio.ByteBuffer prefix, java.nio.ByteBuffer after, int limit, boolean linearizable, org.apache.thrift.async.AsyncMethodCallback<Page> resultHandler) throws org.apache.thrift.TException;
+
+    public void putWithTtl(java.nio.ByteBuffer key, java.nio.ByteBuffer value, long ttlMs, long ifRevision, org.apache.thrift.async.AsyncMethodCallback<java.lang.Long> resultHandler) throws org.apache.thrift.TException;
+
+    public void txn(java.util.List<Comparison> comparisons, java.util.List<Op> thenOps, java.util.List<Op> elseOps, org.apache.thrift.async.AsyncMethodCallback<TxnReply> resultHandler) throws org.apache.thrift.TException;
+
+    public void awaitChange(java.nio.ByteBuffer key, long afterRevision, int waitMs, org.apache.thrift.async.AsyncMethodCallback<Value> resultHandler) throws org.apache.thrift.TException;
+
+    public void watch(java.nio.ByteBuffer prefix, java.lang.String cursor, int waitMs, org.apache.thrift.async.AsyncMethodCallback<Events> resultHandler) throws org.apache.thrift.TException;
 
     public void leaders(org.apache.thrift.async.AsyncMethodCallback<Leaders> resultHandler) throws org.apache.thrift.TException;
 
@@ -320,6 +365,123 @@ public class KeyValue {
         throw result.failure;
       }
       throw new org.apache.thrift.TApplicationException(org.apache.thrift.TApplicationException.MISSING_RESULT, "scan failed: unknown result");
+    }
+
+    @Override
+    public long putWithTtl(java.nio.ByteBuffer key, java.nio.ByteBuffer value, long ttlMs, long ifRevision) throws KeyValueException, org.apache.thrift.TException
+    {
+      send_putWithTtl(key, value, ttlMs, ifRevision);
+      return recv_putWithTtl();
+    }
+
+    public void send_putWithTtl(java.nio.ByteBuffer key, java.nio.ByteBuffer value, long ttlMs, long ifRevision) throws org.apache.thrift.TException
+    {
+      putWithTtl_args args = new putWithTtl_args();
+      args.setKey(key);
+      args.setValue(value);
+      args.setTtlMs(ttlMs);
+      args.setIfRevision(ifRevision);
+      sendBase("putWithTtl", args);
+    }
+
+    public long recv_putWithTtl() throws KeyValueException, org.apache.thrift.TException
+    {
+      putWithTtl_result result = new putWithTtl_result();
+      receiveBase(result, "putWithTtl");
+      if (result.isSetSuccess()) {
+        return result.success;
+      }
+      if (result.failure != null) {
+        throw result.failure;
+      }
+      throw new org.apache.thrift.TApplicationException(org.apache.thrift.TApplicationException.MISSING_RESULT, "putWithTtl failed: unknown result");
+    }
+
+    @Override
+    public TxnReply txn(java.util.List<Comparison> comparisons, java.util.List<Op> thenOps, java.util.List<Op> elseOps) throws KeyValueException, org.apache.thrift.TException
+    {
+      send_txn(comparisons, thenOps, elseOps);
+      return recv_txn();
+    }
+
+    public void send_txn(java.util.List<Comparison> comparisons, java.util.List<Op> thenOps, java.util.List<Op> elseOps) throws org.apache.thrift.TException
+    {
+      txn_args args = new txn_args();
+      args.setComparisons(comparisons);
+      args.setThenOps(thenOps);
+      args.setElseOps(elseOps);
+      sendBase("txn", args);
+    }
+
+    public TxnReply recv_txn() throws KeyValueException, org.apache.thrift.TException
+    {
+      txn_result result = new txn_result();
+      receiveBase(result, "txn");
+      if (result.isSetSuccess()) {
+        return result.success;
+      }
+      if (result.failure != null) {
+        throw result.failure;
+      }
+      throw new org.apache.thrift.TApplicationException(org.apache.thrift.TApplicationException.MISSING_RESULT, "txn failed: unknown result");
+    }
+
+    @Override
+    public Value awaitChange(java.nio.ByteBuffer key, long afterRevision, int waitMs) throws KeyValueException, org.apache.thrift.TException
+    {
+      send_awaitChange(key, afterRevision, waitMs);
+      return recv_awaitChange();
+    }
+
+    public void send_awaitChange(java.nio.ByteBuffer key, long afterRevision, int waitMs) throws org.apache.thrift.TException
+    {
+      awaitChange_args args = new awaitChange_args();
+      args.setKey(key);
+      args.setAfterRevision(afterRevision);
+      args.setWaitMs(waitMs);
+      sendBase("awaitChange", args);
+    }
+
+    public Value recv_awaitChange() throws KeyValueException, org.apache.thrift.TException
+    {
+      awaitChange_result result = new awaitChange_result();
+      receiveBase(result, "awaitChange");
+      if (result.isSetSuccess()) {
+        return result.success;
+      }
+      if (result.failure != null) {
+        throw result.failure;
+      }
+      throw new org.apache.thrift.TApplicationException(org.apache.thrift.TApplicationException.MISSING_RESULT, "awaitChange failed: unknown result");
+    }
+
+    @Override
+    public Events watch(java.nio.ByteBuffer prefix, java.lang.String cursor, int waitMs) throws KeyValueException, org.apache.thrift.TException
+    {
+      send_watch(prefix, cursor, waitMs);
+      return recv_watch();
+    }
+
+    public void send_watch(java.nio.ByteBuffer prefix, java.lang.String cursor, int waitMs) throws org.apache.thrift.TException
+    {
+      watch_args args = new watch_args();
+      args.setPrefix(prefix);
+      args.setCursor(cursor);
+      args.setWaitMs(waitMs);
+      sendBase("watch", args);
+    }
+
+    public Events recv_watch() throws KeyValueException, org.apache.thrift.TException
+    {
+      watch_result result = new watch_result();
+      receiveBase(result, "watch");
+      if (result.isSetSuccess()) {
+        return result.success;
+      }
+      if (result.failure != null) {
+        throw result.failure;
+      }
+      throw new org.apache.thrift.TApplicationException(org.apache.thrift.TApplicationException.MISSING_RESULT, "watch failed: unknown result");
     }
 
     @Override
@@ -654,6 +816,173 @@ public class KeyValue {
         org.apache.thrift.transport.TMemoryInputTransport memoryTransport = new org.apache.thrift.transport.TMemoryInputTransport(getFrameBuffer().array());
         org.apache.thrift.protocol.TProtocol prot = client.getProtocolFactory().getProtocol(memoryTransport);
         return (new Client(prot)).recv_scan();
+      }
+    }
+
+    @Override
+    public void putWithTtl(java.nio.ByteBuffer key, java.nio.ByteBuffer value, long ttlMs, long ifRevision, org.apache.thrift.async.AsyncMethodCallback<java.lang.Long> resultHandler) throws org.apache.thrift.TException {
+      checkReady();
+      putWithTtl_call method_call = new putWithTtl_call(key, value, ttlMs, ifRevision, resultHandler, this, ___protocolFactory, ___transport);
+      this.___currentMethod = method_call;
+      ___manager.call(method_call);
+    }
+
+    public static class putWithTtl_call extends org.apache.thrift.async.TAsyncMethodCall<java.lang.Long> {
+      private java.nio.ByteBuffer key;
+      private java.nio.ByteBuffer value;
+      private long ttlMs;
+      private long ifRevision;
+      public putWithTtl_call(java.nio.ByteBuffer key, java.nio.ByteBuffer value, long ttlMs, long ifRevision, org.apache.thrift.async.AsyncMethodCallback<java.lang.Long> resultHandler, org.apache.thrift.async.TAsyncClient client, org.apache.thrift.protocol.TProtocolFactory protocolFactory, org.apache.thrift.transport.TNonblockingTransport transport) throws org.apache.thrift.TException {
+        super(client, protocolFactory, transport, resultHandler, false);
+        this.key = key;
+        this.value = value;
+        this.ttlMs = ttlMs;
+        this.ifRevision = ifRevision;
+      }
+
+      @Override
+      public void write_args(org.apache.thrift.protocol.TProtocol prot) throws org.apache.thrift.TException {
+        prot.writeMessageBegin(new org.apache.thrift.protocol.TMessage("putWithTtl", org.apache.thrift.protocol.TMessageType.CALL, 0));
+        putWithTtl_args args = new putWithTtl_args();
+        args.setKey(key);
+        args.setValue(value);
+        args.setTtlMs(ttlMs);
+        args.setIfRevision(ifRevision);
+        args.write(prot);
+        prot.writeMessageEnd();
+      }
+
+      @Override
+      public java.lang.Long getResult() throws KeyValueException, org.apache.thrift.TException {
+        if (getState() != org.apache.thrift.async.TAsyncMethodCall.State.RESPONSE_READ) {
+          throw new java.lang.IllegalStateException("Method call not finished!");
+        }
+        org.apache.thrift.transport.TMemoryInputTransport memoryTransport = new org.apache.thrift.transport.TMemoryInputTransport(getFrameBuffer().array());
+        org.apache.thrift.protocol.TProtocol prot = client.getProtocolFactory().getProtocol(memoryTransport);
+        return (new Client(prot)).recv_putWithTtl();
+      }
+    }
+
+    @Override
+    public void txn(java.util.List<Comparison> comparisons, java.util.List<Op> thenOps, java.util.List<Op> elseOps, org.apache.thrift.async.AsyncMethodCallback<TxnReply> resultHandler) throws org.apache.thrift.TException {
+      checkReady();
+      txn_call method_call = new txn_call(comparisons, thenOps, elseOps, resultHandler, this, ___protocolFactory, ___transport);
+      this.___currentMethod = method_call;
+      ___manager.call(method_call);
+    }
+
+    public static class txn_call extends org.apache.thrift.async.TAsyncMethodCall<TxnReply> {
+      private java.util.List<Comparison> comparisons;
+      private java.util.List<Op> thenOps;
+      private java.util.List<Op> elseOps;
+      public txn_call(java.util.List<Comparison> comparisons, java.util.List<Op> thenOps, java.util.List<Op> elseOps, org.apache.thrift.async.AsyncMethodCallback<TxnReply> resultHandler, org.apache.thrift.async.TAsyncClient client, org.apache.thrift.protocol.TProtocolFactory protocolFactory, org.apache.thrift.transport.TNonblockingTransport transport) throws org.apache.thrift.TException {
+        super(client, protocolFactory, transport, resultHandler, false);
+        this.comparisons = comparisons;
+        this.thenOps = thenOps;
+        this.elseOps = elseOps;
+      }
+
+      @Override
+      public void write_args(org.apache.thrift.protocol.TProtocol prot) throws org.apache.thrift.TException {
+        prot.writeMessageBegin(new org.apache.thrift.protocol.TMessage("txn", org.apache.thrift.protocol.TMessageType.CALL, 0));
+        txn_args args = new txn_args();
+        args.setComparisons(comparisons);
+        args.setThenOps(thenOps);
+        args.setElseOps(elseOps);
+        args.write(prot);
+        prot.writeMessageEnd();
+      }
+
+      @Override
+      public TxnReply getResult() throws KeyValueException, org.apache.thrift.TException {
+        if (getState() != org.apache.thrift.async.TAsyncMethodCall.State.RESPONSE_READ) {
+          throw new java.lang.IllegalStateException("Method call not finished!");
+        }
+        org.apache.thrift.transport.TMemoryInputTransport memoryTransport = new org.apache.thrift.transport.TMemoryInputTransport(getFrameBuffer().array());
+        org.apache.thrift.protocol.TProtocol prot = client.getProtocolFactory().getProtocol(memoryTransport);
+        return (new Client(prot)).recv_txn();
+      }
+    }
+
+    @Override
+    public void awaitChange(java.nio.ByteBuffer key, long afterRevision, int waitMs, org.apache.thrift.async.AsyncMethodCallback<Value> resultHandler) throws org.apache.thrift.TException {
+      checkReady();
+      awaitChange_call method_call = new awaitChange_call(key, afterRevision, waitMs, resultHandler, this, ___protocolFactory, ___transport);
+      this.___currentMethod = method_call;
+      ___manager.call(method_call);
+    }
+
+    public static class awaitChange_call extends org.apache.thrift.async.TAsyncMethodCall<Value> {
+      private java.nio.ByteBuffer key;
+      private long afterRevision;
+      private int waitMs;
+      public awaitChange_call(java.nio.ByteBuffer key, long afterRevision, int waitMs, org.apache.thrift.async.AsyncMethodCallback<Value> resultHandler, org.apache.thrift.async.TAsyncClient client, org.apache.thrift.protocol.TProtocolFactory protocolFactory, org.apache.thrift.transport.TNonblockingTransport transport) throws org.apache.thrift.TException {
+        super(client, protocolFactory, transport, resultHandler, false);
+        this.key = key;
+        this.afterRevision = afterRevision;
+        this.waitMs = waitMs;
+      }
+
+      @Override
+      public void write_args(org.apache.thrift.protocol.TProtocol prot) throws org.apache.thrift.TException {
+        prot.writeMessageBegin(new org.apache.thrift.protocol.TMessage("awaitChange", org.apache.thrift.protocol.TMessageType.CALL, 0));
+        awaitChange_args args = new awaitChange_args();
+        args.setKey(key);
+        args.setAfterRevision(afterRevision);
+        args.setWaitMs(waitMs);
+        args.write(prot);
+        prot.writeMessageEnd();
+      }
+
+      @Override
+      public Value getResult() throws KeyValueException, org.apache.thrift.TException {
+        if (getState() != org.apache.thrift.async.TAsyncMethodCall.State.RESPONSE_READ) {
+          throw new java.lang.IllegalStateException("Method call not finished!");
+        }
+        org.apache.thrift.transport.TMemoryInputTransport memoryTransport = new org.apache.thrift.transport.TMemoryInputTransport(getFrameBuffer().array());
+        org.apache.thrift.protocol.TProtocol prot = client.getProtocolFactory().getProtocol(memoryTransport);
+        return (new Client(prot)).recv_awaitChange();
+      }
+    }
+
+    @Override
+    public void watch(java.nio.ByteBuffer prefix, java.lang.String cursor, int waitMs, org.apache.thrift.async.AsyncMethodCallback<Events> resultHandler) throws org.apache.thrift.TException {
+      checkReady();
+      watch_call method_call = new watch_call(prefix, cursor, waitMs, resultHandler, this, ___protocolFactory, ___transport);
+      this.___currentMethod = method_call;
+      ___manager.call(method_call);
+    }
+
+    public static class watch_call extends org.apache.thrift.async.TAsyncMethodCall<Events> {
+      private java.nio.ByteBuffer prefix;
+      private java.lang.String cursor;
+      private int waitMs;
+      public watch_call(java.nio.ByteBuffer prefix, java.lang.String cursor, int waitMs, org.apache.thrift.async.AsyncMethodCallback<Events> resultHandler, org.apache.thrift.async.TAsyncClient client, org.apache.thrift.protocol.TProtocolFactory protocolFactory, org.apache.thrift.transport.TNonblockingTransport transport) throws org.apache.thrift.TException {
+        super(client, protocolFactory, transport, resultHandler, false);
+        this.prefix = prefix;
+        this.cursor = cursor;
+        this.waitMs = waitMs;
+      }
+
+      @Override
+      public void write_args(org.apache.thrift.protocol.TProtocol prot) throws org.apache.thrift.TException {
+        prot.writeMessageBegin(new org.apache.thrift.protocol.TMessage("watch", org.apache.thrift.protocol.TMessageType.CALL, 0));
+        watch_args args = new watch_args();
+        args.setPrefix(prefix);
+        args.setCursor(cursor);
+        args.setWaitMs(waitMs);
+        args.write(prot);
+        prot.writeMessageEnd();
+      }
+
+      @Override
+      public Events getResult() throws KeyValueException, org.apache.thrift.TException {
+        if (getState() != org.apache.thrift.async.TAsyncMethodCall.State.RESPONSE_READ) {
+          throw new java.lang.IllegalStateException("Method call not finished!");
+        }
+        org.apache.thrift.transport.TMemoryInputTransport memoryTransport = new org.apache.thrift.transport.TMemoryInputTransport(getFrameBuffer().array());
+        org.apache.thrift.protocol.TProtocol prot = client.getProtocolFactory().getProtocol(memoryTransport);
+        return (new Client(prot)).recv_watch();
       }
     }
 
@@ -5702,14 +6031,14 @@ public class KeyValue {
             case 1: // OPS
               if (schemeField.type == org.apache.thrift.protocol.TType.LIST) {
                 {
-                  org.apache.thrift.protocol.TList _list24 = iprot.readListBegin();
-                  struct.ops = new java.util.ArrayList<Op>(_list24.size);
-                  @org.apache.thrift.annotation.Nullable Op _elem25;
-                  for (int _i26 = 0; _i26 < _list24.size; ++_i26)
+                  org.apache.thrift.protocol.TList _list40 = iprot.readListBegin();
+                  struct.ops = new java.util.ArrayList<Op>(_list40.size);
+                  @org.apache.thrift.annotation.Nullable Op _elem41;
+                  for (int _i42 = 0; _i42 < _list40.size; ++_i42)
                   {
-                    _elem25 = new Op();
-                    _elem25.read(iprot);
-                    struct.ops.add(_elem25);
+                    _elem41 = new Op();
+                    _elem41.read(iprot);
+                    struct.ops.add(_elem41);
                   }
                   iprot.readListEnd();
                 }
@@ -5738,9 +6067,9 @@ public class KeyValue {
           oprot.writeFieldBegin(OPS_FIELD_DESC);
           {
             oprot.writeListBegin(new org.apache.thrift.protocol.TList(org.apache.thrift.protocol.TType.STRUCT, struct.ops.size()));
-            for (Op _iter27 : struct.ops)
+            for (Op _iter43 : struct.ops)
             {
-              _iter27.write(oprot);
+              _iter43.write(oprot);
             }
             oprot.writeListEnd();
           }
@@ -5772,9 +6101,9 @@ public class KeyValue {
         if (struct.isSetOps()) {
           {
             oprot.writeI32(struct.ops.size());
-            for (Op _iter28 : struct.ops)
+            for (Op _iter44 : struct.ops)
             {
-              _iter28.write(oprot);
+              _iter44.write(oprot);
             }
           }
         }
@@ -5786,14 +6115,14 @@ public class KeyValue {
         java.util.BitSet incoming = iprot.readBitSet(1);
         if (incoming.get(0)) {
           {
-            org.apache.thrift.protocol.TList _list29 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
-            struct.ops = new java.util.ArrayList<Op>(_list29.size);
-            @org.apache.thrift.annotation.Nullable Op _elem30;
-            for (int _i31 = 0; _i31 < _list29.size; ++_i31)
+            org.apache.thrift.protocol.TList _list45 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
+            struct.ops = new java.util.ArrayList<Op>(_list45.size);
+            @org.apache.thrift.annotation.Nullable Op _elem46;
+            for (int _i47 = 0; _i47 < _list45.size; ++_i47)
             {
-              _elem30 = new Op();
-              _elem30.read(iprot);
-              struct.ops.add(_elem30);
+              _elem46 = new Op();
+              _elem46.read(iprot);
+              struct.ops.add(_elem46);
             }
           }
           struct.setOpsIsSet(true);
@@ -6203,14 +6532,14 @@ public class KeyValue {
             case 0: // SUCCESS
               if (schemeField.type == org.apache.thrift.protocol.TType.LIST) {
                 {
-                  org.apache.thrift.protocol.TList _list32 = iprot.readListBegin();
-                  struct.success = new java.util.ArrayList<OpReply>(_list32.size);
-                  @org.apache.thrift.annotation.Nullable OpReply _elem33;
-                  for (int _i34 = 0; _i34 < _list32.size; ++_i34)
+                  org.apache.thrift.protocol.TList _list48 = iprot.readListBegin();
+                  struct.success = new java.util.ArrayList<OpReply>(_list48.size);
+                  @org.apache.thrift.annotation.Nullable OpReply _elem49;
+                  for (int _i50 = 0; _i50 < _list48.size; ++_i50)
                   {
-                    _elem33 = new OpReply();
-                    _elem33.read(iprot);
-                    struct.success.add(_elem33);
+                    _elem49 = new OpReply();
+                    _elem49.read(iprot);
+                    struct.success.add(_elem49);
                   }
                   iprot.readListEnd();
                 }
@@ -6248,9 +6577,9 @@ public class KeyValue {
           oprot.writeFieldBegin(SUCCESS_FIELD_DESC);
           {
             oprot.writeListBegin(new org.apache.thrift.protocol.TList(org.apache.thrift.protocol.TType.STRUCT, struct.success.size()));
-            for (OpReply _iter35 : struct.success)
+            for (OpReply _iter51 : struct.success)
             {
-              _iter35.write(oprot);
+              _iter51.write(oprot);
             }
             oprot.writeListEnd();
           }
@@ -6290,9 +6619,9 @@ public class KeyValue {
         if (struct.isSetSuccess()) {
           {
             oprot.writeI32(struct.success.size());
-            for (OpReply _iter36 : struct.success)
+            for (OpReply _iter52 : struct.success)
             {
-              _iter36.write(oprot);
+              _iter52.write(oprot);
             }
           }
         }
@@ -6307,14 +6636,14 @@ public class KeyValue {
         java.util.BitSet incoming = iprot.readBitSet(2);
         if (incoming.get(0)) {
           {
-            org.apache.thrift.protocol.TList _list37 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
-            struct.success = new java.util.ArrayList<OpReply>(_list37.size);
-            @org.apache.thrift.annotation.Nullable OpReply _elem38;
-            for (int _i39 = 0; _i39 < _list37.size; ++_i39)
+            org.apache.thrift.protocol.TList _list53 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
+            struct.success = new java.util.ArrayList<OpReply>(_list53.size);
+            @org.apache.thrift.annotation.Nullable OpReply _elem54;
+            for (int _i55 = 0; _i55 < _list53.size; ++_i55)
             {
-              _elem38 = new OpReply();
-              _elem38.read(iprot);
-              struct.success.add(_elem38);
+              _elem54 = new OpReply();
+              _elem54.read(iprot);
+              struct.success.add(_elem54);
             }
           }
           struct.setSuccessIsSet(true);
@@ -7482,6 +7811,4485 @@ public class KeyValue {
         java.util.BitSet incoming = iprot.readBitSet(2);
         if (incoming.get(0)) {
           struct.success = new Page();
+          struct.success.read(iprot);
+          struct.setSuccessIsSet(true);
+        }
+        if (incoming.get(1)) {
+          struct.failure = new KeyValueException();
+          struct.failure.read(iprot);
+          struct.setFailureIsSet(true);
+        }
+      }
+    }
+
+    private static <S extends org.apache.thrift.scheme.IScheme> S scheme(org.apache.thrift.protocol.TProtocol proto) {
+      return (org.apache.thrift.scheme.StandardScheme.class.equals(proto.getScheme()) ? STANDARD_SCHEME_FACTORY : TUPLE_SCHEME_FACTORY).getScheme();
+    }
+  }
+
+  @SuppressWarnings({"cast", "rawtypes", "serial", "unchecked", "unused"})
+  public static class putWithTtl_args implements org.apache.thrift.TBase<putWithTtl_args, putWithTtl_args._Fields>, java.io.Serializable, Cloneable, Comparable<putWithTtl_args>   {
+    private static final org.apache.thrift.protocol.TStruct STRUCT_DESC = new org.apache.thrift.protocol.TStruct("putWithTtl_args");
+
+    private static final org.apache.thrift.protocol.TField KEY_FIELD_DESC = new org.apache.thrift.protocol.TField("key", org.apache.thrift.protocol.TType.STRING, (short)1);
+    private static final org.apache.thrift.protocol.TField VALUE_FIELD_DESC = new org.apache.thrift.protocol.TField("value", org.apache.thrift.protocol.TType.STRING, (short)2);
+    private static final org.apache.thrift.protocol.TField TTL_MS_FIELD_DESC = new org.apache.thrift.protocol.TField("ttlMs", org.apache.thrift.protocol.TType.I64, (short)3);
+    private static final org.apache.thrift.protocol.TField IF_REVISION_FIELD_DESC = new org.apache.thrift.protocol.TField("ifRevision", org.apache.thrift.protocol.TType.I64, (short)4);
+
+    private static final org.apache.thrift.scheme.SchemeFactory STANDARD_SCHEME_FACTORY = new putWithTtl_argsStandardSchemeFactory();
+    private static final org.apache.thrift.scheme.SchemeFactory TUPLE_SCHEME_FACTORY = new putWithTtl_argsTupleSchemeFactory();
+
+    public @org.apache.thrift.annotation.Nullable java.nio.ByteBuffer key; // required
+    public @org.apache.thrift.annotation.Nullable java.nio.ByteBuffer value; // required
+    public long ttlMs; // required
+    public long ifRevision; // required
+
+    /** The set of fields this struct contains, along with convenience methods for finding and manipulating them. */
+    public enum _Fields implements org.apache.thrift.TFieldIdEnum {
+      KEY((short)1, "key"),
+      VALUE((short)2, "value"),
+      TTL_MS((short)3, "ttlMs"),
+      IF_REVISION((short)4, "ifRevision");
+
+      private static final java.util.Map<java.lang.String, _Fields> byName = new java.util.HashMap<java.lang.String, _Fields>();
+
+      static {
+        for (_Fields field : java.util.EnumSet.allOf(_Fields.class)) {
+          byName.put(field.getFieldName(), field);
+        }
+      }
+
+      /**
+       * Find the _Fields constant that matches fieldId, or null if its not found.
+       */
+      @org.apache.thrift.annotation.Nullable
+      public static _Fields findByThriftId(int fieldId) {
+        switch(fieldId) {
+          case 1: // KEY
+            return KEY;
+          case 2: // VALUE
+            return VALUE;
+          case 3: // TTL_MS
+            return TTL_MS;
+          case 4: // IF_REVISION
+            return IF_REVISION;
+          default:
+            return null;
+        }
+      }
+
+      /**
+       * Find the _Fields constant that matches fieldId, throwing an exception
+       * if it is not found.
+       */
+      public static _Fields findByThriftIdOrThrow(int fieldId) {
+        _Fields fields = findByThriftId(fieldId);
+        if (fields == null) throw new java.lang.IllegalArgumentException("Field " + fieldId + " doesn't exist!");
+        return fields;
+      }
+
+      /**
+       * Find the _Fields constant that matches name, or null if its not found.
+       */
+      @org.apache.thrift.annotation.Nullable
+      public static _Fields findByName(java.lang.String name) {
+        return byName.get(name);
+      }
+
+      private final short _thriftId;
+      private final java.lang.String _fieldName;
+
+      _Fields(short thriftId, java.lang.String fieldName) {
+        _thriftId = thriftId;
+        _fieldName = fieldName;
+      }
+
+      @Override
+      public short getThriftFieldId() {
+        return _thriftId;
+      }
+
+      @Override
+      public java.lang.String getFieldName() {
+        return _fieldName;
+      }
+    }
+
+    // isset id assignments
+    private static final int __TTLMS_ISSET_ID = 0;
+    private static final int __IFREVISION_ISSET_ID = 1;
+    private byte __isset_bitfield = 0;
+    public static final java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> metaDataMap;
+    static {
+      java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> tmpMap = new java.util.EnumMap<_Fields, org.apache.thrift.meta_data.FieldMetaData>(_Fields.class);
+      tmpMap.put(_Fields.KEY, new org.apache.thrift.meta_data.FieldMetaData("key", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.STRING          , true)));
+      tmpMap.put(_Fields.VALUE, new org.apache.thrift.meta_data.FieldMetaData("value", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.STRING          , true)));
+      tmpMap.put(_Fields.TTL_MS, new org.apache.thrift.meta_data.FieldMetaData("ttlMs", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.I64)));
+      tmpMap.put(_Fields.IF_REVISION, new org.apache.thrift.meta_data.FieldMetaData("ifRevision", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.I64)));
+      metaDataMap = java.util.Collections.unmodifiableMap(tmpMap);
+      org.apache.thrift.meta_data.FieldMetaData.addStructMetaDataMap(putWithTtl_args.class, metaDataMap);
+    }
+
+    public putWithTtl_args() {
+      this.ifRevision = -1L;
+
+    }
+
+    public putWithTtl_args(
+      java.nio.ByteBuffer key,
+      java.nio.ByteBuffer value,
+      long ttlMs,
+      long ifRevision)
+    {
+      this();
+      this.key = key;
+      this.value = value;
+      this.ttlMs = ttlMs;
+      setTtlMsIsSet(true);
+      this.ifRevision = ifRevision;
+      setIfRevisionIsSet(true);
+    }
+
+    /**
+     * Performs a deep copy on <i>other</i>.
+     */
+    public putWithTtl_args(putWithTtl_args other) {
+      __isset_bitfield = other.__isset_bitfield;
+      if (other.isSetKey()) {
+        this.key = org.apache.thrift.TBaseHelper.copyBinary(other.key);
+      }
+      if (other.isSetValue()) {
+        this.value = org.apache.thrift.TBaseHelper.copyBinary(other.value);
+      }
+      this.ttlMs = other.ttlMs;
+      this.ifRevision = other.ifRevision;
+    }
+
+    @Override
+    public putWithTtl_args deepCopy() {
+      return new putWithTtl_args(this);
+    }
+
+    @Override
+    public void clear() {
+      this.key = null;
+      this.value = null;
+      setTtlMsIsSet(false);
+      this.ttlMs = 0;
+      this.ifRevision = -1L;
+
+    }
+
+    public byte[] getKey() {
+      setKey(org.apache.thrift.TBaseHelper.rightSize(key));
+      return key == null ? null : key.array();
+    }
+
+    public java.nio.ByteBuffer bufferForKey() {
+      return key;
+    }
+
+    public putWithTtl_args setKey(byte[] key) {
+      this.key = key == null ? (java.nio.ByteBuffer)null     : java.nio.ByteBuffer.wrap(key);
+      return this;
+    }
+
+    public putWithTtl_args setKey(@org.apache.thrift.annotation.Nullable java.nio.ByteBuffer key) {
+      this.key = key;
+      return this;
+    }
+
+    public void unsetKey() {
+      this.key = null;
+    }
+
+    /** Returns true if field key is set (has been assigned a value) and false otherwise */
+    public boolean isSetKey() {
+      return this.key != null;
+    }
+
+    public void setKeyIsSet(boolean value) {
+      if (!value) {
+        this.key = null;
+      }
+    }
+
+    public byte[] getValue() {
+      setValue(org.apache.thrift.TBaseHelper.rightSize(value));
+      return value == null ? null : value.array();
+    }
+
+    public java.nio.ByteBuffer bufferForValue() {
+      return value;
+    }
+
+    public putWithTtl_args setValue(byte[] value) {
+      this.value = value == null ? (java.nio.ByteBuffer)null     : java.nio.ByteBuffer.wrap(value);
+      return this;
+    }
+
+    public putWithTtl_args setValue(@org.apache.thrift.annotation.Nullable java.nio.ByteBuffer value) {
+      this.value = value;
+      return this;
+    }
+
+    public void unsetValue() {
+      this.value = null;
+    }
+
+    /** Returns true if field value is set (has been assigned a value) and false otherwise */
+    public boolean isSetValue() {
+      return this.value != null;
+    }
+
+    public void setValueIsSet(boolean value) {
+      if (!value) {
+        this.value = null;
+      }
+    }
+
+    public long getTtlMs() {
+      return this.ttlMs;
+    }
+
+    public putWithTtl_args setTtlMs(long ttlMs) {
+      this.ttlMs = ttlMs;
+      setTtlMsIsSet(true);
+      return this;
+    }
+
+    public void unsetTtlMs() {
+      __isset_bitfield = org.apache.thrift.EncodingUtils.clearBit(__isset_bitfield, __TTLMS_ISSET_ID);
+    }
+
+    /** Returns true if field ttlMs is set (has been assigned a value) and false otherwise */
+    public boolean isSetTtlMs() {
+      return org.apache.thrift.EncodingUtils.testBit(__isset_bitfield, __TTLMS_ISSET_ID);
+    }
+
+    public void setTtlMsIsSet(boolean value) {
+      __isset_bitfield = org.apache.thrift.EncodingUtils.setBit(__isset_bitfield, __TTLMS_ISSET_ID, value);
+    }
+
+    public long getIfRevision() {
+      return this.ifRevision;
+    }
+
+    public putWithTtl_args setIfRevision(long ifRevision) {
+      this.ifRevision = ifRevision;
+      setIfRevisionIsSet(true);
+      return this;
+    }
+
+    public void unsetIfRevision() {
+      __isset_bitfield = org.apache.thrift.EncodingUtils.clearBit(__isset_bitfield, __IFREVISION_ISSET_ID);
+    }
+
+    /** Returns true if field ifRevision is set (has been assigned a value) and false otherwise */
+    public boolean isSetIfRevision() {
+      return org.apache.thrift.EncodingUtils.testBit(__isset_bitfield, __IFREVISION_ISSET_ID);
+    }
+
+    public void setIfRevisionIsSet(boolean value) {
+      __isset_bitfield = org.apache.thrift.EncodingUtils.setBit(__isset_bitfield, __IFREVISION_ISSET_ID, value);
+    }
+
+    @Override
+    public void setFieldValue(_Fields field, @org.apache.thrift.annotation.Nullable java.lang.Object value) {
+      switch (field) {
+      case KEY:
+        if (value == null) {
+          unsetKey();
+        } else {
+          if (value instanceof byte[]) {
+            setKey((byte[])value);
+          } else {
+            setKey((java.nio.ByteBuffer)value);
+          }
+        }
+        break;
+
+      case VALUE:
+        if (value == null) {
+          unsetValue();
+        } else {
+          if (value instanceof byte[]) {
+            setValue((byte[])value);
+          } else {
+            setValue((java.nio.ByteBuffer)value);
+          }
+        }
+        break;
+
+      case TTL_MS:
+        if (value == null) {
+          unsetTtlMs();
+        } else {
+          setTtlMs((java.lang.Long)value);
+        }
+        break;
+
+      case IF_REVISION:
+        if (value == null) {
+          unsetIfRevision();
+        } else {
+          setIfRevision((java.lang.Long)value);
+        }
+        break;
+
+      }
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    @Override
+    public java.lang.Object getFieldValue(_Fields field) {
+      switch (field) {
+      case KEY:
+        return getKey();
+
+      case VALUE:
+        return getValue();
+
+      case TTL_MS:
+        return getTtlMs();
+
+      case IF_REVISION:
+        return getIfRevision();
+
+      }
+      throw new java.lang.IllegalStateException();
+    }
+
+    /** Returns true if field corresponding to fieldID is set (has been assigned a value) and false otherwise */
+    @Override
+    public boolean isSet(_Fields field) {
+      if (field == null) {
+        throw new java.lang.IllegalArgumentException();
+      }
+
+      switch (field) {
+      case KEY:
+        return isSetKey();
+      case VALUE:
+        return isSetValue();
+      case TTL_MS:
+        return isSetTtlMs();
+      case IF_REVISION:
+        return isSetIfRevision();
+      }
+      throw new java.lang.IllegalStateException();
+    }
+
+    @Override
+    public boolean equals(java.lang.Object that) {
+      if (that instanceof putWithTtl_args)
+        return this.equals((putWithTtl_args)that);
+      return false;
+    }
+
+    public boolean equals(putWithTtl_args that) {
+      if (that == null)
+        return false;
+      if (this == that)
+        return true;
+
+      boolean this_present_key = true && this.isSetKey();
+      boolean that_present_key = true && that.isSetKey();
+      if (this_present_key || that_present_key) {
+        if (!(this_present_key && that_present_key))
+          return false;
+        if (!this.key.equals(that.key))
+          return false;
+      }
+
+      boolean this_present_value = true && this.isSetValue();
+      boolean that_present_value = true && that.isSetValue();
+      if (this_present_value || that_present_value) {
+        if (!(this_present_value && that_present_value))
+          return false;
+        if (!this.value.equals(that.value))
+          return false;
+      }
+
+      boolean this_present_ttlMs = true;
+      boolean that_present_ttlMs = true;
+      if (this_present_ttlMs || that_present_ttlMs) {
+        if (!(this_present_ttlMs && that_present_ttlMs))
+          return false;
+        if (this.ttlMs != that.ttlMs)
+          return false;
+      }
+
+      boolean this_present_ifRevision = true;
+      boolean that_present_ifRevision = true;
+      if (this_present_ifRevision || that_present_ifRevision) {
+        if (!(this_present_ifRevision && that_present_ifRevision))
+          return false;
+        if (this.ifRevision != that.ifRevision)
+          return false;
+      }
+
+      return true;
+    }
+
+    @Override
+    public int hashCode() {
+      int hashCode = 1;
+
+      hashCode = hashCode * 8191 + ((isSetKey()) ? 131071 : 524287);
+      if (isSetKey())
+        hashCode = hashCode * 8191 + key.hashCode();
+
+      hashCode = hashCode * 8191 + ((isSetValue()) ? 131071 : 524287);
+      if (isSetValue())
+        hashCode = hashCode * 8191 + value.hashCode();
+
+      hashCode = hashCode * 8191 + org.apache.thrift.TBaseHelper.hashCode(ttlMs);
+
+      hashCode = hashCode * 8191 + org.apache.thrift.TBaseHelper.hashCode(ifRevision);
+
+      return hashCode;
+    }
+
+    @Override
+    public int compareTo(putWithTtl_args other) {
+      if (!getClass().equals(other.getClass())) {
+        return getClass().getName().compareTo(other.getClass().getName());
+      }
+
+      int lastComparison = 0;
+
+      lastComparison = java.lang.Boolean.compare(isSetKey(), other.isSetKey());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetKey()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.key, other.key);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      lastComparison = java.lang.Boolean.compare(isSetValue(), other.isSetValue());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetValue()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.value, other.value);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      lastComparison = java.lang.Boolean.compare(isSetTtlMs(), other.isSetTtlMs());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetTtlMs()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.ttlMs, other.ttlMs);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      lastComparison = java.lang.Boolean.compare(isSetIfRevision(), other.isSetIfRevision());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetIfRevision()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.ifRevision, other.ifRevision);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      return 0;
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    @Override
+    public _Fields fieldForId(int fieldId) {
+      return _Fields.findByThriftId(fieldId);
+    }
+
+    @Override
+    public void read(org.apache.thrift.protocol.TProtocol iprot) throws org.apache.thrift.TException {
+      scheme(iprot).read(iprot, this);
+    }
+
+    @Override
+    public void write(org.apache.thrift.protocol.TProtocol oprot) throws org.apache.thrift.TException {
+      scheme(oprot).write(oprot, this);
+    }
+
+    @Override
+    public java.lang.String toString() {
+      java.lang.StringBuilder sb = new java.lang.StringBuilder("putWithTtl_args(");
+      boolean first = true;
+
+      sb.append("key:");
+      if (this.key == null) {
+        sb.append("null");
+      } else {
+        org.apache.thrift.TBaseHelper.toString(this.key, sb);
+      }
+      first = false;
+      if (!first) sb.append(", ");
+      sb.append("value:");
+      if (this.value == null) {
+        sb.append("null");
+      } else {
+        org.apache.thrift.TBaseHelper.toString(this.value, sb);
+      }
+      first = false;
+      if (!first) sb.append(", ");
+      sb.append("ttlMs:");
+      sb.append(this.ttlMs);
+      first = false;
+      if (!first) sb.append(", ");
+      sb.append("ifRevision:");
+      sb.append(this.ifRevision);
+      first = false;
+      sb.append(")");
+      return sb.toString();
+    }
+
+    public void validate() throws org.apache.thrift.TException {
+      // check for required fields
+      // check for sub-struct validity
+    }
+
+
+
+    private static class putWithTtl_argsStandardSchemeFactory implements org.apache.thrift.scheme.SchemeFactory {
+      @Override
+      public putWithTtl_argsStandardScheme getScheme() {
+        return new putWithTtl_argsStandardScheme();
+      }
+    }
+
+    private static class putWithTtl_argsStandardScheme extends org.apache.thrift.scheme.StandardScheme<putWithTtl_args> {
+
+      @Override
+      public void read(org.apache.thrift.protocol.TProtocol iprot, putWithTtl_args struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TField schemeField;
+        iprot.readStructBegin();
+        while (true)
+        {
+          schemeField = iprot.readFieldBegin();
+          if (schemeField.type == org.apache.thrift.protocol.TType.STOP) { 
+            break;
+          }
+          switch (schemeField.id) {
+            case 1: // KEY
+              if (schemeField.type == org.apache.thrift.protocol.TType.STRING) {
+                struct.key = iprot.readBinary();
+                struct.setKeyIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            case 2: // VALUE
+              if (schemeField.type == org.apache.thrift.protocol.TType.STRING) {
+                struct.value = iprot.readBinary();
+                struct.setValueIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            case 3: // TTL_MS
+              if (schemeField.type == org.apache.thrift.protocol.TType.I64) {
+                struct.ttlMs = iprot.readI64();
+                struct.setTtlMsIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            case 4: // IF_REVISION
+              if (schemeField.type == org.apache.thrift.protocol.TType.I64) {
+                struct.ifRevision = iprot.readI64();
+                struct.setIfRevisionIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            default:
+              org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+          }
+          iprot.readFieldEnd();
+        }
+        iprot.readStructEnd();
+
+        // check for required fields of primitive type, which can't be checked in the validate method
+        struct.validate();
+      }
+
+      @Override
+      public void write(org.apache.thrift.protocol.TProtocol oprot, putWithTtl_args struct) throws org.apache.thrift.TException {
+        struct.validate();
+
+        oprot.writeStructBegin(STRUCT_DESC);
+        if (struct.key != null) {
+          oprot.writeFieldBegin(KEY_FIELD_DESC);
+          oprot.writeBinary(struct.key);
+          oprot.writeFieldEnd();
+        }
+        if (struct.value != null) {
+          oprot.writeFieldBegin(VALUE_FIELD_DESC);
+          oprot.writeBinary(struct.value);
+          oprot.writeFieldEnd();
+        }
+        oprot.writeFieldBegin(TTL_MS_FIELD_DESC);
+        oprot.writeI64(struct.ttlMs);
+        oprot.writeFieldEnd();
+        oprot.writeFieldBegin(IF_REVISION_FIELD_DESC);
+        oprot.writeI64(struct.ifRevision);
+        oprot.writeFieldEnd();
+        oprot.writeFieldStop();
+        oprot.writeStructEnd();
+      }
+
+    }
+
+    private static class putWithTtl_argsTupleSchemeFactory implements org.apache.thrift.scheme.SchemeFactory {
+      @Override
+      public putWithTtl_argsTupleScheme getScheme() {
+        return new putWithTtl_argsTupleScheme();
+      }
+    }
+
+    private static class putWithTtl_argsTupleScheme extends org.apache.thrift.scheme.TupleScheme<putWithTtl_args> {
+
+      @Override
+      public void write(org.apache.thrift.protocol.TProtocol prot, putWithTtl_args struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TTupleProtocol oprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
+        java.util.BitSet optionals = new java.util.BitSet();
+        if (struct.isSetKey()) {
+          optionals.set(0);
+        }
+        if (struct.isSetValue()) {
+          optionals.set(1);
+        }
+        if (struct.isSetTtlMs()) {
+          optionals.set(2);
+        }
+        if (struct.isSetIfRevision()) {
+          optionals.set(3);
+        }
+        oprot.writeBitSet(optionals, 4);
+        if (struct.isSetKey()) {
+          oprot.writeBinary(struct.key);
+        }
+        if (struct.isSetValue()) {
+          oprot.writeBinary(struct.value);
+        }
+        if (struct.isSetTtlMs()) {
+          oprot.writeI64(struct.ttlMs);
+        }
+        if (struct.isSetIfRevision()) {
+          oprot.writeI64(struct.ifRevision);
+        }
+      }
+
+      @Override
+      public void read(org.apache.thrift.protocol.TProtocol prot, putWithTtl_args struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TTupleProtocol iprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
+        java.util.BitSet incoming = iprot.readBitSet(4);
+        if (incoming.get(0)) {
+          struct.key = iprot.readBinary();
+          struct.setKeyIsSet(true);
+        }
+        if (incoming.get(1)) {
+          struct.value = iprot.readBinary();
+          struct.setValueIsSet(true);
+        }
+        if (incoming.get(2)) {
+          struct.ttlMs = iprot.readI64();
+          struct.setTtlMsIsSet(true);
+        }
+        if (incoming.get(3)) {
+          struct.ifRevision = iprot.readI64();
+          struct.setIfRevisionIsSet(true);
+        }
+      }
+    }
+
+    private static <S extends org.apache.thrift.scheme.IScheme> S scheme(org.apache.thrift.protocol.TProtocol proto) {
+      return (org.apache.thrift.scheme.StandardScheme.class.equals(proto.getScheme()) ? STANDARD_SCHEME_FACTORY : TUPLE_SCHEME_FACTORY).getScheme();
+    }
+  }
+
+  @SuppressWarnings({"cast", "rawtypes", "serial", "unchecked", "unused"})
+  public static class putWithTtl_result implements org.apache.thrift.TBase<putWithTtl_result, putWithTtl_result._Fields>, java.io.Serializable, Cloneable, Comparable<putWithTtl_result>   {
+    private static final org.apache.thrift.protocol.TStruct STRUCT_DESC = new org.apache.thrift.protocol.TStruct("putWithTtl_result");
+
+    private static final org.apache.thrift.protocol.TField SUCCESS_FIELD_DESC = new org.apache.thrift.protocol.TField("success", org.apache.thrift.protocol.TType.I64, (short)0);
+    private static final org.apache.thrift.protocol.TField FAILURE_FIELD_DESC = new org.apache.thrift.protocol.TField("failure", org.apache.thrift.protocol.TType.STRUCT, (short)1);
+
+    private static final org.apache.thrift.scheme.SchemeFactory STANDARD_SCHEME_FACTORY = new putWithTtl_resultStandardSchemeFactory();
+    private static final org.apache.thrift.scheme.SchemeFactory TUPLE_SCHEME_FACTORY = new putWithTtl_resultTupleSchemeFactory();
+
+    public long success; // required
+    public @org.apache.thrift.annotation.Nullable KeyValueException failure; // required
+
+    /** The set of fields this struct contains, along with convenience methods for finding and manipulating them. */
+    public enum _Fields implements org.apache.thrift.TFieldIdEnum {
+      SUCCESS((short)0, "success"),
+      FAILURE((short)1, "failure");
+
+      private static final java.util.Map<java.lang.String, _Fields> byName = new java.util.HashMap<java.lang.String, _Fields>();
+
+      static {
+        for (_Fields field : java.util.EnumSet.allOf(_Fields.class)) {
+          byName.put(field.getFieldName(), field);
+        }
+      }
+
+      /**
+       * Find the _Fields constant that matches fieldId, or null if its not found.
+       */
+      @org.apache.thrift.annotation.Nullable
+      public static _Fields findByThriftId(int fieldId) {
+        switch(fieldId) {
+          case 0: // SUCCESS
+            return SUCCESS;
+          case 1: // FAILURE
+            return FAILURE;
+          default:
+            return null;
+        }
+      }
+
+      /**
+       * Find the _Fields constant that matches fieldId, throwing an exception
+       * if it is not found.
+       */
+      public static _Fields findByThriftIdOrThrow(int fieldId) {
+        _Fields fields = findByThriftId(fieldId);
+        if (fields == null) throw new java.lang.IllegalArgumentException("Field " + fieldId + " doesn't exist!");
+        return fields;
+      }
+
+      /**
+       * Find the _Fields constant that matches name, or null if its not found.
+       */
+      @org.apache.thrift.annotation.Nullable
+      public static _Fields findByName(java.lang.String name) {
+        return byName.get(name);
+      }
+
+      private final short _thriftId;
+      private final java.lang.String _fieldName;
+
+      _Fields(short thriftId, java.lang.String fieldName) {
+        _thriftId = thriftId;
+        _fieldName = fieldName;
+      }
+
+      @Override
+      public short getThriftFieldId() {
+        return _thriftId;
+      }
+
+      @Override
+      public java.lang.String getFieldName() {
+        return _fieldName;
+      }
+    }
+
+    // isset id assignments
+    private static final int __SUCCESS_ISSET_ID = 0;
+    private byte __isset_bitfield = 0;
+    public static final java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> metaDataMap;
+    static {
+      java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> tmpMap = new java.util.EnumMap<_Fields, org.apache.thrift.meta_data.FieldMetaData>(_Fields.class);
+      tmpMap.put(_Fields.SUCCESS, new org.apache.thrift.meta_data.FieldMetaData("success", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.I64)));
+      tmpMap.put(_Fields.FAILURE, new org.apache.thrift.meta_data.FieldMetaData("failure", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.StructMetaData(org.apache.thrift.protocol.TType.STRUCT, KeyValueException.class)));
+      metaDataMap = java.util.Collections.unmodifiableMap(tmpMap);
+      org.apache.thrift.meta_data.FieldMetaData.addStructMetaDataMap(putWithTtl_result.class, metaDataMap);
+    }
+
+    public putWithTtl_result() {
+    }
+
+    public putWithTtl_result(
+      long success,
+      KeyValueException failure)
+    {
+      this();
+      this.success = success;
+      setSuccessIsSet(true);
+      this.failure = failure;
+    }
+
+    /**
+     * Performs a deep copy on <i>other</i>.
+     */
+    public putWithTtl_result(putWithTtl_result other) {
+      __isset_bitfield = other.__isset_bitfield;
+      this.success = other.success;
+      if (other.isSetFailure()) {
+        this.failure = new KeyValueException(other.failure);
+      }
+    }
+
+    @Override
+    public putWithTtl_result deepCopy() {
+      return new putWithTtl_result(this);
+    }
+
+    @Override
+    public void clear() {
+      setSuccessIsSet(false);
+      this.success = 0;
+      this.failure = null;
+    }
+
+    public long getSuccess() {
+      return this.success;
+    }
+
+    public putWithTtl_result setSuccess(long success) {
+      this.success = success;
+      setSuccessIsSet(true);
+      return this;
+    }
+
+    public void unsetSuccess() {
+      __isset_bitfield = org.apache.thrift.EncodingUtils.clearBit(__isset_bitfield, __SUCCESS_ISSET_ID);
+    }
+
+    /** Returns true if field success is set (has been assigned a value) and false otherwise */
+    public boolean isSetSuccess() {
+      return org.apache.thrift.EncodingUtils.testBit(__isset_bitfield, __SUCCESS_ISSET_ID);
+    }
+
+    public void setSuccessIsSet(boolean value) {
+      __isset_bitfield = org.apache.thrift.EncodingUtils.setBit(__isset_bitfield, __SUCCESS_ISSET_ID, value);
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    public KeyValueException getFailure() {
+      return this.failure;
+    }
+
+    public putWithTtl_result setFailure(@org.apache.thrift.annotation.Nullable KeyValueException failure) {
+      this.failure = failure;
+      return this;
+    }
+
+    public void unsetFailure() {
+      this.failure = null;
+    }
+
+    /** Returns true if field failure is set (has been assigned a value) and false otherwise */
+    public boolean isSetFailure() {
+      return this.failure != null;
+    }
+
+    public void setFailureIsSet(boolean value) {
+      if (!value) {
+        this.failure = null;
+      }
+    }
+
+    @Override
+    public void setFieldValue(_Fields field, @org.apache.thrift.annotation.Nullable java.lang.Object value) {
+      switch (field) {
+      case SUCCESS:
+        if (value == null) {
+          unsetSuccess();
+        } else {
+          setSuccess((java.lang.Long)value);
+        }
+        break;
+
+      case FAILURE:
+        if (value == null) {
+          unsetFailure();
+        } else {
+          setFailure((KeyValueException)value);
+        }
+        break;
+
+      }
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    @Override
+    public java.lang.Object getFieldValue(_Fields field) {
+      switch (field) {
+      case SUCCESS:
+        return getSuccess();
+
+      case FAILURE:
+        return getFailure();
+
+      }
+      throw new java.lang.IllegalStateException();
+    }
+
+    /** Returns true if field corresponding to fieldID is set (has been assigned a value) and false otherwise */
+    @Override
+    public boolean isSet(_Fields field) {
+      if (field == null) {
+        throw new java.lang.IllegalArgumentException();
+      }
+
+      switch (field) {
+      case SUCCESS:
+        return isSetSuccess();
+      case FAILURE:
+        return isSetFailure();
+      }
+      throw new java.lang.IllegalStateException();
+    }
+
+    @Override
+    public boolean equals(java.lang.Object that) {
+      if (that instanceof putWithTtl_result)
+        return this.equals((putWithTtl_result)that);
+      return false;
+    }
+
+    public boolean equals(putWithTtl_result that) {
+      if (that == null)
+        return false;
+      if (this == that)
+        return true;
+
+      boolean this_present_success = true;
+      boolean that_present_success = true;
+      if (this_present_success || that_present_success) {
+        if (!(this_present_success && that_present_success))
+          return false;
+        if (this.success != that.success)
+          return false;
+      }
+
+      boolean this_present_failure = true && this.isSetFailure();
+      boolean that_present_failure = true && that.isSetFailure();
+      if (this_present_failure || that_present_failure) {
+        if (!(this_present_failure && that_present_failure))
+          return false;
+        if (!this.failure.equals(that.failure))
+          return false;
+      }
+
+      return true;
+    }
+
+    @Override
+    public int hashCode() {
+      int hashCode = 1;
+
+      hashCode = hashCode * 8191 + org.apache.thrift.TBaseHelper.hashCode(success);
+
+      hashCode = hashCode * 8191 + ((isSetFailure()) ? 131071 : 524287);
+      if (isSetFailure())
+        hashCode = hashCode * 8191 + failure.hashCode();
+
+      return hashCode;
+    }
+
+    @Override
+    public int compareTo(putWithTtl_result other) {
+      if (!getClass().equals(other.getClass())) {
+        return getClass().getName().compareTo(other.getClass().getName());
+      }
+
+      int lastComparison = 0;
+
+      lastComparison = java.lang.Boolean.compare(isSetSuccess(), other.isSetSuccess());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetSuccess()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.success, other.success);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      lastComparison = java.lang.Boolean.compare(isSetFailure(), other.isSetFailure());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetFailure()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.failure, other.failure);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      return 0;
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    @Override
+    public _Fields fieldForId(int fieldId) {
+      return _Fields.findByThriftId(fieldId);
+    }
+
+    @Override
+    public void read(org.apache.thrift.protocol.TProtocol iprot) throws org.apache.thrift.TException {
+      scheme(iprot).read(iprot, this);
+    }
+
+    public void write(org.apache.thrift.protocol.TProtocol oprot) throws org.apache.thrift.TException {
+      scheme(oprot).write(oprot, this);
+      }
+
+    @Override
+    public java.lang.String toString() {
+      java.lang.StringBuilder sb = new java.lang.StringBuilder("putWithTtl_result(");
+      boolean first = true;
+
+      sb.append("success:");
+      sb.append(this.success);
+      first = false;
+      if (!first) sb.append(", ");
+      sb.append("failure:");
+      if (this.failure == null) {
+        sb.append("null");
+      } else {
+        sb.append(this.failure);
+      }
+      first = false;
+      sb.append(")");
+      return sb.toString();
+    }
+
+    public void validate() throws org.apache.thrift.TException {
+      // check for required fields
+      // check for sub-struct validity
+    }
+
+
+
+    private static class putWithTtl_resultStandardSchemeFactory implements org.apache.thrift.scheme.SchemeFactory {
+      @Override
+      public putWithTtl_resultStandardScheme getScheme() {
+        return new putWithTtl_resultStandardScheme();
+      }
+    }
+
+    private static class putWithTtl_resultStandardScheme extends org.apache.thrift.scheme.StandardScheme<putWithTtl_result> {
+
+      @Override
+      public void read(org.apache.thrift.protocol.TProtocol iprot, putWithTtl_result struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TField schemeField;
+        iprot.readStructBegin();
+        while (true)
+        {
+          schemeField = iprot.readFieldBegin();
+          if (schemeField.type == org.apache.thrift.protocol.TType.STOP) { 
+            break;
+          }
+          switch (schemeField.id) {
+            case 0: // SUCCESS
+              if (schemeField.type == org.apache.thrift.protocol.TType.I64) {
+                struct.success = iprot.readI64();
+                struct.setSuccessIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            case 1: // FAILURE
+              if (schemeField.type == org.apache.thrift.protocol.TType.STRUCT) {
+                struct.failure = new KeyValueException();
+                struct.failure.read(iprot);
+                struct.setFailureIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            default:
+              org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+          }
+          iprot.readFieldEnd();
+        }
+        iprot.readStructEnd();
+
+        // check for required fields of primitive type, which can't be checked in the validate method
+        struct.validate();
+      }
+
+      @Override
+      public void write(org.apache.thrift.protocol.TProtocol oprot, putWithTtl_result struct) throws org.apache.thrift.TException {
+        struct.validate();
+
+        oprot.writeStructBegin(STRUCT_DESC);
+        if (struct.isSetSuccess()) {
+          oprot.writeFieldBegin(SUCCESS_FIELD_DESC);
+          oprot.writeI64(struct.success);
+          oprot.writeFieldEnd();
+        }
+        if (struct.failure != null) {
+          oprot.writeFieldBegin(FAILURE_FIELD_DESC);
+          struct.failure.write(oprot);
+          oprot.writeFieldEnd();
+        }
+        oprot.writeFieldStop();
+        oprot.writeStructEnd();
+      }
+
+    }
+
+    private static class putWithTtl_resultTupleSchemeFactory implements org.apache.thrift.scheme.SchemeFactory {
+      @Override
+      public putWithTtl_resultTupleScheme getScheme() {
+        return new putWithTtl_resultTupleScheme();
+      }
+    }
+
+    private static class putWithTtl_resultTupleScheme extends org.apache.thrift.scheme.TupleScheme<putWithTtl_result> {
+
+      @Override
+      public void write(org.apache.thrift.protocol.TProtocol prot, putWithTtl_result struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TTupleProtocol oprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
+        java.util.BitSet optionals = new java.util.BitSet();
+        if (struct.isSetSuccess()) {
+          optionals.set(0);
+        }
+        if (struct.isSetFailure()) {
+          optionals.set(1);
+        }
+        oprot.writeBitSet(optionals, 2);
+        if (struct.isSetSuccess()) {
+          oprot.writeI64(struct.success);
+        }
+        if (struct.isSetFailure()) {
+          struct.failure.write(oprot);
+        }
+      }
+
+      @Override
+      public void read(org.apache.thrift.protocol.TProtocol prot, putWithTtl_result struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TTupleProtocol iprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
+        java.util.BitSet incoming = iprot.readBitSet(2);
+        if (incoming.get(0)) {
+          struct.success = iprot.readI64();
+          struct.setSuccessIsSet(true);
+        }
+        if (incoming.get(1)) {
+          struct.failure = new KeyValueException();
+          struct.failure.read(iprot);
+          struct.setFailureIsSet(true);
+        }
+      }
+    }
+
+    private static <S extends org.apache.thrift.scheme.IScheme> S scheme(org.apache.thrift.protocol.TProtocol proto) {
+      return (org.apache.thrift.scheme.StandardScheme.class.equals(proto.getScheme()) ? STANDARD_SCHEME_FACTORY : TUPLE_SCHEME_FACTORY).getScheme();
+    }
+  }
+
+  @SuppressWarnings({"cast", "rawtypes", "serial", "unchecked", "unused"})
+  public static class txn_args implements org.apache.thrift.TBase<txn_args, txn_args._Fields>, java.io.Serializable, Cloneable, Comparable<txn_args>   {
+    private static final org.apache.thrift.protocol.TStruct STRUCT_DESC = new org.apache.thrift.protocol.TStruct("txn_args");
+
+    private static final org.apache.thrift.protocol.TField COMPARISONS_FIELD_DESC = new org.apache.thrift.protocol.TField("comparisons", org.apache.thrift.protocol.TType.LIST, (short)1);
+    private static final org.apache.thrift.protocol.TField THEN_OPS_FIELD_DESC = new org.apache.thrift.protocol.TField("thenOps", org.apache.thrift.protocol.TType.LIST, (short)2);
+    private static final org.apache.thrift.protocol.TField ELSE_OPS_FIELD_DESC = new org.apache.thrift.protocol.TField("elseOps", org.apache.thrift.protocol.TType.LIST, (short)3);
+
+    private static final org.apache.thrift.scheme.SchemeFactory STANDARD_SCHEME_FACTORY = new txn_argsStandardSchemeFactory();
+    private static final org.apache.thrift.scheme.SchemeFactory TUPLE_SCHEME_FACTORY = new txn_argsTupleSchemeFactory();
+
+    public @org.apache.thrift.annotation.Nullable java.util.List<Comparison> comparisons; // required
+    public @org.apache.thrift.annotation.Nullable java.util.List<Op> thenOps; // required
+    public @org.apache.thrift.annotation.Nullable java.util.List<Op> elseOps; // required
+
+    /** The set of fields this struct contains, along with convenience methods for finding and manipulating them. */
+    public enum _Fields implements org.apache.thrift.TFieldIdEnum {
+      COMPARISONS((short)1, "comparisons"),
+      THEN_OPS((short)2, "thenOps"),
+      ELSE_OPS((short)3, "elseOps");
+
+      private static final java.util.Map<java.lang.String, _Fields> byName = new java.util.HashMap<java.lang.String, _Fields>();
+
+      static {
+        for (_Fields field : java.util.EnumSet.allOf(_Fields.class)) {
+          byName.put(field.getFieldName(), field);
+        }
+      }
+
+      /**
+       * Find the _Fields constant that matches fieldId, or null if its not found.
+       */
+      @org.apache.thrift.annotation.Nullable
+      public static _Fields findByThriftId(int fieldId) {
+        switch(fieldId) {
+          case 1: // COMPARISONS
+            return COMPARISONS;
+          case 2: // THEN_OPS
+            return THEN_OPS;
+          case 3: // ELSE_OPS
+            return ELSE_OPS;
+          default:
+            return null;
+        }
+      }
+
+      /**
+       * Find the _Fields constant that matches fieldId, throwing an exception
+       * if it is not found.
+       */
+      public static _Fields findByThriftIdOrThrow(int fieldId) {
+        _Fields fields = findByThriftId(fieldId);
+        if (fields == null) throw new java.lang.IllegalArgumentException("Field " + fieldId + " doesn't exist!");
+        return fields;
+      }
+
+      /**
+       * Find the _Fields constant that matches name, or null if its not found.
+       */
+      @org.apache.thrift.annotation.Nullable
+      public static _Fields findByName(java.lang.String name) {
+        return byName.get(name);
+      }
+
+      private final short _thriftId;
+      private final java.lang.String _fieldName;
+
+      _Fields(short thriftId, java.lang.String fieldName) {
+        _thriftId = thriftId;
+        _fieldName = fieldName;
+      }
+
+      @Override
+      public short getThriftFieldId() {
+        return _thriftId;
+      }
+
+      @Override
+      public java.lang.String getFieldName() {
+        return _fieldName;
+      }
+    }
+
+    // isset id assignments
+    public static final java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> metaDataMap;
+    static {
+      java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> tmpMap = new java.util.EnumMap<_Fields, org.apache.thrift.meta_data.FieldMetaData>(_Fields.class);
+      tmpMap.put(_Fields.COMPARISONS, new org.apache.thrift.meta_data.FieldMetaData("comparisons", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.ListMetaData(org.apache.thrift.protocol.TType.LIST, 
+              new org.apache.thrift.meta_data.StructMetaData(org.apache.thrift.protocol.TType.STRUCT, Comparison.class))));
+      tmpMap.put(_Fields.THEN_OPS, new org.apache.thrift.meta_data.FieldMetaData("thenOps", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.ListMetaData(org.apache.thrift.protocol.TType.LIST, 
+              new org.apache.thrift.meta_data.StructMetaData(org.apache.thrift.protocol.TType.STRUCT, Op.class))));
+      tmpMap.put(_Fields.ELSE_OPS, new org.apache.thrift.meta_data.FieldMetaData("elseOps", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.ListMetaData(org.apache.thrift.protocol.TType.LIST, 
+              new org.apache.thrift.meta_data.StructMetaData(org.apache.thrift.protocol.TType.STRUCT, Op.class))));
+      metaDataMap = java.util.Collections.unmodifiableMap(tmpMap);
+      org.apache.thrift.meta_data.FieldMetaData.addStructMetaDataMap(txn_args.class, metaDataMap);
+    }
+
+    public txn_args() {
+    }
+
+    public txn_args(
+      java.util.List<Comparison> comparisons,
+      java.util.List<Op> thenOps,
+      java.util.List<Op> elseOps)
+    {
+      this();
+      this.comparisons = comparisons;
+      this.thenOps = thenOps;
+      this.elseOps = elseOps;
+    }
+
+    /**
+     * Performs a deep copy on <i>other</i>.
+     */
+    public txn_args(txn_args other) {
+      if (other.isSetComparisons()) {
+        java.util.List<Comparison> __this__comparisons = new java.util.ArrayList<Comparison>(other.comparisons.size());
+        for (Comparison other_element : other.comparisons) {
+          __this__comparisons.add(new Comparison(other_element));
+        }
+        this.comparisons = __this__comparisons;
+      }
+      if (other.isSetThenOps()) {
+        java.util.List<Op> __this__thenOps = new java.util.ArrayList<Op>(other.thenOps.size());
+        for (Op other_element : other.thenOps) {
+          __this__thenOps.add(new Op(other_element));
+        }
+        this.thenOps = __this__thenOps;
+      }
+      if (other.isSetElseOps()) {
+        java.util.List<Op> __this__elseOps = new java.util.ArrayList<Op>(other.elseOps.size());
+        for (Op other_element : other.elseOps) {
+          __this__elseOps.add(new Op(other_element));
+        }
+        this.elseOps = __this__elseOps;
+      }
+    }
+
+    @Override
+    public txn_args deepCopy() {
+      return new txn_args(this);
+    }
+
+    @Override
+    public void clear() {
+      this.comparisons = null;
+      this.thenOps = null;
+      this.elseOps = null;
+    }
+
+    public int getComparisonsSize() {
+      return (this.comparisons == null) ? 0 : this.comparisons.size();
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    public java.util.Iterator<Comparison> getComparisonsIterator() {
+      return (this.comparisons == null) ? null : this.comparisons.iterator();
+    }
+
+    public void addToComparisons(Comparison elem) {
+      if (this.comparisons == null) {
+        this.comparisons = new java.util.ArrayList<Comparison>();
+      }
+      this.comparisons.add(elem);
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    public java.util.List<Comparison> getComparisons() {
+      return this.comparisons;
+    }
+
+    public txn_args setComparisons(@org.apache.thrift.annotation.Nullable java.util.List<Comparison> comparisons) {
+      this.comparisons = comparisons;
+      return this;
+    }
+
+    public void unsetComparisons() {
+      this.comparisons = null;
+    }
+
+    /** Returns true if field comparisons is set (has been assigned a value) and false otherwise */
+    public boolean isSetComparisons() {
+      return this.comparisons != null;
+    }
+
+    public void setComparisonsIsSet(boolean value) {
+      if (!value) {
+        this.comparisons = null;
+      }
+    }
+
+    public int getThenOpsSize() {
+      return (this.thenOps == null) ? 0 : this.thenOps.size();
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    public java.util.Iterator<Op> getThenOpsIterator() {
+      return (this.thenOps == null) ? null : this.thenOps.iterator();
+    }
+
+    public void addToThenOps(Op elem) {
+      if (this.thenOps == null) {
+        this.thenOps = new java.util.ArrayList<Op>();
+      }
+      this.thenOps.add(elem);
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    public java.util.List<Op> getThenOps() {
+      return this.thenOps;
+    }
+
+    public txn_args setThenOps(@org.apache.thrift.annotation.Nullable java.util.List<Op> thenOps) {
+      this.thenOps = thenOps;
+      return this;
+    }
+
+    public void unsetThenOps() {
+      this.thenOps = null;
+    }
+
+    /** Returns true if field thenOps is set (has been assigned a value) and false otherwise */
+    public boolean isSetThenOps() {
+      return this.thenOps != null;
+    }
+
+    public void setThenOpsIsSet(boolean value) {
+      if (!value) {
+        this.thenOps = null;
+      }
+    }
+
+    public int getElseOpsSize() {
+      return (this.elseOps == null) ? 0 : this.elseOps.size();
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    public java.util.Iterator<Op> getElseOpsIterator() {
+      return (this.elseOps == null) ? null : this.elseOps.iterator();
+    }
+
+    public void addToElseOps(Op elem) {
+      if (this.elseOps == null) {
+        this.elseOps = new java.util.ArrayList<Op>();
+      }
+      this.elseOps.add(elem);
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    public java.util.List<Op> getElseOps() {
+      return this.elseOps;
+    }
+
+    public txn_args setElseOps(@org.apache.thrift.annotation.Nullable java.util.List<Op> elseOps) {
+      this.elseOps = elseOps;
+      return this;
+    }
+
+    public void unsetElseOps() {
+      this.elseOps = null;
+    }
+
+    /** Returns true if field elseOps is set (has been assigned a value) and false otherwise */
+    public boolean isSetElseOps() {
+      return this.elseOps != null;
+    }
+
+    public void setElseOpsIsSet(boolean value) {
+      if (!value) {
+        this.elseOps = null;
+      }
+    }
+
+    @Override
+    public void setFieldValue(_Fields field, @org.apache.thrift.annotation.Nullable java.lang.Object value) {
+      switch (field) {
+      case COMPARISONS:
+        if (value == null) {
+          unsetComparisons();
+        } else {
+          setComparisons((java.util.List<Comparison>)value);
+        }
+        break;
+
+      case THEN_OPS:
+        if (value == null) {
+          unsetThenOps();
+        } else {
+          setThenOps((java.util.List<Op>)value);
+        }
+        break;
+
+      case ELSE_OPS:
+        if (value == null) {
+          unsetElseOps();
+        } else {
+          setElseOps((java.util.List<Op>)value);
+        }
+        break;
+
+      }
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    @Override
+    public java.lang.Object getFieldValue(_Fields field) {
+      switch (field) {
+      case COMPARISONS:
+        return getComparisons();
+
+      case THEN_OPS:
+        return getThenOps();
+
+      case ELSE_OPS:
+        return getElseOps();
+
+      }
+      throw new java.lang.IllegalStateException();
+    }
+
+    /** Returns true if field corresponding to fieldID is set (has been assigned a value) and false otherwise */
+    @Override
+    public boolean isSet(_Fields field) {
+      if (field == null) {
+        throw new java.lang.IllegalArgumentException();
+      }
+
+      switch (field) {
+      case COMPARISONS:
+        return isSetComparisons();
+      case THEN_OPS:
+        return isSetThenOps();
+      case ELSE_OPS:
+        return isSetElseOps();
+      }
+      throw new java.lang.IllegalStateException();
+    }
+
+    @Override
+    public boolean equals(java.lang.Object that) {
+      if (that instanceof txn_args)
+        return this.equals((txn_args)that);
+      return false;
+    }
+
+    public boolean equals(txn_args that) {
+      if (that == null)
+        return false;
+      if (this == that)
+        return true;
+
+      boolean this_present_comparisons = true && this.isSetComparisons();
+      boolean that_present_comparisons = true && that.isSetComparisons();
+      if (this_present_comparisons || that_present_comparisons) {
+        if (!(this_present_comparisons && that_present_comparisons))
+          return false;
+        if (!this.comparisons.equals(that.comparisons))
+          return false;
+      }
+
+      boolean this_present_thenOps = true && this.isSetThenOps();
+      boolean that_present_thenOps = true && that.isSetThenOps();
+      if (this_present_thenOps || that_present_thenOps) {
+        if (!(this_present_thenOps && that_present_thenOps))
+          return false;
+        if (!this.thenOps.equals(that.thenOps))
+          return false;
+      }
+
+      boolean this_present_elseOps = true && this.isSetElseOps();
+      boolean that_present_elseOps = true && that.isSetElseOps();
+      if (this_present_elseOps || that_present_elseOps) {
+        if (!(this_present_elseOps && that_present_elseOps))
+          return false;
+        if (!this.elseOps.equals(that.elseOps))
+          return false;
+      }
+
+      return true;
+    }
+
+    @Override
+    public int hashCode() {
+      int hashCode = 1;
+
+      hashCode = hashCode * 8191 + ((isSetComparisons()) ? 131071 : 524287);
+      if (isSetComparisons())
+        hashCode = hashCode * 8191 + comparisons.hashCode();
+
+      hashCode = hashCode * 8191 + ((isSetThenOps()) ? 131071 : 524287);
+      if (isSetThenOps())
+        hashCode = hashCode * 8191 + thenOps.hashCode();
+
+      hashCode = hashCode * 8191 + ((isSetElseOps()) ? 131071 : 524287);
+      if (isSetElseOps())
+        hashCode = hashCode * 8191 + elseOps.hashCode();
+
+      return hashCode;
+    }
+
+    @Override
+    public int compareTo(txn_args other) {
+      if (!getClass().equals(other.getClass())) {
+        return getClass().getName().compareTo(other.getClass().getName());
+      }
+
+      int lastComparison = 0;
+
+      lastComparison = java.lang.Boolean.compare(isSetComparisons(), other.isSetComparisons());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetComparisons()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.comparisons, other.comparisons);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      lastComparison = java.lang.Boolean.compare(isSetThenOps(), other.isSetThenOps());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetThenOps()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.thenOps, other.thenOps);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      lastComparison = java.lang.Boolean.compare(isSetElseOps(), other.isSetElseOps());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetElseOps()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.elseOps, other.elseOps);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      return 0;
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    @Override
+    public _Fields fieldForId(int fieldId) {
+      return _Fields.findByThriftId(fieldId);
+    }
+
+    @Override
+    public void read(org.apache.thrift.protocol.TProtocol iprot) throws org.apache.thrift.TException {
+      scheme(iprot).read(iprot, this);
+    }
+
+    @Override
+    public void write(org.apache.thrift.protocol.TProtocol oprot) throws org.apache.thrift.TException {
+      scheme(oprot).write(oprot, this);
+    }
+
+    @Override
+    public java.lang.String toString() {
+      java.lang.StringBuilder sb = new java.lang.StringBuilder("txn_args(");
+      boolean first = true;
+
+      sb.append("comparisons:");
+      if (this.comparisons == null) {
+        sb.append("null");
+      } else {
+        sb.append(this.comparisons);
+      }
+      first = false;
+      if (!first) sb.append(", ");
+      sb.append("thenOps:");
+      if (this.thenOps == null) {
+        sb.append("null");
+      } else {
+        sb.append(this.thenOps);
+      }
+      first = false;
+      if (!first) sb.append(", ");
+      sb.append("elseOps:");
+      if (this.elseOps == null) {
+        sb.append("null");
+      } else {
+        sb.append(this.elseOps);
+      }
+      first = false;
+      sb.append(")");
+      return sb.toString();
+    }
+
+    public void validate() throws org.apache.thrift.TException {
+      // check for required fields
+      // check for sub-struct validity
+    }
+
+
+
+    private static class txn_argsStandardSchemeFactory implements org.apache.thrift.scheme.SchemeFactory {
+      @Override
+      public txn_argsStandardScheme getScheme() {
+        return new txn_argsStandardScheme();
+      }
+    }
+
+    private static class txn_argsStandardScheme extends org.apache.thrift.scheme.StandardScheme<txn_args> {
+
+      @Override
+      public void read(org.apache.thrift.protocol.TProtocol iprot, txn_args struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TField schemeField;
+        iprot.readStructBegin();
+        while (true)
+        {
+          schemeField = iprot.readFieldBegin();
+          if (schemeField.type == org.apache.thrift.protocol.TType.STOP) { 
+            break;
+          }
+          switch (schemeField.id) {
+            case 1: // COMPARISONS
+              if (schemeField.type == org.apache.thrift.protocol.TType.LIST) {
+                {
+                  org.apache.thrift.protocol.TList _list56 = iprot.readListBegin();
+                  struct.comparisons = new java.util.ArrayList<Comparison>(_list56.size);
+                  @org.apache.thrift.annotation.Nullable Comparison _elem57;
+                  for (int _i58 = 0; _i58 < _list56.size; ++_i58)
+                  {
+                    _elem57 = new Comparison();
+                    _elem57.read(iprot);
+                    struct.comparisons.add(_elem57);
+                  }
+                  iprot.readListEnd();
+                }
+                struct.setComparisonsIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            case 2: // THEN_OPS
+              if (schemeField.type == org.apache.thrift.protocol.TType.LIST) {
+                {
+                  org.apache.thrift.protocol.TList _list59 = iprot.readListBegin();
+                  struct.thenOps = new java.util.ArrayList<Op>(_list59.size);
+                  @org.apache.thrift.annotation.Nullable Op _elem60;
+                  for (int _i61 = 0; _i61 < _list59.size; ++_i61)
+                  {
+                    _elem60 = new Op();
+                    _elem60.read(iprot);
+                    struct.thenOps.add(_elem60);
+                  }
+                  iprot.readListEnd();
+                }
+                struct.setThenOpsIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            case 3: // ELSE_OPS
+              if (schemeField.type == org.apache.thrift.protocol.TType.LIST) {
+                {
+                  org.apache.thrift.protocol.TList _list62 = iprot.readListBegin();
+                  struct.elseOps = new java.util.ArrayList<Op>(_list62.size);
+                  @org.apache.thrift.annotation.Nullable Op _elem63;
+                  for (int _i64 = 0; _i64 < _list62.size; ++_i64)
+                  {
+                    _elem63 = new Op();
+                    _elem63.read(iprot);
+                    struct.elseOps.add(_elem63);
+                  }
+                  iprot.readListEnd();
+                }
+                struct.setElseOpsIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            default:
+              org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+          }
+          iprot.readFieldEnd();
+        }
+        iprot.readStructEnd();
+
+        // check for required fields of primitive type, which can't be checked in the validate method
+        struct.validate();
+      }
+
+      @Override
+      public void write(org.apache.thrift.protocol.TProtocol oprot, txn_args struct) throws org.apache.thrift.TException {
+        struct.validate();
+
+        oprot.writeStructBegin(STRUCT_DESC);
+        if (struct.comparisons != null) {
+          oprot.writeFieldBegin(COMPARISONS_FIELD_DESC);
+          {
+            oprot.writeListBegin(new org.apache.thrift.protocol.TList(org.apache.thrift.protocol.TType.STRUCT, struct.comparisons.size()));
+            for (Comparison _iter65 : struct.comparisons)
+            {
+              _iter65.write(oprot);
+            }
+            oprot.writeListEnd();
+          }
+          oprot.writeFieldEnd();
+        }
+        if (struct.thenOps != null) {
+          oprot.writeFieldBegin(THEN_OPS_FIELD_DESC);
+          {
+            oprot.writeListBegin(new org.apache.thrift.protocol.TList(org.apache.thrift.protocol.TType.STRUCT, struct.thenOps.size()));
+            for (Op _iter66 : struct.thenOps)
+            {
+              _iter66.write(oprot);
+            }
+            oprot.writeListEnd();
+          }
+          oprot.writeFieldEnd();
+        }
+        if (struct.elseOps != null) {
+          oprot.writeFieldBegin(ELSE_OPS_FIELD_DESC);
+          {
+            oprot.writeListBegin(new org.apache.thrift.protocol.TList(org.apache.thrift.protocol.TType.STRUCT, struct.elseOps.size()));
+            for (Op _iter67 : struct.elseOps)
+            {
+              _iter67.write(oprot);
+            }
+            oprot.writeListEnd();
+          }
+          oprot.writeFieldEnd();
+        }
+        oprot.writeFieldStop();
+        oprot.writeStructEnd();
+      }
+
+    }
+
+    private static class txn_argsTupleSchemeFactory implements org.apache.thrift.scheme.SchemeFactory {
+      @Override
+      public txn_argsTupleScheme getScheme() {
+        return new txn_argsTupleScheme();
+      }
+    }
+
+    private static class txn_argsTupleScheme extends org.apache.thrift.scheme.TupleScheme<txn_args> {
+
+      @Override
+      public void write(org.apache.thrift.protocol.TProtocol prot, txn_args struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TTupleProtocol oprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
+        java.util.BitSet optionals = new java.util.BitSet();
+        if (struct.isSetComparisons()) {
+          optionals.set(0);
+        }
+        if (struct.isSetThenOps()) {
+          optionals.set(1);
+        }
+        if (struct.isSetElseOps()) {
+          optionals.set(2);
+        }
+        oprot.writeBitSet(optionals, 3);
+        if (struct.isSetComparisons()) {
+          {
+            oprot.writeI32(struct.comparisons.size());
+            for (Comparison _iter68 : struct.comparisons)
+            {
+              _iter68.write(oprot);
+            }
+          }
+        }
+        if (struct.isSetThenOps()) {
+          {
+            oprot.writeI32(struct.thenOps.size());
+            for (Op _iter69 : struct.thenOps)
+            {
+              _iter69.write(oprot);
+            }
+          }
+        }
+        if (struct.isSetElseOps()) {
+          {
+            oprot.writeI32(struct.elseOps.size());
+            for (Op _iter70 : struct.elseOps)
+            {
+              _iter70.write(oprot);
+            }
+          }
+        }
+      }
+
+      @Override
+      public void read(org.apache.thrift.protocol.TProtocol prot, txn_args struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TTupleProtocol iprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
+        java.util.BitSet incoming = iprot.readBitSet(3);
+        if (incoming.get(0)) {
+          {
+            org.apache.thrift.protocol.TList _list71 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
+            struct.comparisons = new java.util.ArrayList<Comparison>(_list71.size);
+            @org.apache.thrift.annotation.Nullable Comparison _elem72;
+            for (int _i73 = 0; _i73 < _list71.size; ++_i73)
+            {
+              _elem72 = new Comparison();
+              _elem72.read(iprot);
+              struct.comparisons.add(_elem72);
+            }
+          }
+          struct.setComparisonsIsSet(true);
+        }
+        if (incoming.get(1)) {
+          {
+            org.apache.thrift.protocol.TList _list74 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
+            struct.thenOps = new java.util.ArrayList<Op>(_list74.size);
+            @org.apache.thrift.annotation.Nullable Op _elem75;
+            for (int _i76 = 0; _i76 < _list74.size; ++_i76)
+            {
+              _elem75 = new Op();
+              _elem75.read(iprot);
+              struct.thenOps.add(_elem75);
+            }
+          }
+          struct.setThenOpsIsSet(true);
+        }
+        if (incoming.get(2)) {
+          {
+            org.apache.thrift.protocol.TList _list77 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
+            struct.elseOps = new java.util.ArrayList<Op>(_list77.size);
+            @org.apache.thrift.annotation.Nullable Op _elem78;
+            for (int _i79 = 0; _i79 < _list77.size; ++_i79)
+            {
+              _elem78 = new Op();
+              _elem78.read(iprot);
+              struct.elseOps.add(_elem78);
+            }
+          }
+          struct.setElseOpsIsSet(true);
+        }
+      }
+    }
+
+    private static <S extends org.apache.thrift.scheme.IScheme> S scheme(org.apache.thrift.protocol.TProtocol proto) {
+      return (org.apache.thrift.scheme.StandardScheme.class.equals(proto.getScheme()) ? STANDARD_SCHEME_FACTORY : TUPLE_SCHEME_FACTORY).getScheme();
+    }
+  }
+
+  @SuppressWarnings({"cast", "rawtypes", "serial", "unchecked", "unused"})
+  public static class txn_result implements org.apache.thrift.TBase<txn_result, txn_result._Fields>, java.io.Serializable, Cloneable, Comparable<txn_result>   {
+    private static final org.apache.thrift.protocol.TStruct STRUCT_DESC = new org.apache.thrift.protocol.TStruct("txn_result");
+
+    private static final org.apache.thrift.protocol.TField SUCCESS_FIELD_DESC = new org.apache.thrift.protocol.TField("success", org.apache.thrift.protocol.TType.STRUCT, (short)0);
+    private static final org.apache.thrift.protocol.TField FAILURE_FIELD_DESC = new org.apache.thrift.protocol.TField("failure", org.apache.thrift.protocol.TType.STRUCT, (short)1);
+
+    private static final org.apache.thrift.scheme.SchemeFactory STANDARD_SCHEME_FACTORY = new txn_resultStandardSchemeFactory();
+    private static final org.apache.thrift.scheme.SchemeFactory TUPLE_SCHEME_FACTORY = new txn_resultTupleSchemeFactory();
+
+    public @org.apache.thrift.annotation.Nullable TxnReply success; // required
+    public @org.apache.thrift.annotation.Nullable KeyValueException failure; // required
+
+    /** The set of fields this struct contains, along with convenience methods for finding and manipulating them. */
+    public enum _Fields implements org.apache.thrift.TFieldIdEnum {
+      SUCCESS((short)0, "success"),
+      FAILURE((short)1, "failure");
+
+      private static final java.util.Map<java.lang.String, _Fields> byName = new java.util.HashMap<java.lang.String, _Fields>();
+
+      static {
+        for (_Fields field : java.util.EnumSet.allOf(_Fields.class)) {
+          byName.put(field.getFieldName(), field);
+        }
+      }
+
+      /**
+       * Find the _Fields constant that matches fieldId, or null if its not found.
+       */
+      @org.apache.thrift.annotation.Nullable
+      public static _Fields findByThriftId(int fieldId) {
+        switch(fieldId) {
+          case 0: // SUCCESS
+            return SUCCESS;
+          case 1: // FAILURE
+            return FAILURE;
+          default:
+            return null;
+        }
+      }
+
+      /**
+       * Find the _Fields constant that matches fieldId, throwing an exception
+       * if it is not found.
+       */
+      public static _Fields findByThriftIdOrThrow(int fieldId) {
+        _Fields fields = findByThriftId(fieldId);
+        if (fields == null) throw new java.lang.IllegalArgumentException("Field " + fieldId + " doesn't exist!");
+        return fields;
+      }
+
+      /**
+       * Find the _Fields constant that matches name, or null if its not found.
+       */
+      @org.apache.thrift.annotation.Nullable
+      public static _Fields findByName(java.lang.String name) {
+        return byName.get(name);
+      }
+
+      private final short _thriftId;
+      private final java.lang.String _fieldName;
+
+      _Fields(short thriftId, java.lang.String fieldName) {
+        _thriftId = thriftId;
+        _fieldName = fieldName;
+      }
+
+      @Override
+      public short getThriftFieldId() {
+        return _thriftId;
+      }
+
+      @Override
+      public java.lang.String getFieldName() {
+        return _fieldName;
+      }
+    }
+
+    // isset id assignments
+    public static final java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> metaDataMap;
+    static {
+      java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> tmpMap = new java.util.EnumMap<_Fields, org.apache.thrift.meta_data.FieldMetaData>(_Fields.class);
+      tmpMap.put(_Fields.SUCCESS, new org.apache.thrift.meta_data.FieldMetaData("success", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.StructMetaData(org.apache.thrift.protocol.TType.STRUCT, TxnReply.class)));
+      tmpMap.put(_Fields.FAILURE, new org.apache.thrift.meta_data.FieldMetaData("failure", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.StructMetaData(org.apache.thrift.protocol.TType.STRUCT, KeyValueException.class)));
+      metaDataMap = java.util.Collections.unmodifiableMap(tmpMap);
+      org.apache.thrift.meta_data.FieldMetaData.addStructMetaDataMap(txn_result.class, metaDataMap);
+    }
+
+    public txn_result() {
+    }
+
+    public txn_result(
+      TxnReply success,
+      KeyValueException failure)
+    {
+      this();
+      this.success = success;
+      this.failure = failure;
+    }
+
+    /**
+     * Performs a deep copy on <i>other</i>.
+     */
+    public txn_result(txn_result other) {
+      if (other.isSetSuccess()) {
+        this.success = new TxnReply(other.success);
+      }
+      if (other.isSetFailure()) {
+        this.failure = new KeyValueException(other.failure);
+      }
+    }
+
+    @Override
+    public txn_result deepCopy() {
+      return new txn_result(this);
+    }
+
+    @Override
+    public void clear() {
+      this.success = null;
+      this.failure = null;
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    public TxnReply getSuccess() {
+      return this.success;
+    }
+
+    public txn_result setSuccess(@org.apache.thrift.annotation.Nullable TxnReply success) {
+      this.success = success;
+      return this;
+    }
+
+    public void unsetSuccess() {
+      this.success = null;
+    }
+
+    /** Returns true if field success is set (has been assigned a value) and false otherwise */
+    public boolean isSetSuccess() {
+      return this.success != null;
+    }
+
+    public void setSuccessIsSet(boolean value) {
+      if (!value) {
+        this.success = null;
+      }
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    public KeyValueException getFailure() {
+      return this.failure;
+    }
+
+    public txn_result setFailure(@org.apache.thrift.annotation.Nullable KeyValueException failure) {
+      this.failure = failure;
+      return this;
+    }
+
+    public void unsetFailure() {
+      this.failure = null;
+    }
+
+    /** Returns true if field failure is set (has been assigned a value) and false otherwise */
+    public boolean isSetFailure() {
+      return this.failure != null;
+    }
+
+    public void setFailureIsSet(boolean value) {
+      if (!value) {
+        this.failure = null;
+      }
+    }
+
+    @Override
+    public void setFieldValue(_Fields field, @org.apache.thrift.annotation.Nullable java.lang.Object value) {
+      switch (field) {
+      case SUCCESS:
+        if (value == null) {
+          unsetSuccess();
+        } else {
+          setSuccess((TxnReply)value);
+        }
+        break;
+
+      case FAILURE:
+        if (value == null) {
+          unsetFailure();
+        } else {
+          setFailure((KeyValueException)value);
+        }
+        break;
+
+      }
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    @Override
+    public java.lang.Object getFieldValue(_Fields field) {
+      switch (field) {
+      case SUCCESS:
+        return getSuccess();
+
+      case FAILURE:
+        return getFailure();
+
+      }
+      throw new java.lang.IllegalStateException();
+    }
+
+    /** Returns true if field corresponding to fieldID is set (has been assigned a value) and false otherwise */
+    @Override
+    public boolean isSet(_Fields field) {
+      if (field == null) {
+        throw new java.lang.IllegalArgumentException();
+      }
+
+      switch (field) {
+      case SUCCESS:
+        return isSetSuccess();
+      case FAILURE:
+        return isSetFailure();
+      }
+      throw new java.lang.IllegalStateException();
+    }
+
+    @Override
+    public boolean equals(java.lang.Object that) {
+      if (that instanceof txn_result)
+        return this.equals((txn_result)that);
+      return false;
+    }
+
+    public boolean equals(txn_result that) {
+      if (that == null)
+        return false;
+      if (this == that)
+        return true;
+
+      boolean this_present_success = true && this.isSetSuccess();
+      boolean that_present_success = true && that.isSetSuccess();
+      if (this_present_success || that_present_success) {
+        if (!(this_present_success && that_present_success))
+          return false;
+        if (!this.success.equals(that.success))
+          return false;
+      }
+
+      boolean this_present_failure = true && this.isSetFailure();
+      boolean that_present_failure = true && that.isSetFailure();
+      if (this_present_failure || that_present_failure) {
+        if (!(this_present_failure && that_present_failure))
+          return false;
+        if (!this.failure.equals(that.failure))
+          return false;
+      }
+
+      return true;
+    }
+
+    @Override
+    public int hashCode() {
+      int hashCode = 1;
+
+      hashCode = hashCode * 8191 + ((isSetSuccess()) ? 131071 : 524287);
+      if (isSetSuccess())
+        hashCode = hashCode * 8191 + success.hashCode();
+
+      hashCode = hashCode * 8191 + ((isSetFailure()) ? 131071 : 524287);
+      if (isSetFailure())
+        hashCode = hashCode * 8191 + failure.hashCode();
+
+      return hashCode;
+    }
+
+    @Override
+    public int compareTo(txn_result other) {
+      if (!getClass().equals(other.getClass())) {
+        return getClass().getName().compareTo(other.getClass().getName());
+      }
+
+      int lastComparison = 0;
+
+      lastComparison = java.lang.Boolean.compare(isSetSuccess(), other.isSetSuccess());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetSuccess()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.success, other.success);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      lastComparison = java.lang.Boolean.compare(isSetFailure(), other.isSetFailure());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetFailure()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.failure, other.failure);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      return 0;
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    @Override
+    public _Fields fieldForId(int fieldId) {
+      return _Fields.findByThriftId(fieldId);
+    }
+
+    @Override
+    public void read(org.apache.thrift.protocol.TProtocol iprot) throws org.apache.thrift.TException {
+      scheme(iprot).read(iprot, this);
+    }
+
+    public void write(org.apache.thrift.protocol.TProtocol oprot) throws org.apache.thrift.TException {
+      scheme(oprot).write(oprot, this);
+      }
+
+    @Override
+    public java.lang.String toString() {
+      java.lang.StringBuilder sb = new java.lang.StringBuilder("txn_result(");
+      boolean first = true;
+
+      sb.append("success:");
+      if (this.success == null) {
+        sb.append("null");
+      } else {
+        sb.append(this.success);
+      }
+      first = false;
+      if (!first) sb.append(", ");
+      sb.append("failure:");
+      if (this.failure == null) {
+        sb.append("null");
+      } else {
+        sb.append(this.failure);
+      }
+      first = false;
+      sb.append(")");
+      return sb.toString();
+    }
+
+    public void validate() throws org.apache.thrift.TException {
+      // check for required fields
+      // check for sub-struct validity
+      if (success != null) {
+        success.validate();
+      }
+    }
+
+
+
+    private static class txn_resultStandardSchemeFactory implements org.apache.thrift.scheme.SchemeFactory {
+      @Override
+      public txn_resultStandardScheme getScheme() {
+        return new txn_resultStandardScheme();
+      }
+    }
+
+    private static class txn_resultStandardScheme extends org.apache.thrift.scheme.StandardScheme<txn_result> {
+
+      @Override
+      public void read(org.apache.thrift.protocol.TProtocol iprot, txn_result struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TField schemeField;
+        iprot.readStructBegin();
+        while (true)
+        {
+          schemeField = iprot.readFieldBegin();
+          if (schemeField.type == org.apache.thrift.protocol.TType.STOP) { 
+            break;
+          }
+          switch (schemeField.id) {
+            case 0: // SUCCESS
+              if (schemeField.type == org.apache.thrift.protocol.TType.STRUCT) {
+                struct.success = new TxnReply();
+                struct.success.read(iprot);
+                struct.setSuccessIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            case 1: // FAILURE
+              if (schemeField.type == org.apache.thrift.protocol.TType.STRUCT) {
+                struct.failure = new KeyValueException();
+                struct.failure.read(iprot);
+                struct.setFailureIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            default:
+              org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+          }
+          iprot.readFieldEnd();
+        }
+        iprot.readStructEnd();
+
+        // check for required fields of primitive type, which can't be checked in the validate method
+        struct.validate();
+      }
+
+      @Override
+      public void write(org.apache.thrift.protocol.TProtocol oprot, txn_result struct) throws org.apache.thrift.TException {
+        struct.validate();
+
+        oprot.writeStructBegin(STRUCT_DESC);
+        if (struct.success != null) {
+          oprot.writeFieldBegin(SUCCESS_FIELD_DESC);
+          struct.success.write(oprot);
+          oprot.writeFieldEnd();
+        }
+        if (struct.failure != null) {
+          oprot.writeFieldBegin(FAILURE_FIELD_DESC);
+          struct.failure.write(oprot);
+          oprot.writeFieldEnd();
+        }
+        oprot.writeFieldStop();
+        oprot.writeStructEnd();
+      }
+
+    }
+
+    private static class txn_resultTupleSchemeFactory implements org.apache.thrift.scheme.SchemeFactory {
+      @Override
+      public txn_resultTupleScheme getScheme() {
+        return new txn_resultTupleScheme();
+      }
+    }
+
+    private static class txn_resultTupleScheme extends org.apache.thrift.scheme.TupleScheme<txn_result> {
+
+      @Override
+      public void write(org.apache.thrift.protocol.TProtocol prot, txn_result struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TTupleProtocol oprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
+        java.util.BitSet optionals = new java.util.BitSet();
+        if (struct.isSetSuccess()) {
+          optionals.set(0);
+        }
+        if (struct.isSetFailure()) {
+          optionals.set(1);
+        }
+        oprot.writeBitSet(optionals, 2);
+        if (struct.isSetSuccess()) {
+          struct.success.write(oprot);
+        }
+        if (struct.isSetFailure()) {
+          struct.failure.write(oprot);
+        }
+      }
+
+      @Override
+      public void read(org.apache.thrift.protocol.TProtocol prot, txn_result struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TTupleProtocol iprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
+        java.util.BitSet incoming = iprot.readBitSet(2);
+        if (incoming.get(0)) {
+          struct.success = new TxnReply();
+          struct.success.read(iprot);
+          struct.setSuccessIsSet(true);
+        }
+        if (incoming.get(1)) {
+          struct.failure = new KeyValueException();
+          struct.failure.read(iprot);
+          struct.setFailureIsSet(true);
+        }
+      }
+    }
+
+    private static <S extends org.apache.thrift.scheme.IScheme> S scheme(org.apache.thrift.protocol.TProtocol proto) {
+      return (org.apache.thrift.scheme.StandardScheme.class.equals(proto.getScheme()) ? STANDARD_SCHEME_FACTORY : TUPLE_SCHEME_FACTORY).getScheme();
+    }
+  }
+
+  @SuppressWarnings({"cast", "rawtypes", "serial", "unchecked", "unused"})
+  public static class awaitChange_args implements org.apache.thrift.TBase<awaitChange_args, awaitChange_args._Fields>, java.io.Serializable, Cloneable, Comparable<awaitChange_args>   {
+    private static final org.apache.thrift.protocol.TStruct STRUCT_DESC = new org.apache.thrift.protocol.TStruct("awaitChange_args");
+
+    private static final org.apache.thrift.protocol.TField KEY_FIELD_DESC = new org.apache.thrift.protocol.TField("key", org.apache.thrift.protocol.TType.STRING, (short)1);
+    private static final org.apache.thrift.protocol.TField AFTER_REVISION_FIELD_DESC = new org.apache.thrift.protocol.TField("afterRevision", org.apache.thrift.protocol.TType.I64, (short)2);
+    private static final org.apache.thrift.protocol.TField WAIT_MS_FIELD_DESC = new org.apache.thrift.protocol.TField("waitMs", org.apache.thrift.protocol.TType.I32, (short)3);
+
+    private static final org.apache.thrift.scheme.SchemeFactory STANDARD_SCHEME_FACTORY = new awaitChange_argsStandardSchemeFactory();
+    private static final org.apache.thrift.scheme.SchemeFactory TUPLE_SCHEME_FACTORY = new awaitChange_argsTupleSchemeFactory();
+
+    public @org.apache.thrift.annotation.Nullable java.nio.ByteBuffer key; // required
+    public long afterRevision; // required
+    public int waitMs; // required
+
+    /** The set of fields this struct contains, along with convenience methods for finding and manipulating them. */
+    public enum _Fields implements org.apache.thrift.TFieldIdEnum {
+      KEY((short)1, "key"),
+      AFTER_REVISION((short)2, "afterRevision"),
+      WAIT_MS((short)3, "waitMs");
+
+      private static final java.util.Map<java.lang.String, _Fields> byName = new java.util.HashMap<java.lang.String, _Fields>();
+
+      static {
+        for (_Fields field : java.util.EnumSet.allOf(_Fields.class)) {
+          byName.put(field.getFieldName(), field);
+        }
+      }
+
+      /**
+       * Find the _Fields constant that matches fieldId, or null if its not found.
+       */
+      @org.apache.thrift.annotation.Nullable
+      public static _Fields findByThriftId(int fieldId) {
+        switch(fieldId) {
+          case 1: // KEY
+            return KEY;
+          case 2: // AFTER_REVISION
+            return AFTER_REVISION;
+          case 3: // WAIT_MS
+            return WAIT_MS;
+          default:
+            return null;
+        }
+      }
+
+      /**
+       * Find the _Fields constant that matches fieldId, throwing an exception
+       * if it is not found.
+       */
+      public static _Fields findByThriftIdOrThrow(int fieldId) {
+        _Fields fields = findByThriftId(fieldId);
+        if (fields == null) throw new java.lang.IllegalArgumentException("Field " + fieldId + " doesn't exist!");
+        return fields;
+      }
+
+      /**
+       * Find the _Fields constant that matches name, or null if its not found.
+       */
+      @org.apache.thrift.annotation.Nullable
+      public static _Fields findByName(java.lang.String name) {
+        return byName.get(name);
+      }
+
+      private final short _thriftId;
+      private final java.lang.String _fieldName;
+
+      _Fields(short thriftId, java.lang.String fieldName) {
+        _thriftId = thriftId;
+        _fieldName = fieldName;
+      }
+
+      @Override
+      public short getThriftFieldId() {
+        return _thriftId;
+      }
+
+      @Override
+      public java.lang.String getFieldName() {
+        return _fieldName;
+      }
+    }
+
+    // isset id assignments
+    private static final int __AFTERREVISION_ISSET_ID = 0;
+    private static final int __WAITMS_ISSET_ID = 1;
+    private byte __isset_bitfield = 0;
+    public static final java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> metaDataMap;
+    static {
+      java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> tmpMap = new java.util.EnumMap<_Fields, org.apache.thrift.meta_data.FieldMetaData>(_Fields.class);
+      tmpMap.put(_Fields.KEY, new org.apache.thrift.meta_data.FieldMetaData("key", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.STRING          , true)));
+      tmpMap.put(_Fields.AFTER_REVISION, new org.apache.thrift.meta_data.FieldMetaData("afterRevision", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.I64)));
+      tmpMap.put(_Fields.WAIT_MS, new org.apache.thrift.meta_data.FieldMetaData("waitMs", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.I32)));
+      metaDataMap = java.util.Collections.unmodifiableMap(tmpMap);
+      org.apache.thrift.meta_data.FieldMetaData.addStructMetaDataMap(awaitChange_args.class, metaDataMap);
+    }
+
+    public awaitChange_args() {
+    }
+
+    public awaitChange_args(
+      java.nio.ByteBuffer key,
+      long afterRevision,
+      int waitMs)
+    {
+      this();
+      this.key = key;
+      this.afterRevision = afterRevision;
+      setAfterRevisionIsSet(true);
+      this.waitMs = waitMs;
+      setWaitMsIsSet(true);
+    }
+
+    /**
+     * Performs a deep copy on <i>other</i>.
+     */
+    public awaitChange_args(awaitChange_args other) {
+      __isset_bitfield = other.__isset_bitfield;
+      if (other.isSetKey()) {
+        this.key = org.apache.thrift.TBaseHelper.copyBinary(other.key);
+      }
+      this.afterRevision = other.afterRevision;
+      this.waitMs = other.waitMs;
+    }
+
+    @Override
+    public awaitChange_args deepCopy() {
+      return new awaitChange_args(this);
+    }
+
+    @Override
+    public void clear() {
+      this.key = null;
+      setAfterRevisionIsSet(false);
+      this.afterRevision = 0;
+      setWaitMsIsSet(false);
+      this.waitMs = 0;
+    }
+
+    public byte[] getKey() {
+      setKey(org.apache.thrift.TBaseHelper.rightSize(key));
+      return key == null ? null : key.array();
+    }
+
+    public java.nio.ByteBuffer bufferForKey() {
+      return key;
+    }
+
+    public awaitChange_args setKey(byte[] key) {
+      this.key = key == null ? (java.nio.ByteBuffer)null     : java.nio.ByteBuffer.wrap(key);
+      return this;
+    }
+
+    public awaitChange_args setKey(@org.apache.thrift.annotation.Nullable java.nio.ByteBuffer key) {
+      this.key = key;
+      return this;
+    }
+
+    public void unsetKey() {
+      this.key = null;
+    }
+
+    /** Returns true if field key is set (has been assigned a value) and false otherwise */
+    public boolean isSetKey() {
+      return this.key != null;
+    }
+
+    public void setKeyIsSet(boolean value) {
+      if (!value) {
+        this.key = null;
+      }
+    }
+
+    public long getAfterRevision() {
+      return this.afterRevision;
+    }
+
+    public awaitChange_args setAfterRevision(long afterRevision) {
+      this.afterRevision = afterRevision;
+      setAfterRevisionIsSet(true);
+      return this;
+    }
+
+    public void unsetAfterRevision() {
+      __isset_bitfield = org.apache.thrift.EncodingUtils.clearBit(__isset_bitfield, __AFTERREVISION_ISSET_ID);
+    }
+
+    /** Returns true if field afterRevision is set (has been assigned a value) and false otherwise */
+    public boolean isSetAfterRevision() {
+      return org.apache.thrift.EncodingUtils.testBit(__isset_bitfield, __AFTERREVISION_ISSET_ID);
+    }
+
+    public void setAfterRevisionIsSet(boolean value) {
+      __isset_bitfield = org.apache.thrift.EncodingUtils.setBit(__isset_bitfield, __AFTERREVISION_ISSET_ID, value);
+    }
+
+    public int getWaitMs() {
+      return this.waitMs;
+    }
+
+    public awaitChange_args setWaitMs(int waitMs) {
+      this.waitMs = waitMs;
+      setWaitMsIsSet(true);
+      return this;
+    }
+
+    public void unsetWaitMs() {
+      __isset_bitfield = org.apache.thrift.EncodingUtils.clearBit(__isset_bitfield, __WAITMS_ISSET_ID);
+    }
+
+    /** Returns true if field waitMs is set (has been assigned a value) and false otherwise */
+    public boolean isSetWaitMs() {
+      return org.apache.thrift.EncodingUtils.testBit(__isset_bitfield, __WAITMS_ISSET_ID);
+    }
+
+    public void setWaitMsIsSet(boolean value) {
+      __isset_bitfield = org.apache.thrift.EncodingUtils.setBit(__isset_bitfield, __WAITMS_ISSET_ID, value);
+    }
+
+    @Override
+    public void setFieldValue(_Fields field, @org.apache.thrift.annotation.Nullable java.lang.Object value) {
+      switch (field) {
+      case KEY:
+        if (value == null) {
+          unsetKey();
+        } else {
+          if (value instanceof byte[]) {
+            setKey((byte[])value);
+          } else {
+            setKey((java.nio.ByteBuffer)value);
+          }
+        }
+        break;
+
+      case AFTER_REVISION:
+        if (value == null) {
+          unsetAfterRevision();
+        } else {
+          setAfterRevision((java.lang.Long)value);
+        }
+        break;
+
+      case WAIT_MS:
+        if (value == null) {
+          unsetWaitMs();
+        } else {
+          setWaitMs((java.lang.Integer)value);
+        }
+        break;
+
+      }
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    @Override
+    public java.lang.Object getFieldValue(_Fields field) {
+      switch (field) {
+      case KEY:
+        return getKey();
+
+      case AFTER_REVISION:
+        return getAfterRevision();
+
+      case WAIT_MS:
+        return getWaitMs();
+
+      }
+      throw new java.lang.IllegalStateException();
+    }
+
+    /** Returns true if field corresponding to fieldID is set (has been assigned a value) and false otherwise */
+    @Override
+    public boolean isSet(_Fields field) {
+      if (field == null) {
+        throw new java.lang.IllegalArgumentException();
+      }
+
+      switch (field) {
+      case KEY:
+        return isSetKey();
+      case AFTER_REVISION:
+        return isSetAfterRevision();
+      case WAIT_MS:
+        return isSetWaitMs();
+      }
+      throw new java.lang.IllegalStateException();
+    }
+
+    @Override
+    public boolean equals(java.lang.Object that) {
+      if (that instanceof awaitChange_args)
+        return this.equals((awaitChange_args)that);
+      return false;
+    }
+
+    public boolean equals(awaitChange_args that) {
+      if (that == null)
+        return false;
+      if (this == that)
+        return true;
+
+      boolean this_present_key = true && this.isSetKey();
+      boolean that_present_key = true && that.isSetKey();
+      if (this_present_key || that_present_key) {
+        if (!(this_present_key && that_present_key))
+          return false;
+        if (!this.key.equals(that.key))
+          return false;
+      }
+
+      boolean this_present_afterRevision = true;
+      boolean that_present_afterRevision = true;
+      if (this_present_afterRevision || that_present_afterRevision) {
+        if (!(this_present_afterRevision && that_present_afterRevision))
+          return false;
+        if (this.afterRevision != that.afterRevision)
+          return false;
+      }
+
+      boolean this_present_waitMs = true;
+      boolean that_present_waitMs = true;
+      if (this_present_waitMs || that_present_waitMs) {
+        if (!(this_present_waitMs && that_present_waitMs))
+          return false;
+        if (this.waitMs != that.waitMs)
+          return false;
+      }
+
+      return true;
+    }
+
+    @Override
+    public int hashCode() {
+      int hashCode = 1;
+
+      hashCode = hashCode * 8191 + ((isSetKey()) ? 131071 : 524287);
+      if (isSetKey())
+        hashCode = hashCode * 8191 + key.hashCode();
+
+      hashCode = hashCode * 8191 + org.apache.thrift.TBaseHelper.hashCode(afterRevision);
+
+      hashCode = hashCode * 8191 + waitMs;
+
+      return hashCode;
+    }
+
+    @Override
+    public int compareTo(awaitChange_args other) {
+      if (!getClass().equals(other.getClass())) {
+        return getClass().getName().compareTo(other.getClass().getName());
+      }
+
+      int lastComparison = 0;
+
+      lastComparison = java.lang.Boolean.compare(isSetKey(), other.isSetKey());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetKey()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.key, other.key);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      lastComparison = java.lang.Boolean.compare(isSetAfterRevision(), other.isSetAfterRevision());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetAfterRevision()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.afterRevision, other.afterRevision);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      lastComparison = java.lang.Boolean.compare(isSetWaitMs(), other.isSetWaitMs());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetWaitMs()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.waitMs, other.waitMs);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      return 0;
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    @Override
+    public _Fields fieldForId(int fieldId) {
+      return _Fields.findByThriftId(fieldId);
+    }
+
+    @Override
+    public void read(org.apache.thrift.protocol.TProtocol iprot) throws org.apache.thrift.TException {
+      scheme(iprot).read(iprot, this);
+    }
+
+    @Override
+    public void write(org.apache.thrift.protocol.TProtocol oprot) throws org.apache.thrift.TException {
+      scheme(oprot).write(oprot, this);
+    }
+
+    @Override
+    public java.lang.String toString() {
+      java.lang.StringBuilder sb = new java.lang.StringBuilder("awaitChange_args(");
+      boolean first = true;
+
+      sb.append("key:");
+      if (this.key == null) {
+        sb.append("null");
+      } else {
+        org.apache.thrift.TBaseHelper.toString(this.key, sb);
+      }
+      first = false;
+      if (!first) sb.append(", ");
+      sb.append("afterRevision:");
+      sb.append(this.afterRevision);
+      first = false;
+      if (!first) sb.append(", ");
+      sb.append("waitMs:");
+      sb.append(this.waitMs);
+      first = false;
+      sb.append(")");
+      return sb.toString();
+    }
+
+    public void validate() throws org.apache.thrift.TException {
+      // check for required fields
+      // check for sub-struct validity
+    }
+
+
+
+    private static class awaitChange_argsStandardSchemeFactory implements org.apache.thrift.scheme.SchemeFactory {
+      @Override
+      public awaitChange_argsStandardScheme getScheme() {
+        return new awaitChange_argsStandardScheme();
+      }
+    }
+
+    private static class awaitChange_argsStandardScheme extends org.apache.thrift.scheme.StandardScheme<awaitChange_args> {
+
+      @Override
+      public void read(org.apache.thrift.protocol.TProtocol iprot, awaitChange_args struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TField schemeField;
+        iprot.readStructBegin();
+        while (true)
+        {
+          schemeField = iprot.readFieldBegin();
+          if (schemeField.type == org.apache.thrift.protocol.TType.STOP) { 
+            break;
+          }
+          switch (schemeField.id) {
+            case 1: // KEY
+              if (schemeField.type == org.apache.thrift.protocol.TType.STRING) {
+                struct.key = iprot.readBinary();
+                struct.setKeyIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            case 2: // AFTER_REVISION
+              if (schemeField.type == org.apache.thrift.protocol.TType.I64) {
+                struct.afterRevision = iprot.readI64();
+                struct.setAfterRevisionIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            case 3: // WAIT_MS
+              if (schemeField.type == org.apache.thrift.protocol.TType.I32) {
+                struct.waitMs = iprot.readI32();
+                struct.setWaitMsIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            default:
+              org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+          }
+          iprot.readFieldEnd();
+        }
+        iprot.readStructEnd();
+
+        // check for required fields of primitive type, which can't be checked in the validate method
+        struct.validate();
+      }
+
+      @Override
+      public void write(org.apache.thrift.protocol.TProtocol oprot, awaitChange_args struct) throws org.apache.thrift.TException {
+        struct.validate();
+
+        oprot.writeStructBegin(STRUCT_DESC);
+        if (struct.key != null) {
+          oprot.writeFieldBegin(KEY_FIELD_DESC);
+          oprot.writeBinary(struct.key);
+          oprot.writeFieldEnd();
+        }
+        oprot.writeFieldBegin(AFTER_REVISION_FIELD_DESC);
+        oprot.writeI64(struct.afterRevision);
+        oprot.writeFieldEnd();
+        oprot.writeFieldBegin(WAIT_MS_FIELD_DESC);
+        oprot.writeI32(struct.waitMs);
+        oprot.writeFieldEnd();
+        oprot.writeFieldStop();
+        oprot.writeStructEnd();
+      }
+
+    }
+
+    private static class awaitChange_argsTupleSchemeFactory implements org.apache.thrift.scheme.SchemeFactory {
+      @Override
+      public awaitChange_argsTupleScheme getScheme() {
+        return new awaitChange_argsTupleScheme();
+      }
+    }
+
+    private static class awaitChange_argsTupleScheme extends org.apache.thrift.scheme.TupleScheme<awaitChange_args> {
+
+      @Override
+      public void write(org.apache.thrift.protocol.TProtocol prot, awaitChange_args struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TTupleProtocol oprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
+        java.util.BitSet optionals = new java.util.BitSet();
+        if (struct.isSetKey()) {
+          optionals.set(0);
+        }
+        if (struct.isSetAfterRevision()) {
+          optionals.set(1);
+        }
+        if (struct.isSetWaitMs()) {
+          optionals.set(2);
+        }
+        oprot.writeBitSet(optionals, 3);
+        if (struct.isSetKey()) {
+          oprot.writeBinary(struct.key);
+        }
+        if (struct.isSetAfterRevision()) {
+          oprot.writeI64(struct.afterRevision);
+        }
+        if (struct.isSetWaitMs()) {
+          oprot.writeI32(struct.waitMs);
+        }
+      }
+
+      @Override
+      public void read(org.apache.thrift.protocol.TProtocol prot, awaitChange_args struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TTupleProtocol iprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
+        java.util.BitSet incoming = iprot.readBitSet(3);
+        if (incoming.get(0)) {
+          struct.key = iprot.readBinary();
+          struct.setKeyIsSet(true);
+        }
+        if (incoming.get(1)) {
+          struct.afterRevision = iprot.readI64();
+          struct.setAfterRevisionIsSet(true);
+        }
+        if (incoming.get(2)) {
+          struct.waitMs = iprot.readI32();
+          struct.setWaitMsIsSet(true);
+        }
+      }
+    }
+
+    private static <S extends org.apache.thrift.scheme.IScheme> S scheme(org.apache.thrift.protocol.TProtocol proto) {
+      return (org.apache.thrift.scheme.StandardScheme.class.equals(proto.getScheme()) ? STANDARD_SCHEME_FACTORY : TUPLE_SCHEME_FACTORY).getScheme();
+    }
+  }
+
+  @SuppressWarnings({"cast", "rawtypes", "serial", "unchecked", "unused"})
+  public static class awaitChange_result implements org.apache.thrift.TBase<awaitChange_result, awaitChange_result._Fields>, java.io.Serializable, Cloneable, Comparable<awaitChange_result>   {
+    private static final org.apache.thrift.protocol.TStruct STRUCT_DESC = new org.apache.thrift.protocol.TStruct("awaitChange_result");
+
+    private static final org.apache.thrift.protocol.TField SUCCESS_FIELD_DESC = new org.apache.thrift.protocol.TField("success", org.apache.thrift.protocol.TType.STRUCT, (short)0);
+    private static final org.apache.thrift.protocol.TField FAILURE_FIELD_DESC = new org.apache.thrift.protocol.TField("failure", org.apache.thrift.protocol.TType.STRUCT, (short)1);
+
+    private static final org.apache.thrift.scheme.SchemeFactory STANDARD_SCHEME_FACTORY = new awaitChange_resultStandardSchemeFactory();
+    private static final org.apache.thrift.scheme.SchemeFactory TUPLE_SCHEME_FACTORY = new awaitChange_resultTupleSchemeFactory();
+
+    public @org.apache.thrift.annotation.Nullable Value success; // required
+    public @org.apache.thrift.annotation.Nullable KeyValueException failure; // required
+
+    /** The set of fields this struct contains, along with convenience methods for finding and manipulating them. */
+    public enum _Fields implements org.apache.thrift.TFieldIdEnum {
+      SUCCESS((short)0, "success"),
+      FAILURE((short)1, "failure");
+
+      private static final java.util.Map<java.lang.String, _Fields> byName = new java.util.HashMap<java.lang.String, _Fields>();
+
+      static {
+        for (_Fields field : java.util.EnumSet.allOf(_Fields.class)) {
+          byName.put(field.getFieldName(), field);
+        }
+      }
+
+      /**
+       * Find the _Fields constant that matches fieldId, or null if its not found.
+       */
+      @org.apache.thrift.annotation.Nullable
+      public static _Fields findByThriftId(int fieldId) {
+        switch(fieldId) {
+          case 0: // SUCCESS
+            return SUCCESS;
+          case 1: // FAILURE
+            return FAILURE;
+          default:
+            return null;
+        }
+      }
+
+      /**
+       * Find the _Fields constant that matches fieldId, throwing an exception
+       * if it is not found.
+       */
+      public static _Fields findByThriftIdOrThrow(int fieldId) {
+        _Fields fields = findByThriftId(fieldId);
+        if (fields == null) throw new java.lang.IllegalArgumentException("Field " + fieldId + " doesn't exist!");
+        return fields;
+      }
+
+      /**
+       * Find the _Fields constant that matches name, or null if its not found.
+       */
+      @org.apache.thrift.annotation.Nullable
+      public static _Fields findByName(java.lang.String name) {
+        return byName.get(name);
+      }
+
+      private final short _thriftId;
+      private final java.lang.String _fieldName;
+
+      _Fields(short thriftId, java.lang.String fieldName) {
+        _thriftId = thriftId;
+        _fieldName = fieldName;
+      }
+
+      @Override
+      public short getThriftFieldId() {
+        return _thriftId;
+      }
+
+      @Override
+      public java.lang.String getFieldName() {
+        return _fieldName;
+      }
+    }
+
+    // isset id assignments
+    public static final java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> metaDataMap;
+    static {
+      java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> tmpMap = new java.util.EnumMap<_Fields, org.apache.thrift.meta_data.FieldMetaData>(_Fields.class);
+      tmpMap.put(_Fields.SUCCESS, new org.apache.thrift.meta_data.FieldMetaData("success", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.StructMetaData(org.apache.thrift.protocol.TType.STRUCT, Value.class)));
+      tmpMap.put(_Fields.FAILURE, new org.apache.thrift.meta_data.FieldMetaData("failure", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.StructMetaData(org.apache.thrift.protocol.TType.STRUCT, KeyValueException.class)));
+      metaDataMap = java.util.Collections.unmodifiableMap(tmpMap);
+      org.apache.thrift.meta_data.FieldMetaData.addStructMetaDataMap(awaitChange_result.class, metaDataMap);
+    }
+
+    public awaitChange_result() {
+    }
+
+    public awaitChange_result(
+      Value success,
+      KeyValueException failure)
+    {
+      this();
+      this.success = success;
+      this.failure = failure;
+    }
+
+    /**
+     * Performs a deep copy on <i>other</i>.
+     */
+    public awaitChange_result(awaitChange_result other) {
+      if (other.isSetSuccess()) {
+        this.success = new Value(other.success);
+      }
+      if (other.isSetFailure()) {
+        this.failure = new KeyValueException(other.failure);
+      }
+    }
+
+    @Override
+    public awaitChange_result deepCopy() {
+      return new awaitChange_result(this);
+    }
+
+    @Override
+    public void clear() {
+      this.success = null;
+      this.failure = null;
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    public Value getSuccess() {
+      return this.success;
+    }
+
+    public awaitChange_result setSuccess(@org.apache.thrift.annotation.Nullable Value success) {
+      this.success = success;
+      return this;
+    }
+
+    public void unsetSuccess() {
+      this.success = null;
+    }
+
+    /** Returns true if field success is set (has been assigned a value) and false otherwise */
+    public boolean isSetSuccess() {
+      return this.success != null;
+    }
+
+    public void setSuccessIsSet(boolean value) {
+      if (!value) {
+        this.success = null;
+      }
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    public KeyValueException getFailure() {
+      return this.failure;
+    }
+
+    public awaitChange_result setFailure(@org.apache.thrift.annotation.Nullable KeyValueException failure) {
+      this.failure = failure;
+      return this;
+    }
+
+    public void unsetFailure() {
+      this.failure = null;
+    }
+
+    /** Returns true if field failure is set (has been assigned a value) and false otherwise */
+    public boolean isSetFailure() {
+      return this.failure != null;
+    }
+
+    public void setFailureIsSet(boolean value) {
+      if (!value) {
+        this.failure = null;
+      }
+    }
+
+    @Override
+    public void setFieldValue(_Fields field, @org.apache.thrift.annotation.Nullable java.lang.Object value) {
+      switch (field) {
+      case SUCCESS:
+        if (value == null) {
+          unsetSuccess();
+        } else {
+          setSuccess((Value)value);
+        }
+        break;
+
+      case FAILURE:
+        if (value == null) {
+          unsetFailure();
+        } else {
+          setFailure((KeyValueException)value);
+        }
+        break;
+
+      }
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    @Override
+    public java.lang.Object getFieldValue(_Fields field) {
+      switch (field) {
+      case SUCCESS:
+        return getSuccess();
+
+      case FAILURE:
+        return getFailure();
+
+      }
+      throw new java.lang.IllegalStateException();
+    }
+
+    /** Returns true if field corresponding to fieldID is set (has been assigned a value) and false otherwise */
+    @Override
+    public boolean isSet(_Fields field) {
+      if (field == null) {
+        throw new java.lang.IllegalArgumentException();
+      }
+
+      switch (field) {
+      case SUCCESS:
+        return isSetSuccess();
+      case FAILURE:
+        return isSetFailure();
+      }
+      throw new java.lang.IllegalStateException();
+    }
+
+    @Override
+    public boolean equals(java.lang.Object that) {
+      if (that instanceof awaitChange_result)
+        return this.equals((awaitChange_result)that);
+      return false;
+    }
+
+    public boolean equals(awaitChange_result that) {
+      if (that == null)
+        return false;
+      if (this == that)
+        return true;
+
+      boolean this_present_success = true && this.isSetSuccess();
+      boolean that_present_success = true && that.isSetSuccess();
+      if (this_present_success || that_present_success) {
+        if (!(this_present_success && that_present_success))
+          return false;
+        if (!this.success.equals(that.success))
+          return false;
+      }
+
+      boolean this_present_failure = true && this.isSetFailure();
+      boolean that_present_failure = true && that.isSetFailure();
+      if (this_present_failure || that_present_failure) {
+        if (!(this_present_failure && that_present_failure))
+          return false;
+        if (!this.failure.equals(that.failure))
+          return false;
+      }
+
+      return true;
+    }
+
+    @Override
+    public int hashCode() {
+      int hashCode = 1;
+
+      hashCode = hashCode * 8191 + ((isSetSuccess()) ? 131071 : 524287);
+      if (isSetSuccess())
+        hashCode = hashCode * 8191 + success.hashCode();
+
+      hashCode = hashCode * 8191 + ((isSetFailure()) ? 131071 : 524287);
+      if (isSetFailure())
+        hashCode = hashCode * 8191 + failure.hashCode();
+
+      return hashCode;
+    }
+
+    @Override
+    public int compareTo(awaitChange_result other) {
+      if (!getClass().equals(other.getClass())) {
+        return getClass().getName().compareTo(other.getClass().getName());
+      }
+
+      int lastComparison = 0;
+
+      lastComparison = java.lang.Boolean.compare(isSetSuccess(), other.isSetSuccess());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetSuccess()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.success, other.success);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      lastComparison = java.lang.Boolean.compare(isSetFailure(), other.isSetFailure());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetFailure()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.failure, other.failure);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      return 0;
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    @Override
+    public _Fields fieldForId(int fieldId) {
+      return _Fields.findByThriftId(fieldId);
+    }
+
+    @Override
+    public void read(org.apache.thrift.protocol.TProtocol iprot) throws org.apache.thrift.TException {
+      scheme(iprot).read(iprot, this);
+    }
+
+    public void write(org.apache.thrift.protocol.TProtocol oprot) throws org.apache.thrift.TException {
+      scheme(oprot).write(oprot, this);
+      }
+
+    @Override
+    public java.lang.String toString() {
+      java.lang.StringBuilder sb = new java.lang.StringBuilder("awaitChange_result(");
+      boolean first = true;
+
+      sb.append("success:");
+      if (this.success == null) {
+        sb.append("null");
+      } else {
+        sb.append(this.success);
+      }
+      first = false;
+      if (!first) sb.append(", ");
+      sb.append("failure:");
+      if (this.failure == null) {
+        sb.append("null");
+      } else {
+        sb.append(this.failure);
+      }
+      first = false;
+      sb.append(")");
+      return sb.toString();
+    }
+
+    public void validate() throws org.apache.thrift.TException {
+      // check for required fields
+      // check for sub-struct validity
+      if (success != null) {
+        success.validate();
+      }
+    }
+
+
+
+    private static class awaitChange_resultStandardSchemeFactory implements org.apache.thrift.scheme.SchemeFactory {
+      @Override
+      public awaitChange_resultStandardScheme getScheme() {
+        return new awaitChange_resultStandardScheme();
+      }
+    }
+
+    private static class awaitChange_resultStandardScheme extends org.apache.thrift.scheme.StandardScheme<awaitChange_result> {
+
+      @Override
+      public void read(org.apache.thrift.protocol.TProtocol iprot, awaitChange_result struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TField schemeField;
+        iprot.readStructBegin();
+        while (true)
+        {
+          schemeField = iprot.readFieldBegin();
+          if (schemeField.type == org.apache.thrift.protocol.TType.STOP) { 
+            break;
+          }
+          switch (schemeField.id) {
+            case 0: // SUCCESS
+              if (schemeField.type == org.apache.thrift.protocol.TType.STRUCT) {
+                struct.success = new Value();
+                struct.success.read(iprot);
+                struct.setSuccessIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            case 1: // FAILURE
+              if (schemeField.type == org.apache.thrift.protocol.TType.STRUCT) {
+                struct.failure = new KeyValueException();
+                struct.failure.read(iprot);
+                struct.setFailureIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            default:
+              org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+          }
+          iprot.readFieldEnd();
+        }
+        iprot.readStructEnd();
+
+        // check for required fields of primitive type, which can't be checked in the validate method
+        struct.validate();
+      }
+
+      @Override
+      public void write(org.apache.thrift.protocol.TProtocol oprot, awaitChange_result struct) throws org.apache.thrift.TException {
+        struct.validate();
+
+        oprot.writeStructBegin(STRUCT_DESC);
+        if (struct.success != null) {
+          oprot.writeFieldBegin(SUCCESS_FIELD_DESC);
+          struct.success.write(oprot);
+          oprot.writeFieldEnd();
+        }
+        if (struct.failure != null) {
+          oprot.writeFieldBegin(FAILURE_FIELD_DESC);
+          struct.failure.write(oprot);
+          oprot.writeFieldEnd();
+        }
+        oprot.writeFieldStop();
+        oprot.writeStructEnd();
+      }
+
+    }
+
+    private static class awaitChange_resultTupleSchemeFactory implements org.apache.thrift.scheme.SchemeFactory {
+      @Override
+      public awaitChange_resultTupleScheme getScheme() {
+        return new awaitChange_resultTupleScheme();
+      }
+    }
+
+    private static class awaitChange_resultTupleScheme extends org.apache.thrift.scheme.TupleScheme<awaitChange_result> {
+
+      @Override
+      public void write(org.apache.thrift.protocol.TProtocol prot, awaitChange_result struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TTupleProtocol oprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
+        java.util.BitSet optionals = new java.util.BitSet();
+        if (struct.isSetSuccess()) {
+          optionals.set(0);
+        }
+        if (struct.isSetFailure()) {
+          optionals.set(1);
+        }
+        oprot.writeBitSet(optionals, 2);
+        if (struct.isSetSuccess()) {
+          struct.success.write(oprot);
+        }
+        if (struct.isSetFailure()) {
+          struct.failure.write(oprot);
+        }
+      }
+
+      @Override
+      public void read(org.apache.thrift.protocol.TProtocol prot, awaitChange_result struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TTupleProtocol iprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
+        java.util.BitSet incoming = iprot.readBitSet(2);
+        if (incoming.get(0)) {
+          struct.success = new Value();
+          struct.success.read(iprot);
+          struct.setSuccessIsSet(true);
+        }
+        if (incoming.get(1)) {
+          struct.failure = new KeyValueException();
+          struct.failure.read(iprot);
+          struct.setFailureIsSet(true);
+        }
+      }
+    }
+
+    private static <S extends org.apache.thrift.scheme.IScheme> S scheme(org.apache.thrift.protocol.TProtocol proto) {
+      return (org.apache.thrift.scheme.StandardScheme.class.equals(proto.getScheme()) ? STANDARD_SCHEME_FACTORY : TUPLE_SCHEME_FACTORY).getScheme();
+    }
+  }
+
+  @SuppressWarnings({"cast", "rawtypes", "serial", "unchecked", "unused"})
+  public static class watch_args implements org.apache.thrift.TBase<watch_args, watch_args._Fields>, java.io.Serializable, Cloneable, Comparable<watch_args>   {
+    private static final org.apache.thrift.protocol.TStruct STRUCT_DESC = new org.apache.thrift.protocol.TStruct("watch_args");
+
+    private static final org.apache.thrift.protocol.TField PREFIX_FIELD_DESC = new org.apache.thrift.protocol.TField("prefix", org.apache.thrift.protocol.TType.STRING, (short)1);
+    private static final org.apache.thrift.protocol.TField CURSOR_FIELD_DESC = new org.apache.thrift.protocol.TField("cursor", org.apache.thrift.protocol.TType.STRING, (short)2);
+    private static final org.apache.thrift.protocol.TField WAIT_MS_FIELD_DESC = new org.apache.thrift.protocol.TField("waitMs", org.apache.thrift.protocol.TType.I32, (short)3);
+
+    private static final org.apache.thrift.scheme.SchemeFactory STANDARD_SCHEME_FACTORY = new watch_argsStandardSchemeFactory();
+    private static final org.apache.thrift.scheme.SchemeFactory TUPLE_SCHEME_FACTORY = new watch_argsTupleSchemeFactory();
+
+    public @org.apache.thrift.annotation.Nullable java.nio.ByteBuffer prefix; // required
+    public @org.apache.thrift.annotation.Nullable java.lang.String cursor; // required
+    public int waitMs; // required
+
+    /** The set of fields this struct contains, along with convenience methods for finding and manipulating them. */
+    public enum _Fields implements org.apache.thrift.TFieldIdEnum {
+      PREFIX((short)1, "prefix"),
+      CURSOR((short)2, "cursor"),
+      WAIT_MS((short)3, "waitMs");
+
+      private static final java.util.Map<java.lang.String, _Fields> byName = new java.util.HashMap<java.lang.String, _Fields>();
+
+      static {
+        for (_Fields field : java.util.EnumSet.allOf(_Fields.class)) {
+          byName.put(field.getFieldName(), field);
+        }
+      }
+
+      /**
+       * Find the _Fields constant that matches fieldId, or null if its not found.
+       */
+      @org.apache.thrift.annotation.Nullable
+      public static _Fields findByThriftId(int fieldId) {
+        switch(fieldId) {
+          case 1: // PREFIX
+            return PREFIX;
+          case 2: // CURSOR
+            return CURSOR;
+          case 3: // WAIT_MS
+            return WAIT_MS;
+          default:
+            return null;
+        }
+      }
+
+      /**
+       * Find the _Fields constant that matches fieldId, throwing an exception
+       * if it is not found.
+       */
+      public static _Fields findByThriftIdOrThrow(int fieldId) {
+        _Fields fields = findByThriftId(fieldId);
+        if (fields == null) throw new java.lang.IllegalArgumentException("Field " + fieldId + " doesn't exist!");
+        return fields;
+      }
+
+      /**
+       * Find the _Fields constant that matches name, or null if its not found.
+       */
+      @org.apache.thrift.annotation.Nullable
+      public static _Fields findByName(java.lang.String name) {
+        return byName.get(name);
+      }
+
+      private final short _thriftId;
+      private final java.lang.String _fieldName;
+
+      _Fields(short thriftId, java.lang.String fieldName) {
+        _thriftId = thriftId;
+        _fieldName = fieldName;
+      }
+
+      @Override
+      public short getThriftFieldId() {
+        return _thriftId;
+      }
+
+      @Override
+      public java.lang.String getFieldName() {
+        return _fieldName;
+      }
+    }
+
+    // isset id assignments
+    private static final int __WAITMS_ISSET_ID = 0;
+    private byte __isset_bitfield = 0;
+    public static final java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> metaDataMap;
+    static {
+      java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> tmpMap = new java.util.EnumMap<_Fields, org.apache.thrift.meta_data.FieldMetaData>(_Fields.class);
+      tmpMap.put(_Fields.PREFIX, new org.apache.thrift.meta_data.FieldMetaData("prefix", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.STRING          , true)));
+      tmpMap.put(_Fields.CURSOR, new org.apache.thrift.meta_data.FieldMetaData("cursor", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.STRING)));
+      tmpMap.put(_Fields.WAIT_MS, new org.apache.thrift.meta_data.FieldMetaData("waitMs", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.I32)));
+      metaDataMap = java.util.Collections.unmodifiableMap(tmpMap);
+      org.apache.thrift.meta_data.FieldMetaData.addStructMetaDataMap(watch_args.class, metaDataMap);
+    }
+
+    public watch_args() {
+    }
+
+    public watch_args(
+      java.nio.ByteBuffer prefix,
+      java.lang.String cursor,
+      int waitMs)
+    {
+      this();
+      this.prefix = prefix;
+      this.cursor = cursor;
+      this.waitMs = waitMs;
+      setWaitMsIsSet(true);
+    }
+
+    /**
+     * Performs a deep copy on <i>other</i>.
+     */
+    public watch_args(watch_args other) {
+      __isset_bitfield = other.__isset_bitfield;
+      if (other.isSetPrefix()) {
+        this.prefix = org.apache.thrift.TBaseHelper.copyBinary(other.prefix);
+      }
+      if (other.isSetCursor()) {
+        this.cursor = other.cursor;
+      }
+      this.waitMs = other.waitMs;
+    }
+
+    @Override
+    public watch_args deepCopy() {
+      return new watch_args(this);
+    }
+
+    @Override
+    public void clear() {
+      this.prefix = null;
+      this.cursor = null;
+      setWaitMsIsSet(false);
+      this.waitMs = 0;
+    }
+
+    public byte[] getPrefix() {
+      setPrefix(org.apache.thrift.TBaseHelper.rightSize(prefix));
+      return prefix == null ? null : prefix.array();
+    }
+
+    public java.nio.ByteBuffer bufferForPrefix() {
+      return prefix;
+    }
+
+    public watch_args setPrefix(byte[] prefix) {
+      this.prefix = prefix == null ? (java.nio.ByteBuffer)null     : java.nio.ByteBuffer.wrap(prefix);
+      return this;
+    }
+
+    public watch_args setPrefix(@org.apache.thrift.annotation.Nullable java.nio.ByteBuffer prefix) {
+      this.prefix = prefix;
+      return this;
+    }
+
+    public void unsetPrefix() {
+      this.prefix = null;
+    }
+
+    /** Returns true if field prefix is set (has been assigned a value) and false otherwise */
+    public boolean isSetPrefix() {
+      return this.prefix != null;
+    }
+
+    public void setPrefixIsSet(boolean value) {
+      if (!value) {
+        this.prefix = null;
+      }
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    public java.lang.String getCursor() {
+      return this.cursor;
+    }
+
+    public watch_args setCursor(@org.apache.thrift.annotation.Nullable java.lang.String cursor) {
+      this.cursor = cursor;
+      return this;
+    }
+
+    public void unsetCursor() {
+      this.cursor = null;
+    }
+
+    /** Returns true if field cursor is set (has been assigned a value) and false otherwise */
+    public boolean isSetCursor() {
+      return this.cursor != null;
+    }
+
+    public void setCursorIsSet(boolean value) {
+      if (!value) {
+        this.cursor = null;
+      }
+    }
+
+    public int getWaitMs() {
+      return this.waitMs;
+    }
+
+    public watch_args setWaitMs(int waitMs) {
+      this.waitMs = waitMs;
+      setWaitMsIsSet(true);
+      return this;
+    }
+
+    public void unsetWaitMs() {
+      __isset_bitfield = org.apache.thrift.EncodingUtils.clearBit(__isset_bitfield, __WAITMS_ISSET_ID);
+    }
+
+    /** Returns true if field waitMs is set (has been assigned a value) and false otherwise */
+    public boolean isSetWaitMs() {
+      return org.apache.thrift.EncodingUtils.testBit(__isset_bitfield, __WAITMS_ISSET_ID);
+    }
+
+    public void setWaitMsIsSet(boolean value) {
+      __isset_bitfield = org.apache.thrift.EncodingUtils.setBit(__isset_bitfield, __WAITMS_ISSET_ID, value);
+    }
+
+    @Override
+    public void setFieldValue(_Fields field, @org.apache.thrift.annotation.Nullable java.lang.Object value) {
+      switch (field) {
+      case PREFIX:
+        if (value == null) {
+          unsetPrefix();
+        } else {
+          if (value instanceof byte[]) {
+            setPrefix((byte[])value);
+          } else {
+            setPrefix((java.nio.ByteBuffer)value);
+          }
+        }
+        break;
+
+      case CURSOR:
+        if (value == null) {
+          unsetCursor();
+        } else {
+          setCursor((java.lang.String)value);
+        }
+        break;
+
+      case WAIT_MS:
+        if (value == null) {
+          unsetWaitMs();
+        } else {
+          setWaitMs((java.lang.Integer)value);
+        }
+        break;
+
+      }
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    @Override
+    public java.lang.Object getFieldValue(_Fields field) {
+      switch (field) {
+      case PREFIX:
+        return getPrefix();
+
+      case CURSOR:
+        return getCursor();
+
+      case WAIT_MS:
+        return getWaitMs();
+
+      }
+      throw new java.lang.IllegalStateException();
+    }
+
+    /** Returns true if field corresponding to fieldID is set (has been assigned a value) and false otherwise */
+    @Override
+    public boolean isSet(_Fields field) {
+      if (field == null) {
+        throw new java.lang.IllegalArgumentException();
+      }
+
+      switch (field) {
+      case PREFIX:
+        return isSetPrefix();
+      case CURSOR:
+        return isSetCursor();
+      case WAIT_MS:
+        return isSetWaitMs();
+      }
+      throw new java.lang.IllegalStateException();
+    }
+
+    @Override
+    public boolean equals(java.lang.Object that) {
+      if (that instanceof watch_args)
+        return this.equals((watch_args)that);
+      return false;
+    }
+
+    public boolean equals(watch_args that) {
+      if (that == null)
+        return false;
+      if (this == that)
+        return true;
+
+      boolean this_present_prefix = true && this.isSetPrefix();
+      boolean that_present_prefix = true && that.isSetPrefix();
+      if (this_present_prefix || that_present_prefix) {
+        if (!(this_present_prefix && that_present_prefix))
+          return false;
+        if (!this.prefix.equals(that.prefix))
+          return false;
+      }
+
+      boolean this_present_cursor = true && this.isSetCursor();
+      boolean that_present_cursor = true && that.isSetCursor();
+      if (this_present_cursor || that_present_cursor) {
+        if (!(this_present_cursor && that_present_cursor))
+          return false;
+        if (!this.cursor.equals(that.cursor))
+          return false;
+      }
+
+      boolean this_present_waitMs = true;
+      boolean that_present_waitMs = true;
+      if (this_present_waitMs || that_present_waitMs) {
+        if (!(this_present_waitMs && that_present_waitMs))
+          return false;
+        if (this.waitMs != that.waitMs)
+          return false;
+      }
+
+      return true;
+    }
+
+    @Override
+    public int hashCode() {
+      int hashCode = 1;
+
+      hashCode = hashCode * 8191 + ((isSetPrefix()) ? 131071 : 524287);
+      if (isSetPrefix())
+        hashCode = hashCode * 8191 + prefix.hashCode();
+
+      hashCode = hashCode * 8191 + ((isSetCursor()) ? 131071 : 524287);
+      if (isSetCursor())
+        hashCode = hashCode * 8191 + cursor.hashCode();
+
+      hashCode = hashCode * 8191 + waitMs;
+
+      return hashCode;
+    }
+
+    @Override
+    public int compareTo(watch_args other) {
+      if (!getClass().equals(other.getClass())) {
+        return getClass().getName().compareTo(other.getClass().getName());
+      }
+
+      int lastComparison = 0;
+
+      lastComparison = java.lang.Boolean.compare(isSetPrefix(), other.isSetPrefix());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetPrefix()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.prefix, other.prefix);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      lastComparison = java.lang.Boolean.compare(isSetCursor(), other.isSetCursor());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetCursor()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.cursor, other.cursor);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      lastComparison = java.lang.Boolean.compare(isSetWaitMs(), other.isSetWaitMs());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetWaitMs()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.waitMs, other.waitMs);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      return 0;
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    @Override
+    public _Fields fieldForId(int fieldId) {
+      return _Fields.findByThriftId(fieldId);
+    }
+
+    @Override
+    public void read(org.apache.thrift.protocol.TProtocol iprot) throws org.apache.thrift.TException {
+      scheme(iprot).read(iprot, this);
+    }
+
+    @Override
+    public void write(org.apache.thrift.protocol.TProtocol oprot) throws org.apache.thrift.TException {
+      scheme(oprot).write(oprot, this);
+    }
+
+    @Override
+    public java.lang.String toString() {
+      java.lang.StringBuilder sb = new java.lang.StringBuilder("watch_args(");
+      boolean first = true;
+
+      sb.append("prefix:");
+      if (this.prefix == null) {
+        sb.append("null");
+      } else {
+        org.apache.thrift.TBaseHelper.toString(this.prefix, sb);
+      }
+      first = false;
+      if (!first) sb.append(", ");
+      sb.append("cursor:");
+      if (this.cursor == null) {
+        sb.append("null");
+      } else {
+        sb.append(this.cursor);
+      }
+      first = false;
+      if (!first) sb.append(", ");
+      sb.append("waitMs:");
+      sb.append(this.waitMs);
+      first = false;
+      sb.append(")");
+      return sb.toString();
+    }
+
+    public void validate() throws org.apache.thrift.TException {
+      // check for required fields
+      // check for sub-struct validity
+    }
+
+
+
+    private static class watch_argsStandardSchemeFactory implements org.apache.thrift.scheme.SchemeFactory {
+      @Override
+      public watch_argsStandardScheme getScheme() {
+        return new watch_argsStandardScheme();
+      }
+    }
+
+    private static class watch_argsStandardScheme extends org.apache.thrift.scheme.StandardScheme<watch_args> {
+
+      @Override
+      public void read(org.apache.thrift.protocol.TProtocol iprot, watch_args struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TField schemeField;
+        iprot.readStructBegin();
+        while (true)
+        {
+          schemeField = iprot.readFieldBegin();
+          if (schemeField.type == org.apache.thrift.protocol.TType.STOP) { 
+            break;
+          }
+          switch (schemeField.id) {
+            case 1: // PREFIX
+              if (schemeField.type == org.apache.thrift.protocol.TType.STRING) {
+                struct.prefix = iprot.readBinary();
+                struct.setPrefixIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            case 2: // CURSOR
+              if (schemeField.type == org.apache.thrift.protocol.TType.STRING) {
+                struct.cursor = iprot.readString();
+                struct.setCursorIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            case 3: // WAIT_MS
+              if (schemeField.type == org.apache.thrift.protocol.TType.I32) {
+                struct.waitMs = iprot.readI32();
+                struct.setWaitMsIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            default:
+              org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+          }
+          iprot.readFieldEnd();
+        }
+        iprot.readStructEnd();
+
+        // check for required fields of primitive type, which can't be checked in the validate method
+        struct.validate();
+      }
+
+      @Override
+      public void write(org.apache.thrift.protocol.TProtocol oprot, watch_args struct) throws org.apache.thrift.TException {
+        struct.validate();
+
+        oprot.writeStructBegin(STRUCT_DESC);
+        if (struct.prefix != null) {
+          oprot.writeFieldBegin(PREFIX_FIELD_DESC);
+          oprot.writeBinary(struct.prefix);
+          oprot.writeFieldEnd();
+        }
+        if (struct.cursor != null) {
+          oprot.writeFieldBegin(CURSOR_FIELD_DESC);
+          oprot.writeString(struct.cursor);
+          oprot.writeFieldEnd();
+        }
+        oprot.writeFieldBegin(WAIT_MS_FIELD_DESC);
+        oprot.writeI32(struct.waitMs);
+        oprot.writeFieldEnd();
+        oprot.writeFieldStop();
+        oprot.writeStructEnd();
+      }
+
+    }
+
+    private static class watch_argsTupleSchemeFactory implements org.apache.thrift.scheme.SchemeFactory {
+      @Override
+      public watch_argsTupleScheme getScheme() {
+        return new watch_argsTupleScheme();
+      }
+    }
+
+    private static class watch_argsTupleScheme extends org.apache.thrift.scheme.TupleScheme<watch_args> {
+
+      @Override
+      public void write(org.apache.thrift.protocol.TProtocol prot, watch_args struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TTupleProtocol oprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
+        java.util.BitSet optionals = new java.util.BitSet();
+        if (struct.isSetPrefix()) {
+          optionals.set(0);
+        }
+        if (struct.isSetCursor()) {
+          optionals.set(1);
+        }
+        if (struct.isSetWaitMs()) {
+          optionals.set(2);
+        }
+        oprot.writeBitSet(optionals, 3);
+        if (struct.isSetPrefix()) {
+          oprot.writeBinary(struct.prefix);
+        }
+        if (struct.isSetCursor()) {
+          oprot.writeString(struct.cursor);
+        }
+        if (struct.isSetWaitMs()) {
+          oprot.writeI32(struct.waitMs);
+        }
+      }
+
+      @Override
+      public void read(org.apache.thrift.protocol.TProtocol prot, watch_args struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TTupleProtocol iprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
+        java.util.BitSet incoming = iprot.readBitSet(3);
+        if (incoming.get(0)) {
+          struct.prefix = iprot.readBinary();
+          struct.setPrefixIsSet(true);
+        }
+        if (incoming.get(1)) {
+          struct.cursor = iprot.readString();
+          struct.setCursorIsSet(true);
+        }
+        if (incoming.get(2)) {
+          struct.waitMs = iprot.readI32();
+          struct.setWaitMsIsSet(true);
+        }
+      }
+    }
+
+    private static <S extends org.apache.thrift.scheme.IScheme> S scheme(org.apache.thrift.protocol.TProtocol proto) {
+      return (org.apache.thrift.scheme.StandardScheme.class.equals(proto.getScheme()) ? STANDARD_SCHEME_FACTORY : TUPLE_SCHEME_FACTORY).getScheme();
+    }
+  }
+
+  @SuppressWarnings({"cast", "rawtypes", "serial", "unchecked", "unused"})
+  public static class watch_result implements org.apache.thrift.TBase<watch_result, watch_result._Fields>, java.io.Serializable, Cloneable, Comparable<watch_result>   {
+    private static final org.apache.thrift.protocol.TStruct STRUCT_DESC = new org.apache.thrift.protocol.TStruct("watch_result");
+
+    private static final org.apache.thrift.protocol.TField SUCCESS_FIELD_DESC = new org.apache.thrift.protocol.TField("success", org.apache.thrift.protocol.TType.STRUCT, (short)0);
+    private static final org.apache.thrift.protocol.TField FAILURE_FIELD_DESC = new org.apache.thrift.protocol.TField("failure", org.apache.thrift.protocol.TType.STRUCT, (short)1);
+
+    private static final org.apache.thrift.scheme.SchemeFactory STANDARD_SCHEME_FACTORY = new watch_resultStandardSchemeFactory();
+    private static final org.apache.thrift.scheme.SchemeFactory TUPLE_SCHEME_FACTORY = new watch_resultTupleSchemeFactory();
+
+    public @org.apache.thrift.annotation.Nullable Events success; // required
+    public @org.apache.thrift.annotation.Nullable KeyValueException failure; // required
+
+    /** The set of fields this struct contains, along with convenience methods for finding and manipulating them. */
+    public enum _Fields implements org.apache.thrift.TFieldIdEnum {
+      SUCCESS((short)0, "success"),
+      FAILURE((short)1, "failure");
+
+      private static final java.util.Map<java.lang.String, _Fields> byName = new java.util.HashMap<java.lang.String, _Fields>();
+
+      static {
+        for (_Fields field : java.util.EnumSet.allOf(_Fields.class)) {
+          byName.put(field.getFieldName(), field);
+        }
+      }
+
+      /**
+       * Find the _Fields constant that matches fieldId, or null if its not found.
+       */
+      @org.apache.thrift.annotation.Nullable
+      public static _Fields findByThriftId(int fieldId) {
+        switch(fieldId) {
+          case 0: // SUCCESS
+            return SUCCESS;
+          case 1: // FAILURE
+            return FAILURE;
+          default:
+            return null;
+        }
+      }
+
+      /**
+       * Find the _Fields constant that matches fieldId, throwing an exception
+       * if it is not found.
+       */
+      public static _Fields findByThriftIdOrThrow(int fieldId) {
+        _Fields fields = findByThriftId(fieldId);
+        if (fields == null) throw new java.lang.IllegalArgumentException("Field " + fieldId + " doesn't exist!");
+        return fields;
+      }
+
+      /**
+       * Find the _Fields constant that matches name, or null if its not found.
+       */
+      @org.apache.thrift.annotation.Nullable
+      public static _Fields findByName(java.lang.String name) {
+        return byName.get(name);
+      }
+
+      private final short _thriftId;
+      private final java.lang.String _fieldName;
+
+      _Fields(short thriftId, java.lang.String fieldName) {
+        _thriftId = thriftId;
+        _fieldName = fieldName;
+      }
+
+      @Override
+      public short getThriftFieldId() {
+        return _thriftId;
+      }
+
+      @Override
+      public java.lang.String getFieldName() {
+        return _fieldName;
+      }
+    }
+
+    // isset id assignments
+    public static final java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> metaDataMap;
+    static {
+      java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> tmpMap = new java.util.EnumMap<_Fields, org.apache.thrift.meta_data.FieldMetaData>(_Fields.class);
+      tmpMap.put(_Fields.SUCCESS, new org.apache.thrift.meta_data.FieldMetaData("success", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.StructMetaData(org.apache.thrift.protocol.TType.STRUCT, Events.class)));
+      tmpMap.put(_Fields.FAILURE, new org.apache.thrift.meta_data.FieldMetaData("failure", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+          new org.apache.thrift.meta_data.StructMetaData(org.apache.thrift.protocol.TType.STRUCT, KeyValueException.class)));
+      metaDataMap = java.util.Collections.unmodifiableMap(tmpMap);
+      org.apache.thrift.meta_data.FieldMetaData.addStructMetaDataMap(watch_result.class, metaDataMap);
+    }
+
+    public watch_result() {
+    }
+
+    public watch_result(
+      Events success,
+      KeyValueException failure)
+    {
+      this();
+      this.success = success;
+      this.failure = failure;
+    }
+
+    /**
+     * Performs a deep copy on <i>other</i>.
+     */
+    public watch_result(watch_result other) {
+      if (other.isSetSuccess()) {
+        this.success = new Events(other.success);
+      }
+      if (other.isSetFailure()) {
+        this.failure = new KeyValueException(other.failure);
+      }
+    }
+
+    @Override
+    public watch_result deepCopy() {
+      return new watch_result(this);
+    }
+
+    @Override
+    public void clear() {
+      this.success = null;
+      this.failure = null;
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    public Events getSuccess() {
+      return this.success;
+    }
+
+    public watch_result setSuccess(@org.apache.thrift.annotation.Nullable Events success) {
+      this.success = success;
+      return this;
+    }
+
+    public void unsetSuccess() {
+      this.success = null;
+    }
+
+    /** Returns true if field success is set (has been assigned a value) and false otherwise */
+    public boolean isSetSuccess() {
+      return this.success != null;
+    }
+
+    public void setSuccessIsSet(boolean value) {
+      if (!value) {
+        this.success = null;
+      }
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    public KeyValueException getFailure() {
+      return this.failure;
+    }
+
+    public watch_result setFailure(@org.apache.thrift.annotation.Nullable KeyValueException failure) {
+      this.failure = failure;
+      return this;
+    }
+
+    public void unsetFailure() {
+      this.failure = null;
+    }
+
+    /** Returns true if field failure is set (has been assigned a value) and false otherwise */
+    public boolean isSetFailure() {
+      return this.failure != null;
+    }
+
+    public void setFailureIsSet(boolean value) {
+      if (!value) {
+        this.failure = null;
+      }
+    }
+
+    @Override
+    public void setFieldValue(_Fields field, @org.apache.thrift.annotation.Nullable java.lang.Object value) {
+      switch (field) {
+      case SUCCESS:
+        if (value == null) {
+          unsetSuccess();
+        } else {
+          setSuccess((Events)value);
+        }
+        break;
+
+      case FAILURE:
+        if (value == null) {
+          unsetFailure();
+        } else {
+          setFailure((KeyValueException)value);
+        }
+        break;
+
+      }
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    @Override
+    public java.lang.Object getFieldValue(_Fields field) {
+      switch (field) {
+      case SUCCESS:
+        return getSuccess();
+
+      case FAILURE:
+        return getFailure();
+
+      }
+      throw new java.lang.IllegalStateException();
+    }
+
+    /** Returns true if field corresponding to fieldID is set (has been assigned a value) and false otherwise */
+    @Override
+    public boolean isSet(_Fields field) {
+      if (field == null) {
+        throw new java.lang.IllegalArgumentException();
+      }
+
+      switch (field) {
+      case SUCCESS:
+        return isSetSuccess();
+      case FAILURE:
+        return isSetFailure();
+      }
+      throw new java.lang.IllegalStateException();
+    }
+
+    @Override
+    public boolean equals(java.lang.Object that) {
+      if (that instanceof watch_result)
+        return this.equals((watch_result)that);
+      return false;
+    }
+
+    public boolean equals(watch_result that) {
+      if (that == null)
+        return false;
+      if (this == that)
+        return true;
+
+      boolean this_present_success = true && this.isSetSuccess();
+      boolean that_present_success = true && that.isSetSuccess();
+      if (this_present_success || that_present_success) {
+        if (!(this_present_success && that_present_success))
+          return false;
+        if (!this.success.equals(that.success))
+          return false;
+      }
+
+      boolean this_present_failure = true && this.isSetFailure();
+      boolean that_present_failure = true && that.isSetFailure();
+      if (this_present_failure || that_present_failure) {
+        if (!(this_present_failure && that_present_failure))
+          return false;
+        if (!this.failure.equals(that.failure))
+          return false;
+      }
+
+      return true;
+    }
+
+    @Override
+    public int hashCode() {
+      int hashCode = 1;
+
+      hashCode = hashCode * 8191 + ((isSetSuccess()) ? 131071 : 524287);
+      if (isSetSuccess())
+        hashCode = hashCode * 8191 + success.hashCode();
+
+      hashCode = hashCode * 8191 + ((isSetFailure()) ? 131071 : 524287);
+      if (isSetFailure())
+        hashCode = hashCode * 8191 + failure.hashCode();
+
+      return hashCode;
+    }
+
+    @Override
+    public int compareTo(watch_result other) {
+      if (!getClass().equals(other.getClass())) {
+        return getClass().getName().compareTo(other.getClass().getName());
+      }
+
+      int lastComparison = 0;
+
+      lastComparison = java.lang.Boolean.compare(isSetSuccess(), other.isSetSuccess());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetSuccess()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.success, other.success);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      lastComparison = java.lang.Boolean.compare(isSetFailure(), other.isSetFailure());
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+      if (isSetFailure()) {
+        lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.failure, other.failure);
+        if (lastComparison != 0) {
+          return lastComparison;
+        }
+      }
+      return 0;
+    }
+
+    @org.apache.thrift.annotation.Nullable
+    @Override
+    public _Fields fieldForId(int fieldId) {
+      return _Fields.findByThriftId(fieldId);
+    }
+
+    @Override
+    public void read(org.apache.thrift.protocol.TProtocol iprot) throws org.apache.thrift.TException {
+      scheme(iprot).read(iprot, this);
+    }
+
+    public void write(org.apache.thrift.protocol.TProtocol oprot) throws org.apache.thrift.TException {
+      scheme(oprot).write(oprot, this);
+      }
+
+    @Override
+    public java.lang.String toString() {
+      java.lang.StringBuilder sb = new java.lang.StringBuilder("watch_result(");
+      boolean first = true;
+
+      sb.append("success:");
+      if (this.success == null) {
+        sb.append("null");
+      } else {
+        sb.append(this.success);
+      }
+      first = false;
+      if (!first) sb.append(", ");
+      sb.append("failure:");
+      if (this.failure == null) {
+        sb.append("null");
+      } else {
+        sb.append(this.failure);
+      }
+      first = false;
+      sb.append(")");
+      return sb.toString();
+    }
+
+    public void validate() throws org.apache.thrift.TException {
+      // check for required fields
+      // check for sub-struct validity
+      if (success != null) {
+        success.validate();
+      }
+    }
+
+
+
+    private static class watch_resultStandardSchemeFactory implements org.apache.thrift.scheme.SchemeFactory {
+      @Override
+      public watch_resultStandardScheme getScheme() {
+        return new watch_resultStandardScheme();
+      }
+    }
+
+    private static class watch_resultStandardScheme extends org.apache.thrift.scheme.StandardScheme<watch_result> {
+
+      @Override
+      public void read(org.apache.thrift.protocol.TProtocol iprot, watch_result struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TField schemeField;
+        iprot.readStructBegin();
+        while (true)
+        {
+          schemeField = iprot.readFieldBegin();
+          if (schemeField.type == org.apache.thrift.protocol.TType.STOP) { 
+            break;
+          }
+          switch (schemeField.id) {
+            case 0: // SUCCESS
+              if (schemeField.type == org.apache.thrift.protocol.TType.STRUCT) {
+                struct.success = new Events();
+                struct.success.read(iprot);
+                struct.setSuccessIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            case 1: // FAILURE
+              if (schemeField.type == org.apache.thrift.protocol.TType.STRUCT) {
+                struct.failure = new KeyValueException();
+                struct.failure.read(iprot);
+                struct.setFailureIsSet(true);
+              } else { 
+                org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+              }
+              break;
+            default:
+              org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+          }
+          iprot.readFieldEnd();
+        }
+        iprot.readStructEnd();
+
+        // check for required fields of primitive type, which can't be checked in the validate method
+        struct.validate();
+      }
+
+      @Override
+      public void write(org.apache.thrift.protocol.TProtocol oprot, watch_result struct) throws org.apache.thrift.TException {
+        struct.validate();
+
+        oprot.writeStructBegin(STRUCT_DESC);
+        if (struct.success != null) {
+          oprot.writeFieldBegin(SUCCESS_FIELD_DESC);
+          struct.success.write(oprot);
+          oprot.writeFieldEnd();
+        }
+        if (struct.failure != null) {
+          oprot.writeFieldBegin(FAILURE_FIELD_DESC);
+          struct.failure.write(oprot);
+          oprot.writeFieldEnd();
+        }
+        oprot.writeFieldStop();
+        oprot.writeStructEnd();
+      }
+
+    }
+
+    private static class watch_resultTupleSchemeFactory implements org.apache.thrift.scheme.SchemeFactory {
+      @Override
+      public watch_resultTupleScheme getScheme() {
+        return new watch_resultTupleScheme();
+      }
+    }
+
+    private static class watch_resultTupleScheme extends org.apache.thrift.scheme.TupleScheme<watch_result> {
+
+      @Override
+      public void write(org.apache.thrift.protocol.TProtocol prot, watch_result struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TTupleProtocol oprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
+        java.util.BitSet optionals = new java.util.BitSet();
+        if (struct.isSetSuccess()) {
+          optionals.set(0);
+        }
+        if (struct.isSetFailure()) {
+          optionals.set(1);
+        }
+        oprot.writeBitSet(optionals, 2);
+        if (struct.isSetSuccess()) {
+          struct.success.write(oprot);
+        }
+        if (struct.isSetFailure()) {
+          struct.failure.write(oprot);
+        }
+      }
+
+      @Override
+      public void read(org.apache.thrift.protocol.TProtocol prot, watch_result struct) throws org.apache.thrift.TException {
+        org.apache.thrift.protocol.TTupleProtocol iprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
+        java.util.BitSet incoming = iprot.readBitSet(2);
+        if (incoming.get(0)) {
+          struct.success = new Events();
           struct.success.read(iprot);
           struct.setSuccessIsSet(true);
         }

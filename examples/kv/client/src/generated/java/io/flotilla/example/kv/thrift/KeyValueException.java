@@ -17,6 +17,7 @@ public class KeyValueException extends org.apache.thrift.TException implements o
   private static final org.apache.thrift.protocol.TField MESSAGE_FIELD_DESC = new org.apache.thrift.protocol.TField("message", org.apache.thrift.protocol.TType.STRING, (short)2);
   private static final org.apache.thrift.protocol.TField REVISION_FIELD_DESC = new org.apache.thrift.protocol.TField("revision", org.apache.thrift.protocol.TType.I64, (short)3);
   private static final org.apache.thrift.protocol.TField RETRYABLE_FIELD_DESC = new org.apache.thrift.protocol.TField("retryable", org.apache.thrift.protocol.TType.BOOL, (short)4);
+  private static final org.apache.thrift.protocol.TField HISTORY_GONE_FIELD_DESC = new org.apache.thrift.protocol.TField("historyGone", org.apache.thrift.protocol.TType.BOOL, (short)5);
 
   private static final org.apache.thrift.scheme.SchemeFactory STANDARD_SCHEME_FACTORY = new KeyValueExceptionStandardSchemeFactory();
   private static final org.apache.thrift.scheme.SchemeFactory TUPLE_SCHEME_FACTORY = new KeyValueExceptionTupleSchemeFactory();
@@ -35,6 +36,10 @@ public class KeyValueException extends org.apache.thrift.TException implements o
    * Whether the call had no effect, and may succeed later or on another node.
    */
   public boolean retryable; // optional
+  /**
+   * Whether a watch has failed because the history after its cursor is gone. Scan again.
+   */
+  public boolean historyGone; // optional
 
   /** The set of fields this struct contains, along with convenience methods for finding and manipulating them. */
   public enum _Fields implements org.apache.thrift.TFieldIdEnum {
@@ -51,7 +56,11 @@ public class KeyValueException extends org.apache.thrift.TException implements o
     /**
      * Whether the call had no effect, and may succeed later or on another node.
      */
-    RETRYABLE((short)4, "retryable");
+    RETRYABLE((short)4, "retryable"),
+    /**
+     * Whether a watch has failed because the history after its cursor is gone. Scan again.
+     */
+    HISTORY_GONE((short)5, "historyGone");
 
     private static final java.util.Map<java.lang.String, _Fields> byName = new java.util.HashMap<java.lang.String, _Fields>();
 
@@ -75,6 +84,8 @@ public class KeyValueException extends org.apache.thrift.TException implements o
           return REVISION;
         case 4: // RETRYABLE
           return RETRYABLE;
+        case 5: // HISTORY_GONE
+          return HISTORY_GONE;
         default:
           return null;
       }
@@ -120,8 +131,9 @@ public class KeyValueException extends org.apache.thrift.TException implements o
   // isset id assignments
   private static final int __REVISION_ISSET_ID = 0;
   private static final int __RETRYABLE_ISSET_ID = 1;
+  private static final int __HISTORYGONE_ISSET_ID = 2;
   private byte __isset_bitfield = 0;
-  private static final _Fields optionals[] = {_Fields.REVISION,_Fields.RETRYABLE};
+  private static final _Fields optionals[] = {_Fields.REVISION,_Fields.RETRYABLE,_Fields.HISTORY_GONE};
   public static final java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> metaDataMap;
   static {
     java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> tmpMap = new java.util.EnumMap<_Fields, org.apache.thrift.meta_data.FieldMetaData>(_Fields.class);
@@ -132,6 +144,8 @@ public class KeyValueException extends org.apache.thrift.TException implements o
     tmpMap.put(_Fields.REVISION, new org.apache.thrift.meta_data.FieldMetaData("revision", org.apache.thrift.TFieldRequirementType.OPTIONAL, 
         new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.I64)));
     tmpMap.put(_Fields.RETRYABLE, new org.apache.thrift.meta_data.FieldMetaData("retryable", org.apache.thrift.TFieldRequirementType.OPTIONAL, 
+        new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.BOOL)));
+    tmpMap.put(_Fields.HISTORY_GONE, new org.apache.thrift.meta_data.FieldMetaData("historyGone", org.apache.thrift.TFieldRequirementType.OPTIONAL, 
         new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.BOOL)));
     metaDataMap = java.util.Collections.unmodifiableMap(tmpMap);
     org.apache.thrift.meta_data.FieldMetaData.addStructMetaDataMap(KeyValueException.class, metaDataMap);
@@ -162,6 +176,7 @@ public class KeyValueException extends org.apache.thrift.TException implements o
     }
     this.revision = other.revision;
     this.retryable = other.retryable;
+    this.historyGone = other.historyGone;
   }
 
   @Override
@@ -177,6 +192,8 @@ public class KeyValueException extends org.apache.thrift.TException implements o
     this.revision = 0;
     setRetryableIsSet(false);
     this.retryable = false;
+    setHistoryGoneIsSet(false);
+    this.historyGone = false;
   }
 
   /**
@@ -295,6 +312,35 @@ public class KeyValueException extends org.apache.thrift.TException implements o
     __isset_bitfield = org.apache.thrift.EncodingUtils.setBit(__isset_bitfield, __RETRYABLE_ISSET_ID, value);
   }
 
+  /**
+   * Whether a watch has failed because the history after its cursor is gone. Scan again.
+   */
+  public boolean isHistoryGone() {
+    return this.historyGone;
+  }
+
+  /**
+   * Whether a watch has failed because the history after its cursor is gone. Scan again.
+   */
+  public KeyValueException setHistoryGone(boolean historyGone) {
+    this.historyGone = historyGone;
+    setHistoryGoneIsSet(true);
+    return this;
+  }
+
+  public void unsetHistoryGone() {
+    __isset_bitfield = org.apache.thrift.EncodingUtils.clearBit(__isset_bitfield, __HISTORYGONE_ISSET_ID);
+  }
+
+  /** Returns true if field historyGone is set (has been assigned a value) and false otherwise */
+  public boolean isSetHistoryGone() {
+    return org.apache.thrift.EncodingUtils.testBit(__isset_bitfield, __HISTORYGONE_ISSET_ID);
+  }
+
+  public void setHistoryGoneIsSet(boolean value) {
+    __isset_bitfield = org.apache.thrift.EncodingUtils.setBit(__isset_bitfield, __HISTORYGONE_ISSET_ID, value);
+  }
+
   @Override
   public void setFieldValue(_Fields field, @org.apache.thrift.annotation.Nullable java.lang.Object value) {
     switch (field) {
@@ -330,6 +376,14 @@ public class KeyValueException extends org.apache.thrift.TException implements o
       }
       break;
 
+    case HISTORY_GONE:
+      if (value == null) {
+        unsetHistoryGone();
+      } else {
+        setHistoryGone((java.lang.Boolean)value);
+      }
+      break;
+
     }
   }
 
@@ -348,6 +402,9 @@ public class KeyValueException extends org.apache.thrift.TException implements o
 
     case RETRYABLE:
       return isRetryable();
+
+    case HISTORY_GONE:
+      return isHistoryGone();
 
     }
     throw new java.lang.IllegalStateException();
@@ -369,6 +426,8 @@ public class KeyValueException extends org.apache.thrift.TException implements o
       return isSetRevision();
     case RETRYABLE:
       return isSetRetryable();
+    case HISTORY_GONE:
+      return isSetHistoryGone();
     }
     throw new java.lang.IllegalStateException();
   }
@@ -422,6 +481,15 @@ public class KeyValueException extends org.apache.thrift.TException implements o
         return false;
     }
 
+    boolean this_present_historyGone = true && this.isSetHistoryGone();
+    boolean that_present_historyGone = true && that.isSetHistoryGone();
+    if (this_present_historyGone || that_present_historyGone) {
+      if (!(this_present_historyGone && that_present_historyGone))
+        return false;
+      if (this.historyGone != that.historyGone)
+        return false;
+    }
+
     return true;
   }
 
@@ -444,6 +512,10 @@ public class KeyValueException extends org.apache.thrift.TException implements o
     hashCode = hashCode * 8191 + ((isSetRetryable()) ? 131071 : 524287);
     if (isSetRetryable())
       hashCode = hashCode * 8191 + ((retryable) ? 131071 : 524287);
+
+    hashCode = hashCode * 8191 + ((isSetHistoryGone()) ? 131071 : 524287);
+    if (isSetHistoryGone())
+      hashCode = hashCode * 8191 + ((historyGone) ? 131071 : 524287);
 
     return hashCode;
   }
@@ -492,6 +564,16 @@ public class KeyValueException extends org.apache.thrift.TException implements o
     }
     if (isSetRetryable()) {
       lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.retryable, other.retryable);
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+    }
+    lastComparison = java.lang.Boolean.compare(isSetHistoryGone(), other.isSetHistoryGone());
+    if (lastComparison != 0) {
+      return lastComparison;
+    }
+    if (isSetHistoryGone()) {
+      lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.historyGone, other.historyGone);
       if (lastComparison != 0) {
         return lastComparison;
       }
@@ -545,6 +627,12 @@ public class KeyValueException extends org.apache.thrift.TException implements o
       if (!first) sb.append(", ");
       sb.append("retryable:");
       sb.append(this.retryable);
+      first = false;
+    }
+    if (isSetHistoryGone()) {
+      if (!first) sb.append(", ");
+      sb.append("historyGone:");
+      sb.append(this.historyGone);
       first = false;
     }
     sb.append(")");
@@ -610,6 +698,14 @@ public class KeyValueException extends org.apache.thrift.TException implements o
               org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
             }
             break;
+          case 5: // HISTORY_GONE
+            if (schemeField.type == org.apache.thrift.protocol.TType.BOOL) {
+              struct.historyGone = iprot.readBool();
+              struct.setHistoryGoneIsSet(true);
+            } else { 
+              org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+            }
+            break;
           default:
             org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
         }
@@ -646,6 +742,11 @@ public class KeyValueException extends org.apache.thrift.TException implements o
         oprot.writeBool(struct.retryable);
         oprot.writeFieldEnd();
       }
+      if (struct.isSetHistoryGone()) {
+        oprot.writeFieldBegin(HISTORY_GONE_FIELD_DESC);
+        oprot.writeBool(struct.historyGone);
+        oprot.writeFieldEnd();
+      }
       oprot.writeFieldStop();
       oprot.writeStructEnd();
     }
@@ -677,7 +778,10 @@ public class KeyValueException extends org.apache.thrift.TException implements o
       if (struct.isSetRetryable()) {
         optionals.set(3);
       }
-      oprot.writeBitSet(optionals, 4);
+      if (struct.isSetHistoryGone()) {
+        optionals.set(4);
+      }
+      oprot.writeBitSet(optionals, 5);
       if (struct.isSetOutcome()) {
         oprot.writeI32(struct.outcome.getValue());
       }
@@ -690,12 +794,15 @@ public class KeyValueException extends org.apache.thrift.TException implements o
       if (struct.isSetRetryable()) {
         oprot.writeBool(struct.retryable);
       }
+      if (struct.isSetHistoryGone()) {
+        oprot.writeBool(struct.historyGone);
+      }
     }
 
     @Override
     public void read(org.apache.thrift.protocol.TProtocol prot, KeyValueException struct) throws org.apache.thrift.TException {
       org.apache.thrift.protocol.TTupleProtocol iprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
-      java.util.BitSet incoming = iprot.readBitSet(4);
+      java.util.BitSet incoming = iprot.readBitSet(5);
       if (incoming.get(0)) {
         struct.outcome = io.flotilla.example.kv.thrift.Outcome.findByValue(iprot.readI32());
         struct.setOutcomeIsSet(true);
@@ -711,6 +818,10 @@ public class KeyValueException extends org.apache.thrift.TException implements o
       if (incoming.get(3)) {
         struct.retryable = iprot.readBool();
         struct.setRetryableIsSet(true);
+      }
+      if (incoming.get(4)) {
+        struct.historyGone = iprot.readBool();
+        struct.setHistoryGoneIsSet(true);
       }
     }
   }

@@ -15,6 +15,7 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
 
   private static final org.apache.thrift.protocol.TField BY_GROUP_FIELD_DESC = new org.apache.thrift.protocol.TField("byGroup", org.apache.thrift.protocol.TType.LIST, (short)1);
   private static final org.apache.thrift.protocol.TField NODES_FIELD_DESC = new org.apache.thrift.protocol.TField("nodes", org.apache.thrift.protocol.TType.LIST, (short)2);
+  private static final org.apache.thrift.protocol.TField KEY_TAGS_FIELD_DESC = new org.apache.thrift.protocol.TField("keyTags", org.apache.thrift.protocol.TType.BOOL, (short)3);
 
   private static final org.apache.thrift.scheme.SchemeFactory STANDARD_SCHEME_FACTORY = new LeadersStandardSchemeFactory();
   private static final org.apache.thrift.scheme.SchemeFactory TUPLE_SCHEME_FACTORY = new LeadersTupleSchemeFactory();
@@ -27,6 +28,10 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
    * All nodes that are up.
    */
   public @org.apache.thrift.annotation.Nullable java.util.List<java.lang.String> nodes; // required
+  /**
+   * Whether only the {tag} of a key is hashed, if it has one.
+   */
+  public boolean keyTags; // optional
 
   /** The set of fields this struct contains, along with convenience methods for finding and manipulating them. */
   public enum _Fields implements org.apache.thrift.TFieldIdEnum {
@@ -37,7 +42,11 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
     /**
      * All nodes that are up.
      */
-    NODES((short)2, "nodes");
+    NODES((short)2, "nodes"),
+    /**
+     * Whether only the {tag} of a key is hashed, if it has one.
+     */
+    KEY_TAGS((short)3, "keyTags");
 
     private static final java.util.Map<java.lang.String, _Fields> byName = new java.util.HashMap<java.lang.String, _Fields>();
 
@@ -57,6 +66,8 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
           return BY_GROUP;
         case 2: // NODES
           return NODES;
+        case 3: // KEY_TAGS
+          return KEY_TAGS;
         default:
           return null;
       }
@@ -100,6 +111,9 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
   }
 
   // isset id assignments
+  private static final int __KEYTAGS_ISSET_ID = 0;
+  private byte __isset_bitfield = 0;
+  private static final _Fields optionals[] = {_Fields.KEY_TAGS};
   public static final java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> metaDataMap;
   static {
     java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> tmpMap = new java.util.EnumMap<_Fields, org.apache.thrift.meta_data.FieldMetaData>(_Fields.class);
@@ -109,6 +123,8 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
     tmpMap.put(_Fields.NODES, new org.apache.thrift.meta_data.FieldMetaData("nodes", org.apache.thrift.TFieldRequirementType.DEFAULT, 
         new org.apache.thrift.meta_data.ListMetaData(org.apache.thrift.protocol.TType.LIST, 
             new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.STRING))));
+    tmpMap.put(_Fields.KEY_TAGS, new org.apache.thrift.meta_data.FieldMetaData("keyTags", org.apache.thrift.TFieldRequirementType.OPTIONAL, 
+        new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.BOOL)));
     metaDataMap = java.util.Collections.unmodifiableMap(tmpMap);
     org.apache.thrift.meta_data.FieldMetaData.addStructMetaDataMap(Leaders.class, metaDataMap);
   }
@@ -129,6 +145,7 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
    * Performs a deep copy on <i>other</i>.
    */
   public Leaders(Leaders other) {
+    __isset_bitfield = other.__isset_bitfield;
     if (other.isSetByGroup()) {
       java.util.List<java.lang.String> __this__byGroup = new java.util.ArrayList<java.lang.String>(other.byGroup);
       this.byGroup = __this__byGroup;
@@ -137,6 +154,7 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
       java.util.List<java.lang.String> __this__nodes = new java.util.ArrayList<java.lang.String>(other.nodes);
       this.nodes = __this__nodes;
     }
+    this.keyTags = other.keyTags;
   }
 
   @Override
@@ -148,6 +166,8 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
   public void clear() {
     this.byGroup = null;
     this.nodes = null;
+    setKeyTagsIsSet(false);
+    this.keyTags = false;
   }
 
   public int getByGroupSize() {
@@ -244,6 +264,35 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
     }
   }
 
+  /**
+   * Whether only the {tag} of a key is hashed, if it has one.
+   */
+  public boolean isKeyTags() {
+    return this.keyTags;
+  }
+
+  /**
+   * Whether only the {tag} of a key is hashed, if it has one.
+   */
+  public Leaders setKeyTags(boolean keyTags) {
+    this.keyTags = keyTags;
+    setKeyTagsIsSet(true);
+    return this;
+  }
+
+  public void unsetKeyTags() {
+    __isset_bitfield = org.apache.thrift.EncodingUtils.clearBit(__isset_bitfield, __KEYTAGS_ISSET_ID);
+  }
+
+  /** Returns true if field keyTags is set (has been assigned a value) and false otherwise */
+  public boolean isSetKeyTags() {
+    return org.apache.thrift.EncodingUtils.testBit(__isset_bitfield, __KEYTAGS_ISSET_ID);
+  }
+
+  public void setKeyTagsIsSet(boolean value) {
+    __isset_bitfield = org.apache.thrift.EncodingUtils.setBit(__isset_bitfield, __KEYTAGS_ISSET_ID, value);
+  }
+
   @Override
   public void setFieldValue(_Fields field, @org.apache.thrift.annotation.Nullable java.lang.Object value) {
     switch (field) {
@@ -263,6 +312,14 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
       }
       break;
 
+    case KEY_TAGS:
+      if (value == null) {
+        unsetKeyTags();
+      } else {
+        setKeyTags((java.lang.Boolean)value);
+      }
+      break;
+
     }
   }
 
@@ -275,6 +332,9 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
 
     case NODES:
       return getNodes();
+
+    case KEY_TAGS:
+      return isKeyTags();
 
     }
     throw new java.lang.IllegalStateException();
@@ -292,6 +352,8 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
       return isSetByGroup();
     case NODES:
       return isSetNodes();
+    case KEY_TAGS:
+      return isSetKeyTags();
     }
     throw new java.lang.IllegalStateException();
   }
@@ -327,6 +389,15 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
         return false;
     }
 
+    boolean this_present_keyTags = true && this.isSetKeyTags();
+    boolean that_present_keyTags = true && that.isSetKeyTags();
+    if (this_present_keyTags || that_present_keyTags) {
+      if (!(this_present_keyTags && that_present_keyTags))
+        return false;
+      if (this.keyTags != that.keyTags)
+        return false;
+    }
+
     return true;
   }
 
@@ -341,6 +412,10 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
     hashCode = hashCode * 8191 + ((isSetNodes()) ? 131071 : 524287);
     if (isSetNodes())
       hashCode = hashCode * 8191 + nodes.hashCode();
+
+    hashCode = hashCode * 8191 + ((isSetKeyTags()) ? 131071 : 524287);
+    if (isSetKeyTags())
+      hashCode = hashCode * 8191 + ((keyTags) ? 131071 : 524287);
 
     return hashCode;
   }
@@ -369,6 +444,16 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
     }
     if (isSetNodes()) {
       lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.nodes, other.nodes);
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+    }
+    lastComparison = java.lang.Boolean.compare(isSetKeyTags(), other.isSetKeyTags());
+    if (lastComparison != 0) {
+      return lastComparison;
+    }
+    if (isSetKeyTags()) {
+      lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.keyTags, other.keyTags);
       if (lastComparison != 0) {
         return lastComparison;
       }
@@ -412,6 +497,12 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
       sb.append(this.nodes);
     }
     first = false;
+    if (isSetKeyTags()) {
+      if (!first) sb.append(", ");
+      sb.append("keyTags:");
+      sb.append(this.keyTags);
+      first = false;
+    }
     sb.append(")");
     return sb.toString();
   }
@@ -446,13 +537,13 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
           case 1: // BY_GROUP
             if (schemeField.type == org.apache.thrift.protocol.TType.LIST) {
               {
-                org.apache.thrift.protocol.TList _list8 = iprot.readListBegin();
-                struct.byGroup = new java.util.ArrayList<java.lang.String>(_list8.size);
-                @org.apache.thrift.annotation.Nullable java.lang.String _elem9;
-                for (int _i10 = 0; _i10 < _list8.size; ++_i10)
+                org.apache.thrift.protocol.TList _list24 = iprot.readListBegin();
+                struct.byGroup = new java.util.ArrayList<java.lang.String>(_list24.size);
+                @org.apache.thrift.annotation.Nullable java.lang.String _elem25;
+                for (int _i26 = 0; _i26 < _list24.size; ++_i26)
                 {
-                  _elem9 = iprot.readString();
-                  struct.byGroup.add(_elem9);
+                  _elem25 = iprot.readString();
+                  struct.byGroup.add(_elem25);
                 }
                 iprot.readListEnd();
               }
@@ -464,17 +555,25 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
           case 2: // NODES
             if (schemeField.type == org.apache.thrift.protocol.TType.LIST) {
               {
-                org.apache.thrift.protocol.TList _list11 = iprot.readListBegin();
-                struct.nodes = new java.util.ArrayList<java.lang.String>(_list11.size);
-                @org.apache.thrift.annotation.Nullable java.lang.String _elem12;
-                for (int _i13 = 0; _i13 < _list11.size; ++_i13)
+                org.apache.thrift.protocol.TList _list27 = iprot.readListBegin();
+                struct.nodes = new java.util.ArrayList<java.lang.String>(_list27.size);
+                @org.apache.thrift.annotation.Nullable java.lang.String _elem28;
+                for (int _i29 = 0; _i29 < _list27.size; ++_i29)
                 {
-                  _elem12 = iprot.readString();
-                  struct.nodes.add(_elem12);
+                  _elem28 = iprot.readString();
+                  struct.nodes.add(_elem28);
                 }
                 iprot.readListEnd();
               }
               struct.setNodesIsSet(true);
+            } else { 
+              org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+            }
+            break;
+          case 3: // KEY_TAGS
+            if (schemeField.type == org.apache.thrift.protocol.TType.BOOL) {
+              struct.keyTags = iprot.readBool();
+              struct.setKeyTagsIsSet(true);
             } else { 
               org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
             }
@@ -499,9 +598,9 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
         oprot.writeFieldBegin(BY_GROUP_FIELD_DESC);
         {
           oprot.writeListBegin(new org.apache.thrift.protocol.TList(org.apache.thrift.protocol.TType.STRING, struct.byGroup.size()));
-          for (java.lang.String _iter14 : struct.byGroup)
+          for (java.lang.String _iter30 : struct.byGroup)
           {
-            oprot.writeString(_iter14);
+            oprot.writeString(_iter30);
           }
           oprot.writeListEnd();
         }
@@ -511,12 +610,17 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
         oprot.writeFieldBegin(NODES_FIELD_DESC);
         {
           oprot.writeListBegin(new org.apache.thrift.protocol.TList(org.apache.thrift.protocol.TType.STRING, struct.nodes.size()));
-          for (java.lang.String _iter15 : struct.nodes)
+          for (java.lang.String _iter31 : struct.nodes)
           {
-            oprot.writeString(_iter15);
+            oprot.writeString(_iter31);
           }
           oprot.writeListEnd();
         }
+        oprot.writeFieldEnd();
+      }
+      if (struct.isSetKeyTags()) {
+        oprot.writeFieldBegin(KEY_TAGS_FIELD_DESC);
+        oprot.writeBool(struct.keyTags);
         oprot.writeFieldEnd();
       }
       oprot.writeFieldStop();
@@ -544,56 +648,66 @@ public class Leaders implements org.apache.thrift.TBase<Leaders, Leaders._Fields
       if (struct.isSetNodes()) {
         optionals.set(1);
       }
-      oprot.writeBitSet(optionals, 2);
+      if (struct.isSetKeyTags()) {
+        optionals.set(2);
+      }
+      oprot.writeBitSet(optionals, 3);
       if (struct.isSetByGroup()) {
         {
           oprot.writeI32(struct.byGroup.size());
-          for (java.lang.String _iter16 : struct.byGroup)
+          for (java.lang.String _iter32 : struct.byGroup)
           {
-            oprot.writeString(_iter16);
+            oprot.writeString(_iter32);
           }
         }
       }
       if (struct.isSetNodes()) {
         {
           oprot.writeI32(struct.nodes.size());
-          for (java.lang.String _iter17 : struct.nodes)
+          for (java.lang.String _iter33 : struct.nodes)
           {
-            oprot.writeString(_iter17);
+            oprot.writeString(_iter33);
           }
         }
+      }
+      if (struct.isSetKeyTags()) {
+        oprot.writeBool(struct.keyTags);
       }
     }
 
     @Override
     public void read(org.apache.thrift.protocol.TProtocol prot, Leaders struct) throws org.apache.thrift.TException {
       org.apache.thrift.protocol.TTupleProtocol iprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
-      java.util.BitSet incoming = iprot.readBitSet(2);
+      java.util.BitSet incoming = iprot.readBitSet(3);
       if (incoming.get(0)) {
         {
-          org.apache.thrift.protocol.TList _list18 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRING);
-          struct.byGroup = new java.util.ArrayList<java.lang.String>(_list18.size);
-          @org.apache.thrift.annotation.Nullable java.lang.String _elem19;
-          for (int _i20 = 0; _i20 < _list18.size; ++_i20)
+          org.apache.thrift.protocol.TList _list34 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRING);
+          struct.byGroup = new java.util.ArrayList<java.lang.String>(_list34.size);
+          @org.apache.thrift.annotation.Nullable java.lang.String _elem35;
+          for (int _i36 = 0; _i36 < _list34.size; ++_i36)
           {
-            _elem19 = iprot.readString();
-            struct.byGroup.add(_elem19);
+            _elem35 = iprot.readString();
+            struct.byGroup.add(_elem35);
           }
         }
         struct.setByGroupIsSet(true);
       }
       if (incoming.get(1)) {
         {
-          org.apache.thrift.protocol.TList _list21 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRING);
-          struct.nodes = new java.util.ArrayList<java.lang.String>(_list21.size);
-          @org.apache.thrift.annotation.Nullable java.lang.String _elem22;
-          for (int _i23 = 0; _i23 < _list21.size; ++_i23)
+          org.apache.thrift.protocol.TList _list37 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRING);
+          struct.nodes = new java.util.ArrayList<java.lang.String>(_list37.size);
+          @org.apache.thrift.annotation.Nullable java.lang.String _elem38;
+          for (int _i39 = 0; _i39 < _list37.size; ++_i39)
           {
-            _elem22 = iprot.readString();
-            struct.nodes.add(_elem22);
+            _elem38 = iprot.readString();
+            struct.nodes.add(_elem38);
           }
         }
         struct.setNodesIsSet(true);
+      }
+      if (incoming.get(2)) {
+        struct.keyTags = iprot.readBool();
+        struct.setKeyTagsIsSet(true);
       }
     }
   }

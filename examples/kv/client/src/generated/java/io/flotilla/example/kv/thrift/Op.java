@@ -16,6 +16,7 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
   private static final org.apache.thrift.protocol.TField KIND_FIELD_DESC = new org.apache.thrift.protocol.TField("kind", org.apache.thrift.protocol.TType.I32, (short)1);
   private static final org.apache.thrift.protocol.TField KEY_FIELD_DESC = new org.apache.thrift.protocol.TField("key", org.apache.thrift.protocol.TType.STRING, (short)2);
   private static final org.apache.thrift.protocol.TField VALUE_FIELD_DESC = new org.apache.thrift.protocol.TField("value", org.apache.thrift.protocol.TType.STRING, (short)3);
+  private static final org.apache.thrift.protocol.TField TTL_MS_FIELD_DESC = new org.apache.thrift.protocol.TField("ttlMs", org.apache.thrift.protocol.TType.I64, (short)4);
 
   private static final org.apache.thrift.scheme.SchemeFactory STANDARD_SCHEME_FACTORY = new OpStandardSchemeFactory();
   private static final org.apache.thrift.scheme.SchemeFactory TUPLE_SCHEME_FACTORY = new OpTupleSchemeFactory();
@@ -27,6 +28,10 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
   public @org.apache.thrift.annotation.Nullable OpKind kind; // required
   public @org.apache.thrift.annotation.Nullable java.nio.ByteBuffer key; // required
   public @org.apache.thrift.annotation.Nullable java.nio.ByteBuffer value; // optional
+  /**
+   * Only for PUT_WITH_TTL: 1 ms to 365 days.
+   */
+  public long ttlMs; // optional
 
   /** The set of fields this struct contains, along with convenience methods for finding and manipulating them. */
   public enum _Fields implements org.apache.thrift.TFieldIdEnum {
@@ -36,7 +41,11 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
      */
     KIND((short)1, "kind"),
     KEY((short)2, "key"),
-    VALUE((short)3, "value");
+    VALUE((short)3, "value"),
+    /**
+     * Only for PUT_WITH_TTL: 1 ms to 365 days.
+     */
+    TTL_MS((short)4, "ttlMs");
 
     private static final java.util.Map<java.lang.String, _Fields> byName = new java.util.HashMap<java.lang.String, _Fields>();
 
@@ -58,6 +67,8 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
           return KEY;
         case 3: // VALUE
           return VALUE;
+        case 4: // TTL_MS
+          return TTL_MS;
         default:
           return null;
       }
@@ -101,7 +112,9 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
   }
 
   // isset id assignments
-  private static final _Fields optionals[] = {_Fields.VALUE};
+  private static final int __TTLMS_ISSET_ID = 0;
+  private byte __isset_bitfield = 0;
+  private static final _Fields optionals[] = {_Fields.VALUE,_Fields.TTL_MS};
   public static final java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> metaDataMap;
   static {
     java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> tmpMap = new java.util.EnumMap<_Fields, org.apache.thrift.meta_data.FieldMetaData>(_Fields.class);
@@ -111,6 +124,8 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
         new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.STRING        , true)));
     tmpMap.put(_Fields.VALUE, new org.apache.thrift.meta_data.FieldMetaData("value", org.apache.thrift.TFieldRequirementType.OPTIONAL, 
         new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.STRING        , true)));
+    tmpMap.put(_Fields.TTL_MS, new org.apache.thrift.meta_data.FieldMetaData("ttlMs", org.apache.thrift.TFieldRequirementType.OPTIONAL, 
+        new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.I64)));
     metaDataMap = java.util.Collections.unmodifiableMap(tmpMap);
     org.apache.thrift.meta_data.FieldMetaData.addStructMetaDataMap(Op.class, metaDataMap);
   }
@@ -131,6 +146,7 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
    * Performs a deep copy on <i>other</i>.
    */
   public Op(Op other) {
+    __isset_bitfield = other.__isset_bitfield;
     if (other.isSetKind()) {
       this.kind = other.kind;
     }
@@ -140,6 +156,7 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
     if (other.isSetValue()) {
       this.value = org.apache.thrift.TBaseHelper.copyBinary(other.value);
     }
+    this.ttlMs = other.ttlMs;
   }
 
   @Override
@@ -152,6 +169,8 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
     this.kind = null;
     this.key = null;
     this.value = null;
+    setTtlMsIsSet(false);
+    this.ttlMs = 0;
   }
 
   /**
@@ -255,6 +274,35 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
     }
   }
 
+  /**
+   * Only for PUT_WITH_TTL: 1 ms to 365 days.
+   */
+  public long getTtlMs() {
+    return this.ttlMs;
+  }
+
+  /**
+   * Only for PUT_WITH_TTL: 1 ms to 365 days.
+   */
+  public Op setTtlMs(long ttlMs) {
+    this.ttlMs = ttlMs;
+    setTtlMsIsSet(true);
+    return this;
+  }
+
+  public void unsetTtlMs() {
+    __isset_bitfield = org.apache.thrift.EncodingUtils.clearBit(__isset_bitfield, __TTLMS_ISSET_ID);
+  }
+
+  /** Returns true if field ttlMs is set (has been assigned a value) and false otherwise */
+  public boolean isSetTtlMs() {
+    return org.apache.thrift.EncodingUtils.testBit(__isset_bitfield, __TTLMS_ISSET_ID);
+  }
+
+  public void setTtlMsIsSet(boolean value) {
+    __isset_bitfield = org.apache.thrift.EncodingUtils.setBit(__isset_bitfield, __TTLMS_ISSET_ID, value);
+  }
+
   @Override
   public void setFieldValue(_Fields field, @org.apache.thrift.annotation.Nullable java.lang.Object value) {
     switch (field) {
@@ -290,6 +338,14 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
       }
       break;
 
+    case TTL_MS:
+      if (value == null) {
+        unsetTtlMs();
+      } else {
+        setTtlMs((java.lang.Long)value);
+      }
+      break;
+
     }
   }
 
@@ -305,6 +361,9 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
 
     case VALUE:
       return getValue();
+
+    case TTL_MS:
+      return getTtlMs();
 
     }
     throw new java.lang.IllegalStateException();
@@ -324,6 +383,8 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
       return isSetKey();
     case VALUE:
       return isSetValue();
+    case TTL_MS:
+      return isSetTtlMs();
     }
     throw new java.lang.IllegalStateException();
   }
@@ -368,6 +429,15 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
         return false;
     }
 
+    boolean this_present_ttlMs = true && this.isSetTtlMs();
+    boolean that_present_ttlMs = true && that.isSetTtlMs();
+    if (this_present_ttlMs || that_present_ttlMs) {
+      if (!(this_present_ttlMs && that_present_ttlMs))
+        return false;
+      if (this.ttlMs != that.ttlMs)
+        return false;
+    }
+
     return true;
   }
 
@@ -386,6 +456,10 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
     hashCode = hashCode * 8191 + ((isSetValue()) ? 131071 : 524287);
     if (isSetValue())
       hashCode = hashCode * 8191 + value.hashCode();
+
+    hashCode = hashCode * 8191 + ((isSetTtlMs()) ? 131071 : 524287);
+    if (isSetTtlMs())
+      hashCode = hashCode * 8191 + org.apache.thrift.TBaseHelper.hashCode(ttlMs);
 
     return hashCode;
   }
@@ -424,6 +498,16 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
     }
     if (isSetValue()) {
       lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.value, other.value);
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+    }
+    lastComparison = java.lang.Boolean.compare(isSetTtlMs(), other.isSetTtlMs());
+    if (lastComparison != 0) {
+      return lastComparison;
+    }
+    if (isSetTtlMs()) {
+      lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.ttlMs, other.ttlMs);
       if (lastComparison != 0) {
         return lastComparison;
       }
@@ -475,6 +559,12 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
       } else {
         org.apache.thrift.TBaseHelper.toString(this.value, sb);
       }
+      first = false;
+    }
+    if (isSetTtlMs()) {
+      if (!first) sb.append(", ");
+      sb.append("ttlMs:");
+      sb.append(this.ttlMs);
       first = false;
     }
     sb.append(")");
@@ -532,6 +622,14 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
               org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
             }
             break;
+          case 4: // TTL_MS
+            if (schemeField.type == org.apache.thrift.protocol.TType.I64) {
+              struct.ttlMs = iprot.readI64();
+              struct.setTtlMsIsSet(true);
+            } else { 
+              org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+            }
+            break;
           default:
             org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
         }
@@ -565,6 +663,11 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
           oprot.writeFieldEnd();
         }
       }
+      if (struct.isSetTtlMs()) {
+        oprot.writeFieldBegin(TTL_MS_FIELD_DESC);
+        oprot.writeI64(struct.ttlMs);
+        oprot.writeFieldEnd();
+      }
       oprot.writeFieldStop();
       oprot.writeStructEnd();
     }
@@ -593,7 +696,10 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
       if (struct.isSetValue()) {
         optionals.set(2);
       }
-      oprot.writeBitSet(optionals, 3);
+      if (struct.isSetTtlMs()) {
+        optionals.set(3);
+      }
+      oprot.writeBitSet(optionals, 4);
       if (struct.isSetKind()) {
         oprot.writeI32(struct.kind.getValue());
       }
@@ -603,12 +709,15 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
       if (struct.isSetValue()) {
         oprot.writeBinary(struct.value);
       }
+      if (struct.isSetTtlMs()) {
+        oprot.writeI64(struct.ttlMs);
+      }
     }
 
     @Override
     public void read(org.apache.thrift.protocol.TProtocol prot, Op struct) throws org.apache.thrift.TException {
       org.apache.thrift.protocol.TTupleProtocol iprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
-      java.util.BitSet incoming = iprot.readBitSet(3);
+      java.util.BitSet incoming = iprot.readBitSet(4);
       if (incoming.get(0)) {
         struct.kind = io.flotilla.example.kv.thrift.OpKind.findByValue(iprot.readI32());
         struct.setKindIsSet(true);
@@ -620,6 +729,10 @@ public class Op implements org.apache.thrift.TBase<Op, Op._Fields>, java.io.Seri
       if (incoming.get(2)) {
         struct.value = iprot.readBinary();
         struct.setValueIsSet(true);
+      }
+      if (incoming.get(3)) {
+        struct.ttlMs = iprot.readI64();
+        struct.setTtlMsIsSet(true);
       }
     }
   }

@@ -10,7 +10,11 @@ package io.flotilla.example.kv.thrift;
 public enum OpKind implements org.apache.thrift.TEnum {
   PUT(0),
   REMOVE(1),
-  GET(2);
+  GET(2),
+  /**
+   * A kind of its own, so that a node of release 0.3 refuses it instead of ignoring the TTL.
+   */
+  PUT_WITH_TTL(3);
 
   private final int value;
 
@@ -39,6 +43,8 @@ public enum OpKind implements org.apache.thrift.TEnum {
         return REMOVE;
       case 2:
         return GET;
+      case 3:
+        return PUT_WITH_TTL;
       default:
         return null;
     }

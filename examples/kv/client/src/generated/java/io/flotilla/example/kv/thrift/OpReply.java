@@ -16,6 +16,7 @@ public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields
   private static final org.apache.thrift.protocol.TField VALUE_FIELD_DESC = new org.apache.thrift.protocol.TField("value", org.apache.thrift.protocol.TType.STRING, (short)1);
   private static final org.apache.thrift.protocol.TField REVISION_FIELD_DESC = new org.apache.thrift.protocol.TField("revision", org.apache.thrift.protocol.TType.I64, (short)2);
   private static final org.apache.thrift.protocol.TField FAILURE_FIELD_DESC = new org.apache.thrift.protocol.TField("failure", org.apache.thrift.protocol.TType.STRUCT, (short)3);
+  private static final org.apache.thrift.protocol.TField TTL_MS_FIELD_DESC = new org.apache.thrift.protocol.TField("ttlMs", org.apache.thrift.protocol.TType.I64, (short)4);
 
   private static final org.apache.thrift.scheme.SchemeFactory STANDARD_SCHEME_FACTORY = new OpReplyStandardSchemeFactory();
   private static final org.apache.thrift.scheme.SchemeFactory TUPLE_SCHEME_FACTORY = new OpReplyTupleSchemeFactory();
@@ -23,12 +24,20 @@ public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields
   public @org.apache.thrift.annotation.Nullable java.nio.ByteBuffer value; // optional
   public long revision; // required
   public @org.apache.thrift.annotation.Nullable KeyValueException failure; // optional
+  /**
+   * The time until the key expires, if it has a TTL.
+   */
+  public long ttlMs; // optional
 
   /** The set of fields this struct contains, along with convenience methods for finding and manipulating them. */
   public enum _Fields implements org.apache.thrift.TFieldIdEnum {
     VALUE((short)1, "value"),
     REVISION((short)2, "revision"),
-    FAILURE((short)3, "failure");
+    FAILURE((short)3, "failure"),
+    /**
+     * The time until the key expires, if it has a TTL.
+     */
+    TTL_MS((short)4, "ttlMs");
 
     private static final java.util.Map<java.lang.String, _Fields> byName = new java.util.HashMap<java.lang.String, _Fields>();
 
@@ -50,6 +59,8 @@ public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields
           return REVISION;
         case 3: // FAILURE
           return FAILURE;
+        case 4: // TTL_MS
+          return TTL_MS;
         default:
           return null;
       }
@@ -94,8 +105,9 @@ public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields
 
   // isset id assignments
   private static final int __REVISION_ISSET_ID = 0;
+  private static final int __TTLMS_ISSET_ID = 1;
   private byte __isset_bitfield = 0;
-  private static final _Fields optionals[] = {_Fields.VALUE,_Fields.FAILURE};
+  private static final _Fields optionals[] = {_Fields.VALUE,_Fields.FAILURE,_Fields.TTL_MS};
   public static final java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> metaDataMap;
   static {
     java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> tmpMap = new java.util.EnumMap<_Fields, org.apache.thrift.meta_data.FieldMetaData>(_Fields.class);
@@ -105,6 +117,8 @@ public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields
         new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.I64)));
     tmpMap.put(_Fields.FAILURE, new org.apache.thrift.meta_data.FieldMetaData("failure", org.apache.thrift.TFieldRequirementType.OPTIONAL, 
         new org.apache.thrift.meta_data.StructMetaData(org.apache.thrift.protocol.TType.STRUCT, KeyValueException.class)));
+    tmpMap.put(_Fields.TTL_MS, new org.apache.thrift.meta_data.FieldMetaData("ttlMs", org.apache.thrift.TFieldRequirementType.OPTIONAL, 
+        new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.I64)));
     metaDataMap = java.util.Collections.unmodifiableMap(tmpMap);
     org.apache.thrift.meta_data.FieldMetaData.addStructMetaDataMap(OpReply.class, metaDataMap);
   }
@@ -132,6 +146,7 @@ public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields
     if (other.isSetFailure()) {
       this.failure = new KeyValueException(other.failure);
     }
+    this.ttlMs = other.ttlMs;
   }
 
   @Override
@@ -145,6 +160,8 @@ public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields
     setRevisionIsSet(false);
     this.revision = 0;
     this.failure = null;
+    setTtlMsIsSet(false);
+    this.ttlMs = 0;
   }
 
   public byte[] getValue() {
@@ -229,6 +246,35 @@ public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields
     }
   }
 
+  /**
+   * The time until the key expires, if it has a TTL.
+   */
+  public long getTtlMs() {
+    return this.ttlMs;
+  }
+
+  /**
+   * The time until the key expires, if it has a TTL.
+   */
+  public OpReply setTtlMs(long ttlMs) {
+    this.ttlMs = ttlMs;
+    setTtlMsIsSet(true);
+    return this;
+  }
+
+  public void unsetTtlMs() {
+    __isset_bitfield = org.apache.thrift.EncodingUtils.clearBit(__isset_bitfield, __TTLMS_ISSET_ID);
+  }
+
+  /** Returns true if field ttlMs is set (has been assigned a value) and false otherwise */
+  public boolean isSetTtlMs() {
+    return org.apache.thrift.EncodingUtils.testBit(__isset_bitfield, __TTLMS_ISSET_ID);
+  }
+
+  public void setTtlMsIsSet(boolean value) {
+    __isset_bitfield = org.apache.thrift.EncodingUtils.setBit(__isset_bitfield, __TTLMS_ISSET_ID, value);
+  }
+
   @Override
   public void setFieldValue(_Fields field, @org.apache.thrift.annotation.Nullable java.lang.Object value) {
     switch (field) {
@@ -260,6 +306,14 @@ public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields
       }
       break;
 
+    case TTL_MS:
+      if (value == null) {
+        unsetTtlMs();
+      } else {
+        setTtlMs((java.lang.Long)value);
+      }
+      break;
+
     }
   }
 
@@ -275,6 +329,9 @@ public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields
 
     case FAILURE:
       return getFailure();
+
+    case TTL_MS:
+      return getTtlMs();
 
     }
     throw new java.lang.IllegalStateException();
@@ -294,6 +351,8 @@ public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields
       return isSetRevision();
     case FAILURE:
       return isSetFailure();
+    case TTL_MS:
+      return isSetTtlMs();
     }
     throw new java.lang.IllegalStateException();
   }
@@ -338,6 +397,15 @@ public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields
         return false;
     }
 
+    boolean this_present_ttlMs = true && this.isSetTtlMs();
+    boolean that_present_ttlMs = true && that.isSetTtlMs();
+    if (this_present_ttlMs || that_present_ttlMs) {
+      if (!(this_present_ttlMs && that_present_ttlMs))
+        return false;
+      if (this.ttlMs != that.ttlMs)
+        return false;
+    }
+
     return true;
   }
 
@@ -354,6 +422,10 @@ public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields
     hashCode = hashCode * 8191 + ((isSetFailure()) ? 131071 : 524287);
     if (isSetFailure())
       hashCode = hashCode * 8191 + failure.hashCode();
+
+    hashCode = hashCode * 8191 + ((isSetTtlMs()) ? 131071 : 524287);
+    if (isSetTtlMs())
+      hashCode = hashCode * 8191 + org.apache.thrift.TBaseHelper.hashCode(ttlMs);
 
     return hashCode;
   }
@@ -392,6 +464,16 @@ public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields
     }
     if (isSetFailure()) {
       lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.failure, other.failure);
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+    }
+    lastComparison = java.lang.Boolean.compare(isSetTtlMs(), other.isSetTtlMs());
+    if (lastComparison != 0) {
+      return lastComparison;
+    }
+    if (isSetTtlMs()) {
+      lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.ttlMs, other.ttlMs);
       if (lastComparison != 0) {
         return lastComparison;
       }
@@ -441,6 +523,12 @@ public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields
       } else {
         sb.append(this.failure);
       }
+      first = false;
+    }
+    if (isSetTtlMs()) {
+      if (!first) sb.append(", ");
+      sb.append("ttlMs:");
+      sb.append(this.ttlMs);
       first = false;
     }
     sb.append(")");
@@ -499,6 +587,14 @@ public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields
               org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
             }
             break;
+          case 4: // TTL_MS
+            if (schemeField.type == org.apache.thrift.protocol.TType.I64) {
+              struct.ttlMs = iprot.readI64();
+              struct.setTtlMsIsSet(true);
+            } else { 
+              org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+            }
+            break;
           default:
             org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
         }
@@ -532,6 +628,11 @@ public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields
           oprot.writeFieldEnd();
         }
       }
+      if (struct.isSetTtlMs()) {
+        oprot.writeFieldBegin(TTL_MS_FIELD_DESC);
+        oprot.writeI64(struct.ttlMs);
+        oprot.writeFieldEnd();
+      }
       oprot.writeFieldStop();
       oprot.writeStructEnd();
     }
@@ -560,7 +661,10 @@ public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields
       if (struct.isSetFailure()) {
         optionals.set(2);
       }
-      oprot.writeBitSet(optionals, 3);
+      if (struct.isSetTtlMs()) {
+        optionals.set(3);
+      }
+      oprot.writeBitSet(optionals, 4);
       if (struct.isSetValue()) {
         oprot.writeBinary(struct.value);
       }
@@ -570,12 +674,15 @@ public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields
       if (struct.isSetFailure()) {
         struct.failure.write(oprot);
       }
+      if (struct.isSetTtlMs()) {
+        oprot.writeI64(struct.ttlMs);
+      }
     }
 
     @Override
     public void read(org.apache.thrift.protocol.TProtocol prot, OpReply struct) throws org.apache.thrift.TException {
       org.apache.thrift.protocol.TTupleProtocol iprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
-      java.util.BitSet incoming = iprot.readBitSet(3);
+      java.util.BitSet incoming = iprot.readBitSet(4);
       if (incoming.get(0)) {
         struct.value = iprot.readBinary();
         struct.setValueIsSet(true);
@@ -588,6 +695,10 @@ public class OpReply implements org.apache.thrift.TBase<OpReply, OpReply._Fields
         struct.failure = new KeyValueException();
         struct.failure.read(iprot);
         struct.setFailureIsSet(true);
+      }
+      if (incoming.get(3)) {
+        struct.ttlMs = iprot.readI64();
+        struct.setTtlMsIsSet(true);
       }
     }
   }

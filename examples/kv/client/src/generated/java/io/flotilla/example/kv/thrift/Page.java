@@ -12,6 +12,7 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
 
   private static final org.apache.thrift.protocol.TField ITEMS_FIELD_DESC = new org.apache.thrift.protocol.TField("items", org.apache.thrift.protocol.TType.LIST, (short)1);
   private static final org.apache.thrift.protocol.TField NEXT_AFTER_FIELD_DESC = new org.apache.thrift.protocol.TField("nextAfter", org.apache.thrift.protocol.TType.STRING, (short)2);
+  private static final org.apache.thrift.protocol.TField CURSOR_FIELD_DESC = new org.apache.thrift.protocol.TField("cursor", org.apache.thrift.protocol.TType.STRING, (short)3);
 
   private static final org.apache.thrift.scheme.SchemeFactory STANDARD_SCHEME_FACTORY = new PageStandardSchemeFactory();
   private static final org.apache.thrift.scheme.SchemeFactory TUPLE_SCHEME_FACTORY = new PageTupleSchemeFactory();
@@ -21,6 +22,10 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
    * The value of "after" for the next page; not set on the last page.
    */
   public @org.apache.thrift.annotation.Nullable java.nio.ByteBuffer nextAfter; // optional
+  /**
+   * A watch from here gets every change after this page was read. Not set if watches are unavailable.
+   */
+  public @org.apache.thrift.annotation.Nullable java.lang.String cursor; // optional
 
   /** The set of fields this struct contains, along with convenience methods for finding and manipulating them. */
   public enum _Fields implements org.apache.thrift.TFieldIdEnum {
@@ -28,7 +33,11 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
     /**
      * The value of "after" for the next page; not set on the last page.
      */
-    NEXT_AFTER((short)2, "nextAfter");
+    NEXT_AFTER((short)2, "nextAfter"),
+    /**
+     * A watch from here gets every change after this page was read. Not set if watches are unavailable.
+     */
+    CURSOR((short)3, "cursor");
 
     private static final java.util.Map<java.lang.String, _Fields> byName = new java.util.HashMap<java.lang.String, _Fields>();
 
@@ -48,6 +57,8 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
           return ITEMS;
         case 2: // NEXT_AFTER
           return NEXT_AFTER;
+        case 3: // CURSOR
+          return CURSOR;
         default:
           return null;
       }
@@ -91,7 +102,7 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
   }
 
   // isset id assignments
-  private static final _Fields optionals[] = {_Fields.NEXT_AFTER};
+  private static final _Fields optionals[] = {_Fields.NEXT_AFTER,_Fields.CURSOR};
   public static final java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> metaDataMap;
   static {
     java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> tmpMap = new java.util.EnumMap<_Fields, org.apache.thrift.meta_data.FieldMetaData>(_Fields.class);
@@ -100,6 +111,8 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
             new org.apache.thrift.meta_data.StructMetaData(org.apache.thrift.protocol.TType.STRUCT, Item.class))));
     tmpMap.put(_Fields.NEXT_AFTER, new org.apache.thrift.meta_data.FieldMetaData("nextAfter", org.apache.thrift.TFieldRequirementType.OPTIONAL, 
         new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.STRING        , true)));
+    tmpMap.put(_Fields.CURSOR, new org.apache.thrift.meta_data.FieldMetaData("cursor", org.apache.thrift.TFieldRequirementType.OPTIONAL, 
+        new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.STRING)));
     metaDataMap = java.util.Collections.unmodifiableMap(tmpMap);
     org.apache.thrift.meta_data.FieldMetaData.addStructMetaDataMap(Page.class, metaDataMap);
   }
@@ -128,6 +141,9 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
     if (other.isSetNextAfter()) {
       this.nextAfter = org.apache.thrift.TBaseHelper.copyBinary(other.nextAfter);
     }
+    if (other.isSetCursor()) {
+      this.cursor = other.cursor;
+    }
   }
 
   @Override
@@ -139,6 +155,7 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
   public void clear() {
     this.items = null;
     this.nextAfter = null;
+    this.cursor = null;
   }
 
   public int getItemsSize() {
@@ -222,6 +239,37 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
     }
   }
 
+  /**
+   * A watch from here gets every change after this page was read. Not set if watches are unavailable.
+   */
+  @org.apache.thrift.annotation.Nullable
+  public java.lang.String getCursor() {
+    return this.cursor;
+  }
+
+  /**
+   * A watch from here gets every change after this page was read. Not set if watches are unavailable.
+   */
+  public Page setCursor(@org.apache.thrift.annotation.Nullable java.lang.String cursor) {
+    this.cursor = cursor;
+    return this;
+  }
+
+  public void unsetCursor() {
+    this.cursor = null;
+  }
+
+  /** Returns true if field cursor is set (has been assigned a value) and false otherwise */
+  public boolean isSetCursor() {
+    return this.cursor != null;
+  }
+
+  public void setCursorIsSet(boolean value) {
+    if (!value) {
+      this.cursor = null;
+    }
+  }
+
   @Override
   public void setFieldValue(_Fields field, @org.apache.thrift.annotation.Nullable java.lang.Object value) {
     switch (field) {
@@ -245,6 +293,14 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
       }
       break;
 
+    case CURSOR:
+      if (value == null) {
+        unsetCursor();
+      } else {
+        setCursor((java.lang.String)value);
+      }
+      break;
+
     }
   }
 
@@ -257,6 +313,9 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
 
     case NEXT_AFTER:
       return getNextAfter();
+
+    case CURSOR:
+      return getCursor();
 
     }
     throw new java.lang.IllegalStateException();
@@ -274,6 +333,8 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
       return isSetItems();
     case NEXT_AFTER:
       return isSetNextAfter();
+    case CURSOR:
+      return isSetCursor();
     }
     throw new java.lang.IllegalStateException();
   }
@@ -309,6 +370,15 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
         return false;
     }
 
+    boolean this_present_cursor = true && this.isSetCursor();
+    boolean that_present_cursor = true && that.isSetCursor();
+    if (this_present_cursor || that_present_cursor) {
+      if (!(this_present_cursor && that_present_cursor))
+        return false;
+      if (!this.cursor.equals(that.cursor))
+        return false;
+    }
+
     return true;
   }
 
@@ -323,6 +393,10 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
     hashCode = hashCode * 8191 + ((isSetNextAfter()) ? 131071 : 524287);
     if (isSetNextAfter())
       hashCode = hashCode * 8191 + nextAfter.hashCode();
+
+    hashCode = hashCode * 8191 + ((isSetCursor()) ? 131071 : 524287);
+    if (isSetCursor())
+      hashCode = hashCode * 8191 + cursor.hashCode();
 
     return hashCode;
   }
@@ -351,6 +425,16 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
     }
     if (isSetNextAfter()) {
       lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.nextAfter, other.nextAfter);
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+    }
+    lastComparison = java.lang.Boolean.compare(isSetCursor(), other.isSetCursor());
+    if (lastComparison != 0) {
+      return lastComparison;
+    }
+    if (isSetCursor()) {
+      lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.cursor, other.cursor);
       if (lastComparison != 0) {
         return lastComparison;
       }
@@ -393,6 +477,16 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
         sb.append("null");
       } else {
         org.apache.thrift.TBaseHelper.toString(this.nextAfter, sb);
+      }
+      first = false;
+    }
+    if (isSetCursor()) {
+      if (!first) sb.append(", ");
+      sb.append("cursor:");
+      if (this.cursor == null) {
+        sb.append("null");
+      } else {
+        sb.append(this.cursor);
       }
       first = false;
     }
@@ -454,6 +548,14 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
               org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
             }
             break;
+          case 3: // CURSOR
+            if (schemeField.type == org.apache.thrift.protocol.TType.STRING) {
+              struct.cursor = iprot.readString();
+              struct.setCursorIsSet(true);
+            } else { 
+              org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+            }
+            break;
           default:
             org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
         }
@@ -489,6 +591,13 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
           oprot.writeFieldEnd();
         }
       }
+      if (struct.cursor != null) {
+        if (struct.isSetCursor()) {
+          oprot.writeFieldBegin(CURSOR_FIELD_DESC);
+          oprot.writeString(struct.cursor);
+          oprot.writeFieldEnd();
+        }
+      }
       oprot.writeFieldStop();
       oprot.writeStructEnd();
     }
@@ -514,7 +623,10 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
       if (struct.isSetNextAfter()) {
         optionals.set(1);
       }
-      oprot.writeBitSet(optionals, 2);
+      if (struct.isSetCursor()) {
+        optionals.set(2);
+      }
+      oprot.writeBitSet(optionals, 3);
       if (struct.isSetItems()) {
         {
           oprot.writeI32(struct.items.size());
@@ -527,12 +639,15 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
       if (struct.isSetNextAfter()) {
         oprot.writeBinary(struct.nextAfter);
       }
+      if (struct.isSetCursor()) {
+        oprot.writeString(struct.cursor);
+      }
     }
 
     @Override
     public void read(org.apache.thrift.protocol.TProtocol prot, Page struct) throws org.apache.thrift.TException {
       org.apache.thrift.protocol.TTupleProtocol iprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
-      java.util.BitSet incoming = iprot.readBitSet(2);
+      java.util.BitSet incoming = iprot.readBitSet(3);
       if (incoming.get(0)) {
         {
           org.apache.thrift.protocol.TList _list5 = iprot.readListBegin(org.apache.thrift.protocol.TType.STRUCT);
@@ -550,6 +665,10 @@ public class Page implements org.apache.thrift.TBase<Page, Page._Fields>, java.i
       if (incoming.get(1)) {
         struct.nextAfter = iprot.readBinary();
         struct.setNextAfterIsSet(true);
+      }
+      if (incoming.get(2)) {
+        struct.cursor = iprot.readString();
+        struct.setCursorIsSet(true);
       }
     }
   }

@@ -15,6 +15,7 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
 
   private static final org.apache.thrift.protocol.TField VALUE_FIELD_DESC = new org.apache.thrift.protocol.TField("value", org.apache.thrift.protocol.TType.STRING, (short)1);
   private static final org.apache.thrift.protocol.TField REVISION_FIELD_DESC = new org.apache.thrift.protocol.TField("revision", org.apache.thrift.protocol.TType.I64, (short)2);
+  private static final org.apache.thrift.protocol.TField TTL_MS_FIELD_DESC = new org.apache.thrift.protocol.TField("ttlMs", org.apache.thrift.protocol.TType.I64, (short)3);
 
   private static final org.apache.thrift.scheme.SchemeFactory STANDARD_SCHEME_FACTORY = new ValueStandardSchemeFactory();
   private static final org.apache.thrift.scheme.SchemeFactory TUPLE_SCHEME_FACTORY = new ValueTupleSchemeFactory();
@@ -27,6 +28,10 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
    * The log index of the last write; 0 if nothing is stored.
    */
   public long revision; // required
+  /**
+   * The time until the key expires, if it has a TTL.
+   */
+  public long ttlMs; // optional
 
   /** The set of fields this struct contains, along with convenience methods for finding and manipulating them. */
   public enum _Fields implements org.apache.thrift.TFieldIdEnum {
@@ -37,7 +42,11 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
     /**
      * The log index of the last write; 0 if nothing is stored.
      */
-    REVISION((short)2, "revision");
+    REVISION((short)2, "revision"),
+    /**
+     * The time until the key expires, if it has a TTL.
+     */
+    TTL_MS((short)3, "ttlMs");
 
     private static final java.util.Map<java.lang.String, _Fields> byName = new java.util.HashMap<java.lang.String, _Fields>();
 
@@ -57,6 +66,8 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
           return VALUE;
         case 2: // REVISION
           return REVISION;
+        case 3: // TTL_MS
+          return TTL_MS;
         default:
           return null;
       }
@@ -101,14 +112,17 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
 
   // isset id assignments
   private static final int __REVISION_ISSET_ID = 0;
+  private static final int __TTLMS_ISSET_ID = 1;
   private byte __isset_bitfield = 0;
-  private static final _Fields optionals[] = {_Fields.VALUE};
+  private static final _Fields optionals[] = {_Fields.VALUE,_Fields.TTL_MS};
   public static final java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> metaDataMap;
   static {
     java.util.Map<_Fields, org.apache.thrift.meta_data.FieldMetaData> tmpMap = new java.util.EnumMap<_Fields, org.apache.thrift.meta_data.FieldMetaData>(_Fields.class);
     tmpMap.put(_Fields.VALUE, new org.apache.thrift.meta_data.FieldMetaData("value", org.apache.thrift.TFieldRequirementType.OPTIONAL, 
         new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.STRING        , true)));
     tmpMap.put(_Fields.REVISION, new org.apache.thrift.meta_data.FieldMetaData("revision", org.apache.thrift.TFieldRequirementType.DEFAULT, 
+        new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.I64)));
+    tmpMap.put(_Fields.TTL_MS, new org.apache.thrift.meta_data.FieldMetaData("ttlMs", org.apache.thrift.TFieldRequirementType.OPTIONAL, 
         new org.apache.thrift.meta_data.FieldValueMetaData(org.apache.thrift.protocol.TType.I64)));
     metaDataMap = java.util.Collections.unmodifiableMap(tmpMap);
     org.apache.thrift.meta_data.FieldMetaData.addStructMetaDataMap(Value.class, metaDataMap);
@@ -134,6 +148,7 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
       this.value = org.apache.thrift.TBaseHelper.copyBinary(other.value);
     }
     this.revision = other.revision;
+    this.ttlMs = other.ttlMs;
   }
 
   @Override
@@ -146,6 +161,8 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
     this.value = null;
     setRevisionIsSet(false);
     this.revision = 0;
+    setTtlMsIsSet(false);
+    this.ttlMs = 0;
   }
 
   /**
@@ -217,6 +234,35 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
     __isset_bitfield = org.apache.thrift.EncodingUtils.setBit(__isset_bitfield, __REVISION_ISSET_ID, value);
   }
 
+  /**
+   * The time until the key expires, if it has a TTL.
+   */
+  public long getTtlMs() {
+    return this.ttlMs;
+  }
+
+  /**
+   * The time until the key expires, if it has a TTL.
+   */
+  public Value setTtlMs(long ttlMs) {
+    this.ttlMs = ttlMs;
+    setTtlMsIsSet(true);
+    return this;
+  }
+
+  public void unsetTtlMs() {
+    __isset_bitfield = org.apache.thrift.EncodingUtils.clearBit(__isset_bitfield, __TTLMS_ISSET_ID);
+  }
+
+  /** Returns true if field ttlMs is set (has been assigned a value) and false otherwise */
+  public boolean isSetTtlMs() {
+    return org.apache.thrift.EncodingUtils.testBit(__isset_bitfield, __TTLMS_ISSET_ID);
+  }
+
+  public void setTtlMsIsSet(boolean value) {
+    __isset_bitfield = org.apache.thrift.EncodingUtils.setBit(__isset_bitfield, __TTLMS_ISSET_ID, value);
+  }
+
   @Override
   public void setFieldValue(_Fields field, @org.apache.thrift.annotation.Nullable java.lang.Object value) {
     switch (field) {
@@ -240,6 +286,14 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
       }
       break;
 
+    case TTL_MS:
+      if (value == null) {
+        unsetTtlMs();
+      } else {
+        setTtlMs((java.lang.Long)value);
+      }
+      break;
+
     }
   }
 
@@ -252,6 +306,9 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
 
     case REVISION:
       return getRevision();
+
+    case TTL_MS:
+      return getTtlMs();
 
     }
     throw new java.lang.IllegalStateException();
@@ -269,6 +326,8 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
       return isSetValue();
     case REVISION:
       return isSetRevision();
+    case TTL_MS:
+      return isSetTtlMs();
     }
     throw new java.lang.IllegalStateException();
   }
@@ -304,6 +363,15 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
         return false;
     }
 
+    boolean this_present_ttlMs = true && this.isSetTtlMs();
+    boolean that_present_ttlMs = true && that.isSetTtlMs();
+    if (this_present_ttlMs || that_present_ttlMs) {
+      if (!(this_present_ttlMs && that_present_ttlMs))
+        return false;
+      if (this.ttlMs != that.ttlMs)
+        return false;
+    }
+
     return true;
   }
 
@@ -316,6 +384,10 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
       hashCode = hashCode * 8191 + value.hashCode();
 
     hashCode = hashCode * 8191 + org.apache.thrift.TBaseHelper.hashCode(revision);
+
+    hashCode = hashCode * 8191 + ((isSetTtlMs()) ? 131071 : 524287);
+    if (isSetTtlMs())
+      hashCode = hashCode * 8191 + org.apache.thrift.TBaseHelper.hashCode(ttlMs);
 
     return hashCode;
   }
@@ -344,6 +416,16 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
     }
     if (isSetRevision()) {
       lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.revision, other.revision);
+      if (lastComparison != 0) {
+        return lastComparison;
+      }
+    }
+    lastComparison = java.lang.Boolean.compare(isSetTtlMs(), other.isSetTtlMs());
+    if (lastComparison != 0) {
+      return lastComparison;
+    }
+    if (isSetTtlMs()) {
+      lastComparison = org.apache.thrift.TBaseHelper.compareTo(this.ttlMs, other.ttlMs);
       if (lastComparison != 0) {
         return lastComparison;
       }
@@ -385,6 +467,12 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
     sb.append("revision:");
     sb.append(this.revision);
     first = false;
+    if (isSetTtlMs()) {
+      if (!first) sb.append(", ");
+      sb.append("ttlMs:");
+      sb.append(this.ttlMs);
+      first = false;
+    }
     sb.append(")");
     return sb.toString();
   }
@@ -432,6 +520,14 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
               org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
             }
             break;
+          case 3: // TTL_MS
+            if (schemeField.type == org.apache.thrift.protocol.TType.I64) {
+              struct.ttlMs = iprot.readI64();
+              struct.setTtlMsIsSet(true);
+            } else { 
+              org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
+            }
+            break;
           default:
             org.apache.thrift.protocol.TProtocolUtil.skip(iprot, schemeField.type);
         }
@@ -458,6 +554,11 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
       oprot.writeFieldBegin(REVISION_FIELD_DESC);
       oprot.writeI64(struct.revision);
       oprot.writeFieldEnd();
+      if (struct.isSetTtlMs()) {
+        oprot.writeFieldBegin(TTL_MS_FIELD_DESC);
+        oprot.writeI64(struct.ttlMs);
+        oprot.writeFieldEnd();
+      }
       oprot.writeFieldStop();
       oprot.writeStructEnd();
     }
@@ -483,19 +584,25 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
       if (struct.isSetRevision()) {
         optionals.set(1);
       }
-      oprot.writeBitSet(optionals, 2);
+      if (struct.isSetTtlMs()) {
+        optionals.set(2);
+      }
+      oprot.writeBitSet(optionals, 3);
       if (struct.isSetValue()) {
         oprot.writeBinary(struct.value);
       }
       if (struct.isSetRevision()) {
         oprot.writeI64(struct.revision);
       }
+      if (struct.isSetTtlMs()) {
+        oprot.writeI64(struct.ttlMs);
+      }
     }
 
     @Override
     public void read(org.apache.thrift.protocol.TProtocol prot, Value struct) throws org.apache.thrift.TException {
       org.apache.thrift.protocol.TTupleProtocol iprot = (org.apache.thrift.protocol.TTupleProtocol) prot;
-      java.util.BitSet incoming = iprot.readBitSet(2);
+      java.util.BitSet incoming = iprot.readBitSet(3);
       if (incoming.get(0)) {
         struct.value = iprot.readBinary();
         struct.setValueIsSet(true);
@@ -503,6 +610,10 @@ public class Value implements org.apache.thrift.TBase<Value, Value._Fields>, jav
       if (incoming.get(1)) {
         struct.revision = iprot.readI64();
         struct.setRevisionIsSet(true);
+      }
+      if (incoming.get(2)) {
+        struct.ttlMs = iprot.readI64();
+        struct.setTtlMsIsSet(true);
       }
     }
   }

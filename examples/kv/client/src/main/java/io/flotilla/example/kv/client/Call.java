@@ -31,6 +31,12 @@ final class Call<T extends @Nullable Object> {
     final long startNs = System.nanoTime();
     private final ReplyReader<T> reader;
 
+    /** How long the node may hold the call while it waits for a change. It extends all timeouts. */
+    long waitNs;
+
+    /** The node of the last attempt, or before the first, the preferred node; empty for none. */
+    volatile String node = "";
+
     int attempts;
     volatile long sentNs;
 
@@ -68,8 +74,19 @@ final class Call<T extends @Nullable Object> {
     Call<T> hedgedCopy() {
         Call<T> copy = new Call<>(method, key, writes, arguments, reader);
         copy.auxiliary = true;
+        copy.waitNs = waitNs;
         var unused = copy.result.thenAccept(result::complete);
         return copy;
+    }
+
+    /** The time since the call was made, less its wait. */
+    long ageNs(long nowNs) {
+        return nowNs - startNs - waitNs;
+    }
+
+    /** The time since this attempt was sent, less its wait. */
+    long delayNs(long nowNs) {
+        return nowNs - sentNs - waitNs;
     }
 
     void complete(TProtocol in) throws TException {

@@ -99,6 +99,7 @@ final class Connection {
     }
 
     void send(Call<?> call) {
+        call.node = address;
         unsent.add(call);
         if (!isUsable()) {
             failAll();
@@ -213,7 +214,7 @@ final class Connection {
             return;
         }
         List<Call<?>> overdue = sent.values().stream()
-                .filter(call -> !call.auxiliary && nowNs - call.sentNs > SLOW_NS)
+                .filter(call -> !call.auxiliary && call.delayNs(nowNs) > SLOW_NS)
                 .toList();
         slow = !overdue.isEmpty();
         for (Call<?> call : overdue) {
@@ -230,15 +231,17 @@ final class Connection {
             return nowNs - activeNs > AVOID_NS;
         }
         for (Call<?> call : unsent) {
-            if (nowNs - call.startNs >= timeoutNs && unsent.remove(call)) {
+            if (call.ageNs(nowNs) >= timeoutNs && unsent.remove(call)) {
                 onFailure.accept(
-                        call, new KeyValueException(Outcome.NOT_APPLIED, "timed out before it was sent to " + address));
+                        call,
+                        new KeyValueException(Outcome.NOT_APPLIED, "timed out before it was sent to " + address)
+                                .setRetryable(true));
             }
         }
         sent.forEach((sequence, call) -> {
-            if (nowNs - call.sentNs > UNRESPONSIVE_NS && nowNs - activeNs > UNRESPONSIVE_NS) {
+            if (call.delayNs(nowNs) > UNRESPONSIVE_NS && nowNs - activeNs > UNRESPONSIVE_NS) {
                 close("no reply for " + TimeUnit.NANOSECONDS.toSeconds(UNRESPONSIVE_NS) + " s");
-            } else if (nowNs - call.startNs >= timeoutNs && sent.remove(sequence) != null) {
+            } else if (call.ageNs(nowNs) >= timeoutNs && sent.remove(sequence) != null) {
                 failSent(call, "no reply before the timeout");
             }
         });

@@ -82,9 +82,9 @@ final class Dispatcher {
         }
     }
 
-    /** Prefers the key's leader, then a live and responsive node, then any node that might respond. */
+    /** Prefers the call's node or the key's leader, then a live and responsive node, then any node that might respond. */
     private Connection chooseConnection(Call<?> call) {
-        String address = call.attempts == 0 ? topology.leaderOf(call.key) : "";
+        String address = call.attempts > 0 ? "" : call.node.isEmpty() ? topology.leaderOf(call.key) : call.node;
         Connection leader = address.isEmpty() ? null : connectionTo(address);
         if (leader != null && leader.isHealthy()) {
             return leader;
@@ -125,7 +125,7 @@ final class Dispatcher {
                 || call.auxiliary
                 || closed
                 || call.result.isDone()
-                || System.nanoTime() - call.startNs + TimeUnit.MILLISECONDS.toNanos(pauseMs) >= timeoutNs) {
+                || call.ageNs(System.nanoTime()) + TimeUnit.MILLISECONDS.toNanos(pauseMs) >= timeoutNs) {
             call.result.completeExceptionally(failure);
             return;
         }
@@ -172,6 +172,7 @@ final class Dispatcher {
                 .thenAccept(found -> {
                     List<String> live = requireNonNull(found.getNodes());
                     live.forEach(Connection::parse);
+                    topology.setKeyTags(found.isKeyTags());
                     stale = !topology.update(live, requireNonNull(found.getByGroup()), System.nanoTime());
                 })
                 .whenComplete((nothing, failure) -> {

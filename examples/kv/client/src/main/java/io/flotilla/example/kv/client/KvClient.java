@@ -1,7 +1,6 @@
 package io.flotilla.example.kv.client;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.flotilla.example.kv.thrift.Comparison;
 import io.flotilla.example.kv.thrift.KeyValue;
 import io.flotilla.example.kv.thrift.KeyValueException;
 import io.flotilla.example.kv.thrift.Op;
@@ -9,12 +8,16 @@ import io.flotilla.example.kv.thrift.OpKind;
 import io.flotilla.example.kv.thrift.OpReply;
 import io.flotilla.example.kv.thrift.Outcome;
 import io.flotilla.example.kv.thrift.Page;
+import io.flotilla.example.kv.thrift.TxnReply;
 import io.flotilla.example.kv.thrift.Value;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.apache.thrift.TBase;
 import org.apache.thrift.TFieldIdEnum;
@@ -29,13 +32,15 @@ import org.jspecify.annotations.Nullable;
  * flight together may be applied in any order. Callbacks run on the client's threads, and must not block. Arrays must
  * not be changed until their call completes. A key or prefix with an unpaired surrogate fails with {@code NOT_APPLIED}.
  */
-public final class KvClient implements AutoCloseable {
+public final class KvClient implements AutoCloseable, LockStore {
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(15);
     /** The byte limit for one value, and also for all keys and values of a batch together. */
     private static final int MAX_VALUE_BYTES = 1_043_996;
 
     private static final int MAX_KEY_BYTES = 480;
     private static final int MAX_OPS = 1000;
+    private static final long ANY_REVISION = -1;
+    private static final Duration MAX_WAIT = Duration.ofMinutes(10);
 
     private final Dispatcher dispatcher;
 
@@ -66,6 +71,7 @@ public final class KvClient implements AutoCloseable {
     }
 
     /** Reads a key linearizably. If it is absent, the result has no value and revision 0. */
+    @Override
     public CompletableFuture<Value> get(String key) {
         return get(key, true);
     }
@@ -101,6 +107,28 @@ public final class KvClient implements AutoCloseable {
                         KeyValue.put_result::getSuccess));
     }
 
+    /** As {@link #put(String, byte[])}, for a key that expires after 1 ms to 365 days. It may expire late, but never early. */
+    public CompletableFuture<Long> put(String key, byte[] value, Duration ttl) {
+        return putWithTtl(key, value, ANY_REVISION, ttl);
+    }
+
+    private CompletableFuture<Long> putWithTtl(String key, byte[] value, long ifRevision, Duration ttl) {
+        return withUtf8(
+                key,
+                bytes -> send(
+                        "putWithTtl",
+                        bytes,
+                        bytes.length + value.length,
+                        true,
+                        new KeyValue.putWithTtl_args()
+                                .setKey(bytes)
+                                .setValue(value)
+                                .setTtlMs(Ops.millis(ttl))
+                                .setIfRevision(ifRevision),
+                        KeyValue.putWithTtl_result::new,
+                        KeyValue.putWithTtl_result::getSuccess));
+    }
+
     /** Removes a key, whether or not it exists. */
     public CompletableFuture<@Nullable Void> remove(String key) {
         return withUtf8(
@@ -129,7 +157,16 @@ public final class KvClient implements AutoCloseable {
                         KeyValue.putIf_result::getSuccess));
     }
 
+    /** As {@link #putIf(String, byte[], long)}, with a TTL of 1 ms to 365 days. */
+    @Override
+    public CompletableFuture<Long> putIf(String key, byte[] value, long ifRevision, Duration ttl) {
+        return ifRevision < 0
+                ? refuse("ifRevision must be at least 0, not " + ifRevision)
+                : putWithTtl(key, value, ifRevision, ttl);
+    }
+
     /** As {@link #remove}, if the key has this revision. Otherwise the exception has the current revision. */
+    @Override
     public CompletableFuture<Long> removeIf(String key, long ifRevision) {
         return withUtf8(
                 key,
@@ -145,16 +182,11 @@ public final class KvClient implements AutoCloseable {
 
     /** Runs up to 1,000 operations, atomically within each group but not across groups. Check each reply for a failure. */
     public CompletableFuture<List<OpReply>> batch(List<Op> ops) {
-        long size = ops.size() > MAX_OPS
-                ? Long.MAX_VALUE
-                : ops.stream()
-                        .mapToLong(op -> (op.isSetKey() ? op.getKey().length : 0L)
-                                + (op.isSetValue() ? op.getValue().length : 0))
-                        .sum();
+
         return send(
                 "batch",
                 null,
-                size,
+                sizeOf(ops),
                 ops.stream().anyMatch(op -> op.getKind() != OpKind.GET),
                 new KeyValue.batch_args(List.copyOf(ops)),
                 KeyValue.batch_result::new,
@@ -184,17 +216,118 @@ public final class KvClient implements AutoCloseable {
                         KeyValue.scan_result::getSuccess));
     }
 
-    /** Refuses an unpaired surrogate, which would be encoded as a question mark and so name another key. */
+    /**
+     * Runs {@code then} if all comparisons hold, and else {@code otherwise}, atomically and linearizably. All keys must belong to
+     * one group. At most 128 comparisons and 1,000 operations; {@link Ops} builds them.
+     */
+    public CompletableFuture<TxnReply> txn(List<Comparison> comparisons, List<Op> then, List<Op> otherwise) {
+        List<Op> ops = Stream.concat(then.stream(), otherwise.stream()).toList();
+        long size = sizeOf(ops)
+                + sizeOf(comparisons.stream()
+                        .map(each -> new Op().setKey(each.getKey()))
+                        .toList());
+        return send(
+                "txn",
+                ops.isEmpty() ? null : ops.get(0).getKey(),
+                size,
+                ops.stream().anyMatch(op -> op.getKind() != OpKind.GET),
+                new KeyValue.txn_args(List.copyOf(comparisons), List.copyOf(then), List.copyOf(otherwise)),
+                KeyValue.txn_result::new,
+                KeyValue.txn_result::getSuccess);
+    }
+
+    private static long sizeOf(List<Op> ops) {
+        return ops.size() > MAX_OPS
+                ? Integer.MAX_VALUE
+                : ops.stream()
+                        .mapToLong(op -> (op.isSetKey() ? op.getKey().length : 0L)
+                                + (op.isSetValue() ? op.getValue().length : 0))
+                        .sum();
+    }
+
+    /**
+     * Reads a key linearizably once its revision differs from {@code afterRevision}, where 0 means absent. After {@code wait}, it
+     * returns the unchanged value.
+     *
+     * @param wait up to 10 minutes, in addition to the client's timeout
+     */
+    @Override
+    public CompletableFuture<Value> awaitChange(String key, long afterRevision, Duration wait) {
+        if (wait.isNegative() || wait.compareTo(MAX_WAIT) > 0 || key.length() > MAX_KEY_BYTES) {
+            return refuse("wait must be within 0s..10m and the key within " + MAX_KEY_BYTES + " bytes, not " + wait
+                    + " and " + key.length() + " characters");
+        }
+        return withUtf8(key, bytes -> pollKey(bytes, afterRevision, System.nanoTime() + wait.toNanos()));
+    }
+
+    /** Waits in short calls, so that a frozen node is noticed. */
+    private CompletableFuture<Value> pollKey(byte[] key, long afterRevision, long deadlineNs) {
+        int waitMs = (int) Math.min(
+                KvWatch.POLL_MS, Ops.millis(Duration.ofNanos(Math.max(0, deadlineNs - System.nanoTime()))));
+        Call<Value> call = new Call<>(
+                "awaitChange",
+                key,
+                false,
+                new KeyValue.awaitChange_args()
+                        .setKey(key)
+                        .setAfterRevision(afterRevision)
+                        .setWaitMs(waitMs),
+                Call.reader(KeyValue.awaitChange_result::new, KeyValue.awaitChange_result::getSuccess));
+        call.waitNs = TimeUnit.MILLISECONDS.toNanos(waitMs);
+        return dispatcher
+                .submit(call)
+                .thenCompose(found -> found.getRevision() != afterRevision || System.nanoTime() - deadlineNs >= 0
+                        ? CompletableFuture.completedFuture(found)
+                        : pollKey(key, afterRevision, deadlineNs));
+    }
+
+    /** Watches a prefix from now: the listener gets every change that is made after the future completes. */
+    public CompletableFuture<KvWatch> watch(String prefix, KvWatch.Listener listener) {
+        return watch(prefix, "", listener);
+    }
+
+    /**
+     * Watches a prefix. The future completes when the watch has started; the caller must close the watch.
+     *
+     * @param cursor from the first page of a scan, or from an earlier watch; empty to start now
+     */
+    public CompletableFuture<KvWatch> watch(String prefix, String cursor, KvWatch.Listener listener) {
+        if (prefix.length() > MAX_KEY_BYTES || cursor.length() > MAX_VALUE_BYTES / 4) {
+            return refuse("a prefix of " + prefix.length() + " or a cursor of " + cursor.length()
+                    + " characters is too long");
+        }
+        return withUtf8(prefix, bytes -> KvWatch.start(dispatcher, bytes, cursor, listener));
+    }
+
+    /** Waits for a lock; see {@link KvLock#acquire}. */
+    public CompletableFuture<KvLock> lock(String name, Duration ttl) {
+        return campaign(name, "", ttl);
+    }
+
+    /** Waits to be elected. An election is a lock whose holder publishes a text, such as its address, for {@link #leader}. */
+    public CompletableFuture<KvLock> campaign(String election, String candidate, Duration ttl) {
+        return KvLock.acquire(this, election, candidate, ttl);
+    }
+
+    /** Returns the text of an election's leader; empty if it has none. A leader that has crashed is reported until its TTL ends. */
+    public CompletableFuture<Optional<String>> leader(String election) {
+        return get(election)
+                .thenApply(found -> Optional.ofNullable(found.getValue()).map(KvLock::holderOf));
+    }
+
     private static <T extends @Nullable Object> CompletableFuture<T> withUtf8(
             String key, Function<byte[], CompletableFuture<T>> call) {
-        for (int i = 0; i < key.length(); i += Character.charCount(key.codePointAt(i))) {
-            if (Character.getType(key.codePointAt(i)) == Character.SURROGATE) {
-                return CompletableFuture.failedFuture(new KeyValueException(
-                        Outcome.NOT_APPLIED,
-                        "the key or prefix has an unpaired surrogate at index " + i + "; use valid Unicode"));
-            }
+        byte[] bytes;
+        try {
+            bytes = Ops.utf8(key);
+        } catch (IllegalArgumentException e) {
+            return refuse(String.valueOf(e.getMessage()));
         }
-        return call.apply(key.getBytes(UTF_8));
+        return call.apply(bytes);
+    }
+
+    private static <T extends @Nullable Object> CompletableFuture<T> refuse(String message) {
+        return CompletableFuture.failedFuture(new KeyValueException(Outcome.NOT_APPLIED, message));
     }
 
     /** An oversized frame would close the connection that other calls share, so it is refused here. */
@@ -215,7 +348,7 @@ public final class KvClient implements AutoCloseable {
         return dispatcher.submit(new Call<>(method, key, writes, arguments, Call.reader(result, value)));
     }
 
-    /** Closes the connections. Calls in flight fail. Idempotent. */
+    /** Closes the connections. Calls in flight and watches fail, and locks are no longer renewed. Idempotent. */
     @Override
     public void close() {
         dispatcher.close();

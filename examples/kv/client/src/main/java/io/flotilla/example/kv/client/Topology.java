@@ -1,5 +1,7 @@
 package io.flotilla.example.kv.client;
 
+import static java.util.Objects.requireNonNullElse;
+
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +25,7 @@ final class Topology {
     /** When each node was last reported. Guarded by {@code this}. */
     private final Map<String, Long> reportedNs = new LinkedHashMap<>();
 
+    private volatile boolean keyTags;
     private volatile List<String> known;
     private volatile List<String> live;
     private volatile List<String> leaders = List.of();
@@ -34,6 +37,10 @@ final class Topology {
         this.seeds = seeds;
         this.known = seeds;
         this.live = seeds;
+    }
+
+    void setKeyTags(boolean tags) {
+        keyTags = tags;
     }
 
     /** The seeds and all nodes that were reported recently; never empty. */
@@ -53,7 +60,7 @@ final class Topology {
             return "";
         }
         CRC32 crc = new CRC32();
-        crc.update(key);
+        crc.update(keyTags ? requireNonNullElse(KeyTags.tagOf(key), key) : key);
         return byGroup.get((int) (crc.getValue() % byGroup.size()));
     }
 

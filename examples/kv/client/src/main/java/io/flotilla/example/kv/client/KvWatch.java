@@ -1,0 +1,131 @@
+package io.flotilla.example.kv.client;
+
+import static java.util.Objects.requireNonNull;
+
+import io.flotilla.example.kv.thrift.Events;
+import io.flotilla.example.kv.thrift.KeyValue;
+import io.flotilla.example.kv.thrift.KeyValueException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A watch on a prefix, from {@link KvClient#watch}. It delivers each change once, in order per group. It resumes on another
+ * node by itself, and keeps trying while the cluster is unavailable. Thread safe.
+ */
+public final class KvWatch implements AutoCloseable {
+    /** The longest time for which a node holds one call. */
+    static final int POLL_MS = 2_000;
+
+    private static final Executor LISTENERS =
+            Executors.newCachedThreadPool(task -> Connection.daemon("kv-client-watch", task));
+    private static final Executor AFTER_PAUSE =
+            CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS, LISTENERS);
+
+    /** Receives a watch's changes. Calls come one at a time, and may block. An exception ends the watch. */
+    @FunctionalInterface
+    public interface Listener {
+        /** Receives at least one event. The events of a transaction arrive together. */
+        void onEvents(Events events);
+
+        /** Reports that no node has served the watch within the client's timeout, so changes are delayed. */
+        default void onUnavailable(KeyValueException cause) {}
+    }
+
+    private final Dispatcher dispatcher;
+    private final byte[] prefix;
+    private final Listener listener;
+    private final CompletableFuture<KvWatch> started = new CompletableFuture<>();
+    private final CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
+    private volatile String cursor;
+
+    private KvWatch(Dispatcher dispatcher, byte[] prefix, String cursor, Listener listener) {
+        this.dispatcher = dispatcher;
+        this.prefix = prefix;
+        this.cursor = cursor;
+        this.listener = listener;
+    }
+
+    static CompletableFuture<KvWatch> start(Dispatcher dispatcher, byte[] prefix, String cursor, Listener listener) {
+        KvWatch watch = new KvWatch(dispatcher, prefix, cursor, listener);
+        watch.poll("", 0);
+        return watch.started;
+    }
+
+    /** @param node preferred, because it already follows the groups */
+    private void poll(String node, int waitMs) {
+        if (done.isDone()) {
+            return;
+        }
+        Call<Events> call = new Call<>(
+                "watch",
+                null,
+                false,
+                new KeyValue.watch_args().setPrefix(prefix).setCursor(cursor).setWaitMs(waitMs),
+                Call.reader(KeyValue.watch_result::new, KeyValue.watch_result::getSuccess));
+        call.waitNs = TimeUnit.MILLISECONDS.toNanos(waitMs);
+        call.node = node;
+        var unused = dispatcher
+                .submit(call)
+                .handleAsync(
+                        (events, failure) -> {
+                            if (failure == null) {
+                                deliver(events);
+                                poll(call.node, POLL_MS);
+                            } else {
+                                onFailure(failure);
+                            }
+                            return true;
+                        },
+                        LISTENERS)
+                .exceptionally(done::completeExceptionally);
+    }
+
+    private void deliver(Events events) {
+        if (events.getEventsSize() == 0) {
+            cursor = requireNonNull(events.getCursor());
+        }
+        if (!started.complete(this) && started.isCompletedExceptionally()) {
+            close(); // the caller has cancelled the future
+        }
+        if (events.getEventsSize() > 0 && !done.isDone()) {
+            String next = requireNonNull(events.getCursor());
+            listener.onEvents(events);
+            cursor = next;
+        }
+    }
+
+    private void onFailure(Throwable failure) {
+        started.completeExceptionally(failure);
+        if (!started.isCompletedExceptionally()
+                && !done.isDone()
+                && failure instanceof KeyValueException known
+                && known.isRetryable()) {
+            listener.onUnavailable(known);
+            AFTER_PAUSE.execute(() -> poll("", POLL_MS));
+        } else {
+            done.completeExceptionally(failure);
+        }
+    }
+
+    /** The cursor after the last events for which the listener has returned. It also advances while no key matches. */
+    public String cursor() {
+        return cursor;
+    }
+
+    /**
+     * Completes when the watch is closed. Fails with the listener's exception, or with a {@link KeyValueException}: {@code
+     * isHistoryGone()} then means that the application must scan again.
+     */
+    public CompletableFuture<@Nullable Void> done() {
+        return done.copy();
+    }
+
+    /** Ends the watch. One call of the listener may still be running or about to start. Idempotent. */
+    @Override
+    public void close() {
+        done.complete(null);
+    }
+}

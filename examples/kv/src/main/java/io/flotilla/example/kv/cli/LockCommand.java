@@ -1,0 +1,146 @@
+package io.flotilla.example.kv.cli;
+
+import static java.util.Objects.requireNonNullElse;
+
+import io.flotilla.example.kv.client.KvLock;
+import io.flotilla.example.kv.thrift.KeyValueException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "lock",
+        description = {
+            "Run a command while holding a lock, and exit with its exit code. FLOTILLA_LOCK_TOKEN has the fencing token.",
+            "If the lock cannot be renewed, the command and its descendants get SIGTERM, and SIGKILL before the lock can expire. The exit code is then 7."
+        },
+        footerHeading = "%nExample:%n",
+        footer = "  flotilla-kv lock nightly-report -- ./report.sh")
+final class LockCommand extends ClusterAction {
+    private static final long POLL_MS = 10;
+    private static final Duration MAX_GRACE = Duration.ofSeconds(10);
+
+    @Parameters(index = "0", paramLabel = "NAME", description = "The lock's key.")
+    String name = "";
+
+    @Parameters(index = "1..*", arity = "1..*", paramLabel = "COMMAND")
+    List<String> command = List.of();
+
+    @Option(
+            names = "--ttl",
+            paramLabel = "DURATION",
+            description = "How long the lock outlives a holder that crashes (default: 15s).")
+    String ttl = "15s";
+
+    @Option(
+            names = "--wait",
+            paramLabel = "DURATION",
+            description = "Exit with 3 if the lock is still taken after this time; at least 1s (default: no limit).")
+    @Nullable
+    String wait;
+
+    /** Set when this process gets a signal. */
+    private volatile boolean stopping;
+
+    @Override
+    int run() throws IOException, InterruptedException {
+        Duration lifetime = duration("--ttl", ttl);
+        KvLock lock = acquire(lifetime);
+        CompletableFuture<Boolean> finished = new CompletableFuture<>();
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> {
+            stopping = true;
+            finished.join();
+        }));
+        try {
+            return runHolding(lock, Collections.min(List.of(MAX_GRACE, lifetime.dividedBy(10))));
+        } finally {
+            // After the remaining time, the key is about to expire anyway.
+            long waitNs = lock.remaining().toNanos();
+            lock.release()
+                    .orTimeout(waitNs, TimeUnit.NANOSECONDS)
+                    .handle((released, failure) -> finished.complete(true))
+                    .join();
+        }
+    }
+
+    private KvLock acquire(Duration lifetime) throws IOException, InterruptedException {
+        long waitMs = wait == null ? Long.MAX_VALUE : duration("--wait", wait).toMillis();
+        if (waitMs < 1_000) {
+            throw new CommandFailure(CommandFailure.USAGE, "--wait must be at least 1s, not " + wait);
+        }
+        cluster.result("GET", "/raft/whoami"); // reports wrong endpoints and credentials
+        HttpLockStore store = new HttpLockStore(cluster);
+        try {
+            return KvLock.acquire(store, name, "pid " + ProcessHandle.current().pid(), lifetime)
+                    .orTimeout(waitMs, TimeUnit.MILLISECONDS)
+                    .get();
+        } catch (ExecutionException e) {
+            throw requireNonNullElse(
+                    store.lastFailure(),
+                    e.getCause() instanceof KeyValueException invalid
+                            ? new CommandFailure(CommandFailure.USAGE, String.valueOf(invalid.getMessage()))
+                            : new CommandFailure(
+                                    CommandFailure.NO_MATCH, "the lock " + name + " was not acquired within " + wait));
+        }
+    }
+
+    /** @param grace the time between SIGTERM and SIGKILL */
+    private int runHolding(KvLock lock, Duration grace) throws IOException, InterruptedException {
+        ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
+        builder.environment().put("FLOTILLA_LOCK_TOKEN", Long.toString(lock.token()));
+        Process process = builder.start();
+        try {
+            while (!stopping) {
+                boolean exited = process.waitFor(POLL_MS, TimeUnit.MILLISECONDS);
+                if (exited && lock.isHeld()) {
+                    return process.exitValue();
+                }
+                if (lock.remaining().compareTo(grace) <= 0) {
+                    throw new CommandFailure(
+                            CommandFailure.LOST,
+                            "the lock " + name + " was lost while the command ran: "
+                                    + lock.lost().getNow("it could not be renewed in time"));
+                }
+            }
+            return CommandFailure.FAILED;
+        } finally {
+            stop(process, lock, grace);
+        }
+    }
+
+    private static void stop(Process process, KvLock lock, Duration grace) throws InterruptedException {
+        if (!process.isAlive()) {
+            return;
+        }
+        List<ProcessHandle> tree = withDescendants(process.toHandle()).toList();
+        tree.forEach(ProcessHandle::destroy);
+        long deadlineNs = System.nanoTime() + grace.toNanos();
+        try {
+            while (lock.isHeld()
+                    && System.nanoTime() - deadlineNs < 0
+                    && tree.stream().anyMatch(ProcessHandle::isAlive)) {
+                Thread.sleep(POLL_MS);
+            }
+        } finally {
+            tree.stream()
+                    .filter(ProcessHandle::isAlive)
+                    .flatMap(LockCommand::withDescendants)
+                    .toList()
+                    .forEach(ProcessHandle::destroyForcibly);
+        }
+        process.waitFor();
+    }
+
+    private static Stream<ProcessHandle> withDescendants(ProcessHandle process) {
+        return Stream.concat(Stream.of(process), process.descendants());
+    }
+}

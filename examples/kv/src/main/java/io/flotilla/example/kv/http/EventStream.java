@@ -1,0 +1,118 @@
+package io.flotilla.example.kv.http;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.flotilla.example.kv.api.AccessRevokedException;
+import io.flotilla.example.kv.api.Json;
+import io.flotilla.example.kv.api.Watch;
+import io.flotilla.example.kv.security.WatchGuard;
+import io.flotilla.example.kv.server.TimeoutHandler;
+import io.flotilla.example.kv.store.Change;
+import io.flotilla.example.kv.store.KvValue;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import java.time.Duration;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends a watch as server-sent events. It asks for the next burst only when the previous one is written. Keys and values
+ * appear only inside single-line JSON, so they cannot forge an event. Owned by the connection's event loop.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection
+final class EventStream {
+    static final String CONTENT_TYPE = "text/event-stream";
+
+    /** An idle stream gets its cursor, or a comment if that is unchanged, at this interval. */
+    private static final Duration HEARTBEAT = Duration.ofSeconds(2);
+
+    private final ChannelHandlerContext ctx;
+    private final TimeoutHandler timeouts;
+    private final WatchGuard guard;
+    private final Watch watch;
+    private final boolean chunked;
+    private final Consumer<ByteBuf> finish;
+    private String cursor = "";
+
+    /** @param finish writes the last bytes, and closes the connection */
+    EventStream(
+            ChannelHandlerContext ctx,
+            TimeoutHandler timeouts,
+            WatchGuard guard,
+            Watch watch,
+            boolean chunked,
+            Consumer<ByteBuf> finish) {
+        this.ctx = ctx;
+        this.timeouts = timeouts;
+        this.guard = guard;
+        this.watch = watch;
+        this.chunked = chunked;
+        this.finish = finish;
+    }
+
+    /** Encodes a burst. Its last event has the cursor as its id. Without events, the id stands alone. */
+    static byte[] encode(Watch.Burst burst) {
+        StringBuilder text = new StringBuilder();
+        for (Change change : burst.changes()) {
+            text.append(text.isEmpty() ? "" : "\n").append(change.value() == null ? "event: delete" : "event: put");
+            text.append("\ndata: ")
+                    .append(Json.write(BatchJson.item(change.key(), new KvValue(change.value(), change.revision()))))
+                    .append('\n');
+        }
+        return text.append("id: ")
+                .append(burst.cursor())
+                .append("\n\n")
+                .toString()
+                .getBytes(UTF_8);
+    }
+
+    void start(Response first, boolean isHead) {
+        ByteBuf head = ascii("HTTP/1.1 200 OK\r\ncontent-type: " + CONTENT_TYPE
+                + "\r\ncache-control: no-store\r\nx-accel-buffering: no\r\nconnection: close"
+                + (chunked ? "\r\ntransfer-encoding: chunked" : "") + "\r\n\r\n");
+        if (isHead) {
+            finish.accept(head);
+        } else {
+            send(Unpooled.wrappedBuffer(head, chunk(first.body())));
+        }
+    }
+
+    private void send(ByteBuf bytes) {
+        timeouts.markWriting();
+        ctx.writeAndFlush(bytes).addListener(written -> {
+            if (written.isSuccess()) {
+                timeouts.markServing();
+                watch.next(HEARTBEAT).whenCompleteAsync(this::onBurst, ctx.executor());
+            } else {
+                ctx.close();
+            }
+        });
+    }
+
+    private void onBurst(Watch.Burst burst, @Nullable Throwable failure) {
+        if (failure != null || guard.isRevoked()) {
+            Response error = Failures.ofRead(failure != null ? failure : new AccessRevokedException());
+            byte[] event = ("event: error\ndata: " + new String(error.body(), UTF_8) + "\n\n").getBytes(UTF_8);
+            finish.accept(Unpooled.wrappedBuffer(chunk(event), chunk(new byte[0])));
+        } else if (burst.changes().isEmpty() && burst.cursor().equals(cursor)) {
+            send(chunk(":\n\n".getBytes(UTF_8)));
+        } else {
+            cursor = burst.cursor();
+            send(chunk(encode(burst)));
+        }
+    }
+
+    private ByteBuf chunk(byte[] body) {
+        if (!chunked) {
+            return Unpooled.wrappedBuffer(body);
+        }
+        byte[] size = (Integer.toHexString(body.length) + "\r\n").getBytes(US_ASCII);
+        return Unpooled.copiedBuffer(size, body, new byte[] {'\r', '\n'});
+    }
+
+    private static ByteBuf ascii(String text) {
+        return Unpooled.wrappedBuffer(text.getBytes(US_ASCII));
+    }
+}

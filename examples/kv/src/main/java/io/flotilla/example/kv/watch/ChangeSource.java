@@ -1,0 +1,24 @@
+package io.flotilla.example.kv.watch;
+
+import io.flotilla.example.kv.store.Changes;
+import java.util.concurrent.CompletableFuture;
+
+/** The cluster, as watches need it. Thread safe and non-blocking; every future completes within seconds. */
+public interface ChangeSource {
+    /** Returns the id that cursors carry. */
+    CompletableFuture<Long> clusterId();
+
+    /** Whether this node has a replica of the group that serves reads. */
+    boolean isLocal(int group);
+
+    /** Reads the log index of the group's last command linearizably. */
+    CompletableFuture<Long> confirmedIndex(int group);
+
+    /**
+     * Reads changes from any node that has them. The result ends beyond {@code query.after()}, unless the query's wait has
+     * ended. The caller may cancel the future.
+     *
+     * @return fails with {@link io.flotilla.example.kv.api.HistoryGoneException} if no reachable node has them
+     */
+    CompletableFuture<Changes> fetch(ChangeQuery query);
+}

@@ -1,0 +1,317 @@
+package io.flotilla.example.kv.watch;
+
+import static java.util.Objects.requireNonNull;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.example.kv.api.HistoryGoneException;
+import io.flotilla.example.kv.api.KeyGroups;
+import io.flotilla.example.kv.api.Watch;
+import io.flotilla.example.kv.api.WatchCursor;
+import io.flotilla.example.kv.store.Change;
+import io.flotilla.example.kv.store.Changes;
+import io.flotilla.example.kv.store.KeyFilter;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One watch. In each group its position is that of the feed, unless it is marked as behind. So a change that it does not
+ * match costs it nothing, and still advances its cursor. The methods of {@link Watch} hand over to the hub's thread, which
+ * owns all state.
+ */
+final class Watcher implements Watch {
+    /** A client is disconnected if this many bytes of changes accumulate while it does not read its last burst. */
+    private static final int MAX_BACKLOG_BYTES = 4 << 20;
+
+    /** A client always gets this long to read a burst. */
+    private static final long SEND_GRACE_NS = 1_000_000_000L;
+
+    /** Reserved during a fetch, whose result can be a command of the largest size. */
+    private static final int FETCH_BYTES = 1 << 20;
+
+    /** Matches no key, because keys are not empty. */
+    private static final KeyFilter NO_KEY = new KeyFilter(new byte[0], true);
+
+    final KeyFilter filter;
+    final KeyGroups.Range range;
+    private final WatchHub hub;
+    private final ChangeSource source;
+    private final CompletableFuture<Boolean> started = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> evicted = new CompletableFuture<>();
+
+    // These three are indexed by a group's offset in the range. A position is valid only while its bit is set.
+    private final List<GroupFeed> feeds = new ArrayList<>();
+    private final BitSet behind = new BitSet();
+    private final long[] positions;
+
+    /** Where the next burst begins, so that a busy group cannot starve the others. Random, as each poll has a new watcher. */
+    private int nextOffset;
+
+    private long clusterId;
+    private @Nullable CompletableFuture<Burst> demand;
+    private @Nullable Future<?> timeout;
+    private @Nullable Throwable failure;
+    private boolean fetching;
+    private boolean waitIsOver;
+    private long reservedBytes;
+    private long backlogBytes;
+    private long sentNs;
+
+    Watcher(WatchHub hub, ChangeSource source, KeyFilter filter, KeyGroups.Range range) {
+        this.hub = hub;
+        this.source = source;
+        this.filter = filter;
+        this.range = range;
+        this.positions = new long[range.size()];
+        this.nextOffset = ThreadLocalRandom.current().nextInt(range.size());
+    }
+
+    void open(@Nullable WatchCursor cursor) {
+        // A wait for one key shows no cursor to its client, so it need not depend on the group that stores the id.
+        whileOpen(filter.exact() ? CompletableFuture.completedFuture(0L) : source.clusterId(), id -> {
+            if (cursor != null && cursor.clusterId() != id) {
+                end(
+                        new FlotillaException.InvalidRequest(
+                                "the cursor belongs to another cluster, or to this one before a restore; scan again to get a new one"));
+                return;
+            }
+            clusterId = id;
+            ArrayDeque<CompletableFuture<Boolean>> confirmations = new ArrayDeque<>();
+            for (int group = range.first(); group < range.end(); group++) {
+                GroupFeed feed = hub.feed(group);
+                feed.retain();
+                feeds.add(feed);
+                if (cursor == null || feed.position() < cursor.positionOf(group)) {
+                    confirmations.add(feed.confirm());
+                }
+            }
+            registerAfter(confirmations, cursor);
+        });
+    }
+
+    private void registerAfter(ArrayDeque<CompletableFuture<Boolean>> confirmations, @Nullable WatchCursor cursor) {
+        while (!confirmations.isEmpty()) {
+            CompletableFuture<Boolean> next = confirmations.removeLast();
+            if (!next.isDone() || next.isCompletedExceptionally()) {
+                whileOpen(next, confirmed -> registerAfter(confirmations, cursor));
+                return;
+            }
+        }
+        for (int i = 0; cursor != null && i < positions.length; i++) {
+            GroupFeed feed = feeds.get(i);
+            advance(i, cursor.positionOf(feed.group));
+            if (positions[i] > feed.position()) { // the group has lost entries in a repair
+                end(new HistoryGoneException(feed.group, positions[i]));
+                return;
+            }
+        }
+        hub.index().add(this);
+        started.complete(true);
+    }
+
+    /** Continues with the result of a future, unless the watch has ended. A failure ends it. */
+    private <T> void whileOpen(CompletableFuture<T> future, Consumer<T> then) {
+        hub.onComplete(
+                future,
+                value -> {
+                    if (failure == null) {
+                        then.accept(value);
+                    }
+                },
+                this::end);
+    }
+
+    @Override
+    public CompletableFuture<Burst> start() {
+        return request(() -> verifyHistory(0));
+    }
+
+    @Override
+    public CompletableFuture<Burst> next(Duration wait) {
+        return request(() -> {
+            timeout = hub.schedule(this::onTimeout, wait);
+            if (!behind.isEmpty()) {
+                hub.markReady(this);
+            }
+        });
+    }
+
+    private CompletableFuture<Burst> request(Runnable serve) {
+        CompletableFuture<Burst> result = new CompletableFuture<>();
+        hub.onComplete(
+                started,
+                isStarted -> {
+                    reserve(0);
+                    if (failure != null) {
+                        result.completeExceptionally(failure);
+                    } else {
+                        demand = result;
+                        waitIsOver = false;
+                        serve.run();
+                    }
+                },
+                result::completeExceptionally);
+        return result;
+    }
+
+    /** Checks the groups from an offset on, and then responds without changes. */
+    private void verifyHistory(int from) {
+        for (int i = behind.nextSetBit(from); i >= 0; i = behind.nextSetBit(i + 1)) {
+            ChangeQuery probe = new ChangeQuery(range.first() + i, positions[i], positions[i] + 1, 0, NO_KEY);
+            if (feeds.get(i).readLocally(probe) == null) {
+                int next = i + 1;
+                fetching = true;
+                whileOpen(source.fetch(probe), found -> verifyHistory(next));
+                return;
+            }
+        }
+        fetching = false;
+        respond(List.of(), 0);
+    }
+
+    private void onTimeout() {
+        waitIsOver = true;
+        if (!fetching) {
+            respond(List.of(), 0);
+        }
+    }
+
+    /** Notes a matching change that follows the log index {@code after}. */
+    void onChange(int group, long after, int bytes) {
+        int offset = group - range.first();
+        backlogBytes += bytes;
+        if (!behind.get(offset)) {
+            advance(offset, after);
+            if (demand != null) {
+                hub.markReady(this);
+            }
+        }
+    }
+
+    private void advance(int offset, long position) {
+        positions[offset] = position;
+        behind.set(offset, position < feeds.get(offset).position());
+    }
+
+    /** Reads the groups in which this watch is behind, and responds if they have matching changes. */
+    void deliver() {
+        if (demand == null || fetching) {
+            return;
+        }
+        List<Change> burst = new ArrayList<>();
+        int bytes = 0;
+        while (!behind.isEmpty() && bytes < ChangeQuery.RESULT_BYTES) {
+            int offset = behind.nextSetBit(nextOffset < behind.length() ? nextOffset : 0);
+            GroupFeed feed = feeds.get(offset);
+            ChangeQuery query = new ChangeQuery(feed.group, positions[offset], feed.position(), 0, filter);
+            Changes changes = feed.readLocally(query);
+            if (changes == null && !burst.isEmpty()) {
+                break;
+            }
+            nextOffset = offset + 1;
+            if (changes == null) {
+                fetch(offset, query);
+                return;
+            }
+            advance(offset, changes.through());
+            burst.addAll(changes.list());
+            bytes += changes.bytes();
+        }
+        if (!burst.isEmpty()) {
+            respond(burst, bytes);
+        }
+    }
+
+    private void fetch(int offset, ChangeQuery query) {
+        fetching = true;
+        reserve(FETCH_BYTES);
+        whileOpen(source.fetch(query), changes -> {
+            fetching = false;
+            reserve(0);
+            advance(offset, changes.through());
+            if (waitIsOver || !changes.list().isEmpty()) {
+                respond(changes.list(), changes.bytes());
+            } else {
+                hub.markReady(this);
+            }
+        });
+    }
+
+    private void respond(List<Change> changes, int bytes) {
+        long[] current = new long[positions.length];
+        Arrays.setAll(current, i -> behind.get(i) ? positions[i] : feeds.get(i).position());
+        reserve(bytes);
+        backlogBytes = 0;
+        sentNs = System.nanoTime();
+        requireNonNull(takeDemand())
+                .complete(new Burst(changes, new WatchCursor(clusterId, range.first(), current).encode()));
+    }
+
+    private @Nullable CompletableFuture<Burst> takeDemand() {
+        if (timeout != null) {
+            timeout.cancel(false);
+            timeout = null;
+        }
+        CompletableFuture<Burst> taken = demand;
+        demand = null;
+        return taken;
+    }
+
+    private void reserve(long bytes) {
+        hub.addReservedBytes(bytes - reservedBytes);
+        reservedBytes = bytes;
+    }
+
+    /** Evicts a client that does not read, if its backlog is too large or others wait for its memory. Returns whether it did. */
+    boolean evictIfStalled(long nowNs, boolean othersWait) {
+        boolean stalled = reservedBytes > 0 && !fetching && nowNs - sentNs > SEND_GRACE_NS;
+        return stalled && (othersWait || backlogBytes > MAX_BACKLOG_BYTES) && evicted.complete(true);
+    }
+
+    @Override
+    public CompletableFuture<?> evicted() {
+        return evicted;
+    }
+
+    @Override
+    public void fail(RuntimeException cause) {
+        hub.execute(() -> end(cause));
+    }
+
+    /** Stops following. The watch counts against the limits until it is closed, because its connection is still open. */
+    void end(Throwable cause) {
+        if (failure != null) {
+            return;
+        }
+        failure = cause;
+        long nowNs = System.nanoTime();
+        feeds.forEach(feed -> feed.release(nowNs));
+        hub.index().remove(this);
+        if (fetching) {
+            reserve(0);
+        }
+        started.completeExceptionally(cause);
+        CompletableFuture<Burst> waiting = takeDemand();
+        if (waiting != null) {
+            waiting.completeExceptionally(cause);
+        }
+    }
+
+    @Override
+    public void close() {
+        hub.execute(() -> {
+            end(new FlotillaException.Stopped(Outcome.NOT_APPLIED, "the watch was closed"));
+            reserve(0);
+            hub.remove(this);
+        });
+    }
+}

@@ -1,0 +1,86 @@
+package io.flotilla.example.kv;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.example.kv.client.KvClient;
+import io.flotilla.example.kv.client.KvLock;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Locks and elections, in the client and on the command line. */
+class LockTest extends NodesTestBase {
+    private static final Duration TTL = Duration.ofSeconds(4);
+
+    @BeforeEach
+    void startNode() {
+        nodes.start(nodes.members(1) + " --groups=1", 1);
+    }
+
+    @Test
+    void isRenewedAndHandedOverWithAHigherToken() throws InterruptedException {
+        try (KvClient client = nodes.client(1)) {
+            KvLock first = client.campaign("e", "web 1", TTL).join();
+            client.campaign("e", "cancelled", TTL).cancel(false);
+            CompletableFuture<KvLock> second = client.campaign("e", "web 2", TTL);
+            Thread.sleep(TTL.toMillis() + 500);
+            assertThat(second).isNotDone();
+            assertThat(first.isHeld()).isTrue();
+            assertThat(client.leader("e").join()).contains("web 1");
+            first.close();
+            assertThat(second.join().token()).isGreaterThan(first.token());
+            first.close();
+            assertThat(first.lost()).isNotDone();
+            assertThat(client.leader("e").join()).contains("web 2");
+            client.remove("e").join();
+            assertThat(second.join().lost().join()).contains("deleted");
+            assertThat(client.leader("e").join()).isEmpty();
+        }
+    }
+
+    @Test
+    void holderThatCannotRenewLosesTheLockBeforeAnotherGetsIt() {
+        KvLock first;
+        try (KvClient client = nodes.client(1)) {
+            first = client.lock("l", Duration.ofSeconds(1)).join();
+        }
+        try (KvClient client = nodes.client(1);
+                KvLock second = client.lock("l", TTL).join()) {
+            assertThat(first.isHeld()).isFalse();
+            assertThat(first.lost().join()).contains("renewed");
+            assertThat(second.token()).isGreaterThan(first.token());
+        }
+    }
+
+    @Test
+    void commandGetsTheTokenAndIsKilledWhenRenewalsFail() throws IOException {
+        assertThat(nodes.cli(1, "lock", "l", "--", "sh", "-c", "[ $FLOTILLA_LOCK_TOKEN -gt 0 ] && exit 42")
+                        .exitCode())
+                .isEqualTo(42);
+        nodes.fails(1, 1, "lock", "l", "--", directory.resolve("missing").toString());
+        nodes.fails(3, 1, "get", "l");
+        nodes.fails(2, 1, "lock", "l", "--ttl=1ms", "--", "true");
+        Path pid = directory.resolve("pid");
+        CompletableFuture<String> holder = CompletableFuture.supplyAsync(() -> nodes.fails(
+                7,
+                1,
+                "lock",
+                "l",
+                "--ttl=4s",
+                "--",
+                "sh",
+                "-c",
+                "trap '' TERM; echo $$ > $0; exec sleep 100",
+                pid.toString()));
+        TestNodes.await(() -> assertThat(pid).isNotEmptyFile());
+        nodes.fails(3, 1, "lock", "l", "--wait=1s", "--", "true");
+        nodes.stop(1);
+        assertThat(holder.join()).contains("could not be renewed");
+        assertThat(ProcessHandle.of(Long.parseLong(Files.readString(pid).strip())))
+                .isEmpty();
+    }
+}
