@@ -12,31 +12,42 @@ import java.util.List;
  * A subscription's request for the executed commands of a group. Between hosts it is a host call. Little endian:
  *
  * <pre>
- * request  i64 groupId, i64 fromIndex, i32 waitMs
- * batch    i64 groupUid, i64 nextIndex, u8 compacted, u8 length, leader's host id, then to the end:
+ * request  i64 groupId, i64 fromIndex, i32 waitMs, i32 maxBytes
+ * batch    i64 groupUid, i64 nextIndex, i32 nextBytes, u8 compacted, u8 length, leader's host id, then to the end:
  *          i64 index, i64 term, i64 sessionId (0 for none), i64 sequence, i32 length, command
  * </pre>
  *
  * @param waitMs how long the replica may wait for {@code fromIndex} to be applied
+ * @param maxBytes limits the size of the commands, even if the batch is then empty
  */
-public record LogFetch(long groupId, long fromIndex, int waitMs) {
+public record LogFetch(long groupId, long fromIndex, int waitMs, int maxBytes) {
     public static final String SERVICE = "flotilla.log.fetch";
     /** The {@code waitMs} of a local fetch, which waits as long as the replica is active. Invalid between hosts. */
     public static final int NO_TIMEOUT = -1;
 
+    /** The highest valid {@code maxBytes}. Any command fits. */
+    private static final int MAX_BYTES = 2 << 20;
+
     private static final int MAX_WAIT_MS = 60_000;
-    private static final int REQUEST_BYTES = 2 * Long.BYTES + Integer.BYTES;
-    private static final int BATCH_HEADER_BYTES = 2 * Long.BYTES + 2;
+    private static final int REQUEST_BYTES = 2 * Long.BYTES + 2 * Integer.BYTES;
+    private static final int BATCH_HEADER_BYTES = 2 * Long.BYTES + Integer.BYTES + 2;
     private static final int COMMAND_HEADER_BYTES = 4 * Long.BYTES + Integer.BYTES;
 
     /**
      * The response to a fetch.
      *
      * @param nextIndex the index to fetch next; if {@code compacted}, the first index that the replica can serve
+     * @param nextBytes the suggested {@code maxBytes} of the next fetch; 0 if the replica has nothing more to serve
      * @param leaderHost the leader that the replica knows; empty for none
      * @param commands all executed commands in {@code [fromIndex, nextIndex)}, unless {@code compacted}
      */
-    public record Batch(long groupUid, long nextIndex, boolean compacted, String leaderHost, List<LogEntry> commands) {
+    public record Batch(
+            long groupUid,
+            long nextIndex,
+            int nextBytes,
+            boolean compacted,
+            String leaderHost,
+            List<LogEntry> commands) {
         public byte[] encode() {
             byte[] leader = leaderHost.getBytes(StandardCharsets.UTF_8);
             int length = BATCH_HEADER_BYTES + leader.length;
@@ -44,7 +55,7 @@ public record LogFetch(long groupId, long fromIndex, int waitMs) {
                 length += COMMAND_HEADER_BYTES + entry.command().length;
             }
             ByteBuffer out = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
-            out.putLong(groupUid).putLong(nextIndex).put((byte) (compacted ? 1 : 0));
+            out.putLong(groupUid).putLong(nextIndex).putInt(nextBytes).put((byte) (compacted ? 1 : 0));
             out.put((byte) leader.length).put(leader);
             for (LogEntry entry : commands) {
                 out.putLong(entry.index()).putLong(entry.term());
@@ -60,6 +71,7 @@ public record LogFetch(long groupId, long fromIndex, int waitMs) {
                 .putLong(groupId)
                 .putLong(fromIndex)
                 .putInt(waitMs)
+                .putInt(maxBytes)
                 .array();
     }
 
@@ -67,9 +79,10 @@ public record LogFetch(long groupId, long fromIndex, int waitMs) {
     public static LogFetch decode(byte[] bytes) {
         require(bytes.length == REQUEST_BYTES, "request length", bytes.length);
         ByteBuffer in = wrap(bytes);
-        LogFetch fetch = new LogFetch(in.getLong(), in.getLong(), in.getInt());
+        LogFetch fetch = new LogFetch(in.getLong(), in.getLong(), in.getInt(), in.getInt());
         require(fetch.fromIndex >= 1, "fromIndex", fetch.fromIndex);
         require(fetch.waitMs >= 0 && fetch.waitMs <= MAX_WAIT_MS, "waitMs", fetch.waitMs);
+        require(fetch.maxBytes >= 1 && fetch.maxBytes <= MAX_BYTES, "maxBytes", fetch.maxBytes);
         return fetch;
     }
 
@@ -80,6 +93,8 @@ public record LogFetch(long groupId, long fromIndex, int waitMs) {
         long groupUid = in.getLong();
         long nextIndex = in.getLong();
         require(nextIndex >= fromIndex, "nextIndex", nextIndex);
+        int nextBytes = in.getInt();
+        require(nextBytes >= 0 && nextBytes <= MAX_BYTES, "nextBytes", nextBytes);
         boolean compacted = in.get() != 0;
         String leader = new String(readBytes(in, Byte.toUnsignedInt(in.get())), StandardCharsets.UTF_8);
         List<LogEntry> commands = new ArrayList<>();
@@ -90,7 +105,7 @@ public record LogFetch(long groupId, long fromIndex, int waitMs) {
             previous = entry.index();
             commands.add(entry);
         }
-        return new Batch(groupUid, nextIndex, compacted, leader, commands);
+        return new Batch(groupUid, nextIndex, nextBytes, compacted, leader, commands);
     }
 
     private static LogEntry readCommand(ByteBuffer in) {

@@ -129,7 +129,7 @@ public final class HostReads implements Reads {
                     continue;
                 }
                 LogEntry entry = entry(block, cursor);
-                bytes += ENTRY_OVERHEAD_BYTES + entry.command().length;
+                bytes += sizeOf(entry);
                 if (bytes > maxBytes && !entries.isEmpty()) {
                     return entries;
                 }
@@ -137,6 +137,11 @@ public final class HostReads implements Reads {
             }
         }
         return entries;
+    }
+
+    /** The bytes that an entry counts against {@code maxBytes}. */
+    public static int sizeOf(LogEntry entry) {
+        return ENTRY_OVERHEAD_BYTES + entry.command().length;
     }
 
     private static LogEntry entry(EntryBlock block, EntryCursor cursor) {

@@ -133,7 +133,7 @@ public final class RequestIntake {
     /**
      * Calls {@code then} after {@code delayNs}. If the host is overloaded or closes, calls it with an error instead.
      */
-    void delay(long groupId, long delayNs, CallerFuture.Observer<@Nullable Void> then) {
+    public void delay(long groupId, long delayNs, CallerFuture.Observer<@Nullable Void> then) {
         DelayRequest delay = new DelayRequest(groupId, delayNs);
         delay.observe(then);
         enqueue(delay);

@@ -6,6 +6,7 @@ import static io.flotilla.statemachine.StateMachineKind.IN_MEMORY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.management.ThreadMXBean;
 import io.flotilla.Codec;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupClient;
@@ -17,18 +18,23 @@ import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.Limits;
+import io.flotilla.model.Compression;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.statemachine.StateMachineKind;
 import java.io.DataInput;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Group 1 runs on h1 to h3, and is led by h1. Host h4 has no replica. */
 class SubscriptionTest {
@@ -299,5 +305,146 @@ class SubscriptionTest {
         assertThat(awaitError(subscriber, FlotillaException.InvalidRequest.class))
                 .hasMessageContaining("index " + executed.get(2));
         assertThat(subscriber.items).containsExactly(new GroupClient.Executed<>(executed.get(1), 0L));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 4})
+    void largeCommandIsCopiedForAFewSubscribersAtATime(int host) {
+        start(IN_MEMORY, 0);
+        var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        List<Long> allocatedAtDelivery = new ArrayList<>();
+        for (int i = 0; i < 150; i++) {
+            var subscriber = subscribe(host);
+            subscriber.afterItem = () -> {
+                allocatedAtDelivery.add(threads.getCurrentThreadAllocatedBytes());
+                subscriber.items.clear();
+            };
+        }
+        fleet.stage.runFor(1_000);
+        long before = threads.getCurrentThreadAllocatedBytes();
+        write(1, 1, 1_000_000);
+        fleet.until(() -> allocatedAtDelivery.size() == 150);
+        assertThat(allocatedAtDelivery.get(0) - before).isLessThan(100_000_000);
+    }
+
+    @Test
+    void queuedFetchesLeaveASilentHostTogether() {
+        start(IN_MEMORY, 0);
+        var subscribers = Stream.generate(() -> subscribe(4)).limit(100).toList();
+        subscribers.forEach(each -> each.afterItem = () -> fleet.mute(1, 4));
+        fleet.stage.runFor(1_000);
+        write(1, 1, 500_000);
+        fleet.stage.runFor(10_000);
+        assertThat(subscribers).allMatch(each -> each.items.size() == 1);
+    }
+
+    @Test
+    void pausedAndCancelledSubscribersDoNotDelayLargeFetches() {
+        start(IN_MEMORY, 0);
+        write(1, 6, 100_000);
+        var cancelled = Stream.generate(() -> subscribe(1)).limit(50).toList();
+        cancelled.get(0).afterItem =
+                () -> cancelled.forEach(each -> each.subscription().cancel());
+        var paused = Stream.generate(() -> subscribe(1, 1, 1)).limit(50).toList();
+        fleet.until(() -> paused.stream().allMatch(each -> each.items.size() == 1));
+        assertReceivesAll(subscribe(1));
+    }
+
+    @Test
+    void subscribersThatBlockBrieflyGetMoreThreads() {
+        start(IN_MEMORY, 0);
+        AtomicInteger running = new AtomicInteger();
+        List<Integer> concurrency = new ArrayList<>();
+        for (int i = 0; i < 50; i++) {
+            subscribe(1).afterItem = () -> {
+                concurrency.add(running.incrementAndGet());
+                fleet.stage.runFor(4);
+                running.decrementAndGet();
+            };
+        }
+        write(1, 1, 3);
+        fleet.until(() -> concurrency.size() == 50);
+        assertThat(concurrency).contains(4);
+    }
+
+    private void quarantineHost3() {
+        fleet.disk("h3", 1).duringNextUpdate(() -> {
+            throw new IllegalStateException("expected by the test");
+        });
+        write(1, 1, 3);
+        fleet.until(() -> fleet.host(3).status().contains("quarantined"));
+    }
+
+    @Test
+    void subscriptionBesideAQuarantinedReplicaSurvivesAnElection() {
+        start(IN_MEMORY, 0);
+        quarantineHost3();
+        var subscriber = subscribe(3);
+        assertReceivesAll(subscriber);
+        fleet.mute(1, 2);
+        fleet.stage.runFor(8_000);
+        fleet.stage.heal();
+        write(1, 1, 3);
+        assertReceivesAll(subscriber);
+
+        fleet.crash(1);
+        fleet.crash(2);
+        awaitError(subscriber, FlotillaException.Unavailable.class);
+    }
+
+    @Test
+    void subscriptionBesideAQuarantinedReplicaReportsCompaction() {
+        start(IN_MEMORY, 0);
+        quarantineHost3();
+        snapshot(1, 2);
+        awaitError(subscribe(3), FlotillaException.LogCompacted.class);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void pausedSubscriptionFollowsACompressedGroupToOtherHostsUntilItIsDestroyed(StateMachineKind kind) {
+        start(kind, 8 << 20);
+        fleet.start(5);
+        fleet.await(fleet.host(1).groups().setCompression(1, Compression.LZ4, TIMEOUT));
+        var subscribers = List.of(subscribe(2, 1, 1), subscribe(4, 1, 1));
+        var late = subscribe(4, 1, 1);
+        writeWithSkippedEntries();
+        executed.add(
+                fleet.await(fleet.host(1).sessions().propose(1, new byte[Limits.MAX_SESSION_PAYLOAD_BYTES], TIMEOUT))
+                        .index());
+        fleet.await(fleet.host(1).reconfigure(1, Map.of("h5", MemberSpec.voter("")), TIMEOUT));
+        fleet.stage.runFor(5_000);
+        subscribers.forEach(each -> each.subscription().request(100));
+        subscribers.forEach(this::assertReceivesAll);
+
+        fleet.await(fleet.host(5).groups().destroy(1, TIMEOUT));
+        late.subscription().request(100);
+        subscribers.forEach(each -> awaitError(each, FlotillaException.GroupDestroyed.class));
+        awaitError(late, FlotillaException.GroupDestroyed.class);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void groupWithSubscribersCompactsAndSleepsAfterASnapshot(StateMachineKind kind) {
+        start(kind, 0);
+        List.of(2, 4).forEach(this::subscribe);
+        write(1, 3, 3);
+        snapshot(1, 2, 3);
+        for (int host = 1; host <= 3; host++) {
+            assertThat(fleet.host(host).info(1).firstIndex()).isGreaterThan(executed.get(2));
+            assertThat(fleet.host(host).info().counters()).containsEntry("replicas_asleep", 1L);
+        }
+    }
+
+    @Test
+    void nextIndexWithoutAReplicaSurvivesTheLossOfTheLeader() {
+        start(IN_MEMORY, 0);
+        write(4, 1, 3);
+        fleet.stage.setDelay("h4", "h1", 200);
+        CompletableFuture<Long> next = fleet.host(4).reads().nextIndex(1, TIMEOUT);
+        fleet.stage.runFor(300);
+        assertThat(next).isNotDone();
+        fleet.crash(1);
+        assertThat(fleet.await(next)).isGreaterThan(executed.get(0));
     }
 }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.LogEntry;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.host.ScriptedPeer;
+import io.flotilla.model.Compression;
 import io.flotilla.model.CorruptBlockException;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
@@ -215,5 +216,27 @@ class TimerTest {
             fleet.stage.runFor(1);
         }
         assertThat(alarms.firedMs).hasSize(1);
+    }
+
+    @Test
+    void firesInACompressedGroupWhoseQuorumNeedsAWitness() {
+        fleet.await(fleet.host(1).groups().setCompression(1, Compression.LZ4, TIMEOUT));
+        long dueMs = alarms.set(30_000);
+        fleet.await(fleet.host(1).groups().setMember(1, "h4", MemberSpec.witness(""), TIMEOUT));
+        fleet.await(fleet.host(1).removeMember(1, "h3", TIMEOUT));
+        fleet.await(fleet.host(1).groups().setLease(1, Fleet.SHORT, TIMEOUT));
+        fleet.stage.runFor(15_000);
+        fleet.crash(1);
+        assertFires(dueMs, 100);
+    }
+
+    @Test
+    void firesOnALeaderThatGotTheDeadlineFromASnapshot() {
+        long dueMs = alarms.set(40_000);
+        fleet.stage.runFor(500);
+        IntStream.rangeClosed(1, 3).forEach(host -> fleet.await(fleet.host(host).snapshot(1, TIMEOUT)));
+        fleet.stage.runFor(10_000);
+        fleet.await(fleet.host(1).reconfigure(1, Map.of("h4", MemberSpec.voter("")), TIMEOUT));
+        assertFires(dueMs, 2_000);
     }
 }

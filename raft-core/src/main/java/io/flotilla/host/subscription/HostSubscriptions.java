@@ -12,7 +12,6 @@ import io.flotilla.host.HostReads;
 import io.flotilla.host.ReplicaRegistry;
 import io.flotilla.host.RequestIntake;
 import io.flotilla.request.ReadRequest;
-import io.flotilla.request.Request;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.spi.LogDb;
 import java.nio.ByteBuffer;
@@ -31,9 +30,6 @@ import org.slf4j.LoggerFactory;
 /** Starts and ends the subscriptions of a host, and answers the calls of other hosts' subscriptions. Thread safe. */
 public final class HostSubscriptions implements HostReads.Subscriptions {
     private static final Logger LOG = LoggerFactory.getLogger(HostSubscriptions.class);
-    /** Request: i64 group id, i64 timeout in nanoseconds. Response: i64 index. Big endian. */
-    private static final String NEXT_INDEX_SERVICE = "flotilla.log.next-index";
-
     private static final int MAX_REMOTE_FETCHES = 1 << 17;
 
     private final SubscriptionContext host;
@@ -59,9 +55,10 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
                 hostCalls,
                 loop,
                 new LogServer(loop, requests, store),
+                new FetchBudget(),
                 new SubscriberThreads(engine));
         hostCalls.register(LogFetch.SERVICE, this::serveFetch);
-        hostCalls.register(NEXT_INDEX_SERVICE, this::serveNextIndex);
+        hostCalls.register(RemoteNextIndex.SERVICE, this::serveNextIndex);
     }
 
     @Override
@@ -109,16 +106,7 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
         if (host.requests().hasData(groupId)) {
             return localNextIndex(groupId, timeout);
         }
-        long deadlineNs = host.engine().clock().nanoTime() + Request.timeoutNs(timeout);
-        return Futures.then(host.calls().findLeader(groupId, timeout), leader -> {
-            long remainingNs = deadlineNs - host.engine().clock().nanoTime();
-            byte[] request = ByteBuffer.allocate(2 * Long.BYTES)
-                    .putLong(groupId)
-                    .putLong(remainingNs)
-                    .array();
-            return host.call(leader.hostId(), NEXT_INDEX_SERVICE, request, Duration.ofNanos(remainingNs))
-                    .thenApply(response -> ByteBuffer.wrap(response).getLong());
-        });
+        return new RemoteNextIndex(host, groupId, timeout).start();
     }
 
     private CompletableFuture<Long> localNextIndex(long groupId, Duration timeout) {

@@ -51,6 +51,11 @@ final class LogFetcher {
     /** Limits a round to one redirect, because two stale replicas may name each other as the leader. */
     private boolean redirected;
 
+    /** The host that sent the last batch. */
+    private String lastSource = "";
+    /** The size that {@link #lastSource} suggested for the next fetch. */
+    private int nextBytes;
+
     private int failedRounds;
     private @Nullable CompletableFuture<LogFetch.Batch> localFetch;
     private boolean cancelled;
@@ -101,16 +106,46 @@ final class LogFetcher {
     }
 
     private void fetchFrom(String source, int waitMs) {
-        LogFetch request = new LogFetch(groupId, nextIndex, waitMs);
-        CompletableFuture<LogFetch.Batch> result;
-        if (source.equals(host.hostId())) {
-            result = host.server().fetch(request);
-            localFetch = result;
+        int bytes = source.equals(lastSource) ? nextBytes : 0;
+        Consumer<FlotillaException> failed = cause -> onFailure(source, cause);
+        if (bytes > FetchBudget.SMALL_FETCH_BYTES) {
+            host.loop()
+                    .whenComplete(host.budget().acquire(source, bytes), granted -> fetchLarge(source, bytes), failed);
         } else {
-            result = host.call(source, LogFetch.SERVICE, request.encode(), CALL_TIMEOUT.plusMillis(waitMs))
-                    .thenApply(request::decodeBatch);
+            CompletableFuture<LogFetch.Batch> result = send(source, waitMs, FetchBudget.SMALL_FETCH_BYTES);
+            host.loop().whenComplete(result, batch -> onBatch(source, batch, waitMs), failed);
         }
-        host.loop().whenComplete(result, batch -> onBatch(source, batch, waitMs), cause -> onFailure(source, cause));
+    }
+
+    /** Fetches under a permit, which is held until a thread has begun to deliver the batch. */
+    private void fetchLarge(String source, int bytes) {
+        Runnable release = () -> host.budget().release(source, bytes);
+        if (cancelled) {
+            release.run();
+            return;
+        }
+        Consumer<LogFetch.Batch> received = batch -> {
+            onBatch(source, batch, 0);
+            // The subscriber threads start their tasks in order, so this one follows the start of the delivery.
+            host.threads().execute(() -> host.loop().execute(release));
+        };
+        host.loop().whenComplete(send(source, 0, bytes), received, cause -> {
+            if (cause instanceof FlotillaException.DeadlineExceeded) {
+                host.budget().failWaiters(source, cause);
+            }
+            release.run();
+            onFailure(source, cause);
+        });
+    }
+
+    private CompletableFuture<LogFetch.Batch> send(String source, int waitMs, int maxBytes) {
+        LogFetch request = new LogFetch(groupId, nextIndex, waitMs, maxBytes);
+        if (source.equals(host.hostId())) {
+            localFetch = host.server().fetch(request);
+            return localFetch;
+        }
+        return host.call(source, LogFetch.SERVICE, request.encode(), CALL_TIMEOUT.plusMillis(waitMs))
+                .thenApply(request::decodeBatch);
     }
 
     private void onBatch(String source, LogFetch.Batch batch, int waitMs) {
@@ -122,19 +157,26 @@ final class LogFetcher {
                     null));
         } else if (batch.compacted()) {
             onFailure(source, new FlotillaException.LogCompacted(groupId, nextIndex, batch.nextIndex()));
-        } else if (batch.nextIndex() == nextIndex && batch.leaderHost().isEmpty()) {
+        } else if (isAtEnd(batch) && batch.leaderHost().isEmpty()) {
             onFailure(source, new FlotillaException.NoLeader(groupId));
         } else {
             advance(source, batch, waitMs);
         }
     }
 
+    private boolean isAtEnd(LogFetch.Batch batch) {
+        return batch.nextIndex() == nextIndex && batch.nextBytes() == 0;
+    }
+
     private void advance(String source, LogFetch.Batch batch, int waitMs) {
-        boolean atEnd = batch.nextIndex() == nextIndex;
+        boolean atEnd = isAtEnd(batch);
+        boolean advanced = batch.nextIndex() > nextIndex;
+        lastSource = source;
+        nextBytes = batch.nextBytes();
         groupUid = batch.groupUid();
         nextIndex = batch.nextIndex();
         remoteHost = source.equals(host.hostId()) ? null : source;
-        if (!atEnd || waitMs > 0) {
+        if (advanced || (atEnd && waitMs > 0)) {
             failedRounds = 0;
             resetRound();
         }
@@ -194,12 +236,19 @@ final class LogFetcher {
                 || cause instanceof FlotillaException.Unsupported
                 || (cause instanceof FlotillaException.UnknownGroup && members.isEmpty())
                 || (cause instanceof FlotillaException.Unavailable
-                        && !host.requests().canRoute(groupId));
+                        && !host.requests().canRoute(groupId)
+                        && !anyMemberAnswered());
         if (permanent) {
             onError.accept(cause);
         } else {
             endRound();
         }
+    }
+
+    private boolean anyMemberAnswered() {
+        return failures.values().stream()
+                .anyMatch(failure -> failure instanceof FlotillaException.NoLeader
+                        || failure instanceof FlotillaException.LogCompacted);
     }
 
     private void endRound() {

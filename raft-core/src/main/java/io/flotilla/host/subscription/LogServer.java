@@ -62,12 +62,16 @@ final class LogServer {
 
     private record PendingFetch(LogFetch request, CompletableFuture<LogFetch.Batch> result) {}
 
+    private record Oversized(LogFetch request, LogFetch.Batch response) {}
+
     /** The fetches that wait for one replica. */
     private final class Watch {
         private final ReplicaHandle replica;
         private final Set<PendingFetch> waiting = new LinkedHashSet<>(2);
         private final AtomicBoolean notified = new AtomicBoolean();
         private FetchLoop.@Nullable Timer removal;
+        /** The last fetch whose first entry did not fit. Equal fetches get its response without another log read. */
+        private @Nullable Oversized oversized;
 
         Watch(ReplicaHandle replica) {
             this.replica = replica;
@@ -108,6 +112,17 @@ final class LogServer {
             }
         }
 
+        private LogFetch.Batch read(LogFetch request) {
+            if (oversized != null && oversized.request.equals(request)) {
+                return oversized.response;
+            }
+            LogFetch.Batch batch = reader.read(replica, request.fromIndex(), request.maxBytes());
+            if (batch.nextIndex() == request.fromIndex() && batch.nextBytes() > 0) {
+                oversized = new Oversized(request, batch);
+            }
+            return batch;
+        }
+
         private void tryAnswer(PendingFetch fetch, boolean timedOut) {
             LogFetch request = fetch.request;
             try {
@@ -119,7 +134,7 @@ final class LogServer {
                     fetch.result.completeExceptionally(
                             new FlotillaException.Stopped(Outcome.NOT_APPLIED, replica.key() + " was restarted"));
                 } else if (timedOut || redirect || replica.machine().appliedIndex() >= request.fromIndex()) {
-                    fetch.result.complete(reader.read(replica, request.fromIndex()));
+                    fetch.result.complete(read(request));
                 }
             } catch (FlotillaException e) {
                 fetch.result.completeExceptionally(e);

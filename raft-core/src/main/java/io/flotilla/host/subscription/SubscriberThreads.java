@@ -9,13 +9,13 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The threads that call subscribers. Subscribers may block, so a supervisor adds a thread whenever the queue stops
- * moving. Threads start on demand, and exit when they have been idle for a minute. Thread safe: all state is guarded by
+ * The threads that call subscribers. Subscribers may block, so a supervisor adds a thread whenever a task waits
+ * too long. Threads start on demand, and exit when they have been idle for a minute. Thread safe: all state is guarded by
  * {@link #lock}.
  */
 final class SubscriberThreads {
     private static final int MAX_THREADS = 256;
-    /** A thread is added if no queued task has started for this long. */
+    /** A thread is added if a task stays queued between two checks, which are this far apart. */
     private static final long STALL_NS = 10_000_000L;
 
     private static final long KEEP_ALIVE_NS = 60_000_000_000L;
@@ -32,7 +32,9 @@ final class SubscriberThreads {
     /** When the supervisor checks the queue next; {@code Long.MAX_VALUE} for never. */
     private long checkAtNs = Long.MAX_VALUE;
 
-    private boolean movedSinceCheck;
+    /** The number of tasks that were queued at the last check, and still are. */
+    private int queuedSinceCheck;
+
     private int threadCount;
     private int nextThreadNumber;
     private boolean closed;
@@ -67,7 +69,7 @@ final class SubscriberThreads {
 
     private void scheduleCheck() {
         checkAtNs = queue.isEmpty() ? Long.MAX_VALUE : engine.clock().nanoTime() + STALL_NS;
-        movedSinceCheck = false;
+        queuedSinceCheck = queue.size();
     }
 
     private void addThread() {
@@ -104,7 +106,7 @@ final class SubscriberThreads {
         public int doWork() {
             synchronized (lock) {
                 if (engine.clock().nanoTime() >= checkAtNs) {
-                    if (!queue.isEmpty() && !movedSinceCheck && threadCount < MAX_THREADS) {
+                    if (queuedSinceCheck > 0 && threadCount < MAX_THREADS) {
                         addThread();
                     }
                     scheduleCheck();
@@ -163,7 +165,7 @@ final class SubscriberThreads {
                     exit();
                 }
             } else if (!queue.isEmpty()) {
-                movedSinceCheck = true;
+                queuedSinceCheck = Math.max(0, queuedSinceCheck - 1);
                 return queue.remove();
             } else if (closed) {
                 exit();

@@ -19,6 +19,7 @@ record SubscriptionContext(
         HostCalls hostCalls,
         FetchLoop loop,
         LogServer server,
+        FetchBudget budget,
         SubscriberThreads threads) {
     String hostId() {
         return engine.identity().hostId();
