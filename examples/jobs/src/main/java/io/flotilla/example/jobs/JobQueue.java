@@ -128,6 +128,7 @@ final class JobQueue extends TypedStateMachine<JobQueue.Change, String, JobQueue
     @Override
     public void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) throws IOException {
         var data = new DataInputStream(in);
+        List.copyOf(items.keySet()).forEach(this::remove);
         nowMs = data.readLong();
         for (int left = data.readInt(); left > 0; left--) {
             put(Job.read(data), data.readLong());

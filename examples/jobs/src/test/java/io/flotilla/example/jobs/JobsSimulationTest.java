@@ -50,4 +50,17 @@ class JobsSimulationTest {
         assertThat(stage.runUntil(call::isDone, 30_000)).isTrue();
         return call.join();
     }
+
+    @Test
+    void enqueueWakesAWaitingConsumer() {
+        stage.configure((hostId, config) -> config.resolver(tenant -> Jobs.QUEUES));
+        HOSTS.forEach(stage::start);
+        await(stage.host("h1").groups().create(TENANT, HOSTS, TIMEOUT));
+        var claim = new Jobs(stage.host("h2"), TENANT).claim(60_000, 3_600_000);
+        stage.runFor(10_000);
+
+        String payload = "x".repeat(65_535);
+        long id = await(jobs().enqueue(payload));
+        assertThat(await(claim)).contains(new Job(id, 1, payload));
+    }
 }

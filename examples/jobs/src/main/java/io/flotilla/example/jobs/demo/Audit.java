@@ -24,6 +24,8 @@ final class Audit {
 
     private final Set<String> acknowledged = new HashSet<>();
     private final Map<String, Delivery> latest = new HashMap<>();
+    private final Set<String> completed = new HashSet<>();
+    private long lostCompletions;
     private long appliedTwice;
     private long firedEarly;
     private long redelivered;
@@ -32,11 +34,17 @@ final class Audit {
         acknowledged.add(payload);
     }
 
+    synchronized void onCompleted(Job job) {
+        completed.add(job.payload());
+    }
+
     /** Records a claim. The claims of one tenant must not overlap. */
     synchronized void onDelivered(Job job, long requestedNs, long receivedNs) {
         Delivery previous = latest.put(job.payload(), new Delivery(job, requestedNs));
         if (previous != null && previous.job.id() != job.id()) {
             appliedTwice++;
+        } else if (completed.contains(job.payload())) {
+            lostCompletions++;
         } else if (previous != null) {
             redelivered++;
             firedEarly += receivedNs - previous.requestedNs < MIN_HIDDEN_NS ? 1 : 0;
@@ -47,6 +55,6 @@ final class Audit {
         long lost = acknowledged.stream()
                 .filter(payload -> !latest.containsKey(payload))
                 .count();
-        return new Counts(acknowledged.size(), lost, appliedTwice, firedEarly, redelivered);
+        return new Counts(acknowledged.size(), lost + lostCompletions, appliedTwice, firedEarly, redelivered);
     }
 }

@@ -138,6 +138,7 @@ public final class JobsDemo {
                 audit.onDelivered(job, requestedNs, System.nanoTime());
                 if (job.deliveries() > 1 || job.id() % 5 != 0) {
                     call("complete", tenant, job.id());
+                    audit.onCompleted(job);
                 }
             }
         }

@@ -19,4 +19,16 @@ class AuditTest {
         assertThat(audit.counts()).isEqualTo(new Audit.Counts(3, 1, 1, 1, 1));
         assertThat(audit.counts().passed()).isFalse();
     }
+
+    @Test
+    void deliveryOfACompletedJobCountsAsALostWrite() {
+        Audit audit = new Audit();
+        Job job = new Job(1, 1, "done");
+        audit.onEnqueued(job.payload());
+        audit.onDelivered(job, 0, 1);
+        audit.onCompleted(job);
+        audit.onDelivered(new Job(1, 2, "done"), 2, Long.MAX_VALUE);
+
+        assertThat(audit.counts().lost()).isOne();
+    }
 }
