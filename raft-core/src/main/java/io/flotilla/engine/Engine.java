@@ -43,11 +43,13 @@ import io.flotilla.spi.TransportException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,6 +58,8 @@ import org.slf4j.LoggerFactory;
 /** Creates and connects a host's step workers, log writer, log reader, apply workers and transport. Thread safe. */
 public final class Engine {
     private static final Logger LOG = LoggerFactory.getLogger(Engine.class);
+
+    private final Map<String, String> deadAgents = new ConcurrentSkipListMap<>();
 
     /** See {@link #remoteLimit()}. */
     private static final long MAX_REMOTE_BYTES = 64 << 20;
@@ -210,7 +214,17 @@ public final class Engine {
 
     /** Starts an agent that the engine does not depend on. Its failure is only logged. */
     public AgentRunner.Running startAgent(EngineAgent agent) {
-        return threads.start(agent, (dead, cause) -> LOG.error("agent {} died", dead.roleName(), cause));
+        return threads.start(agent, (dead, cause) -> {
+            LOG.error("agent {} died", dead.roleName(), cause);
+            deadAgents.put(dead.roleName(), cause.toString());
+        });
+    }
+
+    /** Describes each agent from {@link #startAgent} that has died. The replicas continue without it. */
+    public List<String> describeDeadAgents() {
+        return deadAgents.entrySet().stream()
+                .map(dead -> "the " + dead.getKey() + " thread died (" + dead.getValue() + "); restart this host")
+                .toList();
     }
 
     /** Disables the whole host, because the host needs every one of its agents. */

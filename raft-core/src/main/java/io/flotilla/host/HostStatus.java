@@ -101,6 +101,7 @@ public final class HostStatus {
         lines.addAll(placementProblems.get());
         lines.addAll(engine.refusedHosts().messages());
         lines.addAll(engine.describeStuckCalls());
+        lines.addAll(engine.describeDeadAgents());
         new TreeMap<>(transport.connections()).forEach((host, connection) -> {
             if (!connection.connected()) {
                 lines.add("host " + host + " is not connected: " + connection.lastProblem());

@@ -41,6 +41,7 @@ final class Alarms {
     Runnable beforeFailure = () -> {};
 
     boolean keepsDeadlines;
+    boolean startsTimeAutomatically = true;
     /** Whether snapshots omit the time, as those of a version without timers do. */
     boolean savesNoTime;
 
@@ -107,6 +108,11 @@ final class Alarms {
         @Override
         public long nextDeadlineMs() {
             return deadlines.isEmpty() ? NO_DEADLINE : deadlines.element();
+        }
+
+        @Override
+        public boolean startsTimeAutomatically() {
+            return startsTimeAutomatically;
         }
 
         @Override

@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.host.ScriptedPeer;
@@ -13,6 +14,7 @@ import io.flotilla.model.CorruptBlockException;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
 import io.flotilla.model.EntryKind;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.spi.TransportException;
 import java.util.List;
@@ -115,6 +117,33 @@ class TimerTest {
 
         alarms.keepsDeadlines = false;
         fleet.until(() -> !fleet.host(1).status().contains("onTimer must remove"));
+    }
+
+    @Test
+    void timeCanStartOnRequest() throws TransportException {
+        alarms.startsTimeAutomatically = false;
+        IntStream.rangeClosed(1, 3).forEach(fleet::restart);
+        fleet.stage.runFor(5_000);
+        assertThat(fleet.await(alarms.client(1, 1).propose(Alarms.NO_TIMER, TIMEOUT))
+                        .result())
+                .isZero();
+
+        var unused = new ScriptedPeer(fleet.stage, "h5");
+        fleet.await(fleet.host(1).groups().setMember(1, "h5", MemberSpec.learner(""), TIMEOUT));
+        CompletableFuture<?> refused = fleet.host(4).groups().enableTime(1, TIMEOUT);
+        fleet.until(refused::isDone);
+        assertThatThrownBy(refused::join)
+                .hasMessageContaining("h5")
+                .hasCauseInstanceOf(FlotillaException.Unsupported.class);
+        assertThat(fleet.host(1).calls().lacksFeature("h5", GroupFeatures.TIME)).isTrue();
+        assertThat(fleet.host(1).calls().lacksFeature("h2", GroupFeatures.TIME)).isFalse();
+
+        fleet.await(fleet.host(1).removeMember(1, "h5", TIMEOUT));
+        fleet.await(fleet.host(4).groups().enableTime(1, TIMEOUT));
+        fleet.stage.runFor(1_000);
+        assertThat(fleet.await(alarms.client(1, 1).propose(Alarms.NO_TIMER, TIMEOUT))
+                        .result())
+                .isGreaterThanOrEqualTo(1_000);
     }
 
     @Test

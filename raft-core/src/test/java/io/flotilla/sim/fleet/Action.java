@@ -17,6 +17,7 @@ enum Action {
     TRANSFER,
     SET_LEASE,
     SET_COMPRESSION,
+    ENABLE_TIME,
     CHECK_CONSISTENCY,
     SNAPSHOT,
     DRAIN,

@@ -59,6 +59,7 @@ class FleetSimulationTest {
                 "result unavailable",
                 "session evicted",
                 "setCompression succeeded",
+                "enableTime succeeded",
                 "setLease succeeded",
                 "single fault STALLED_DISK",
                 "slow restore",

@@ -129,6 +129,7 @@ final class Generator {
                         group,
                         () -> groups.setLease(
                                 group, cluster.settings.electionMs() * cluster.numbers.pick(0, 0, 1, 4, 8)));
+            case ENABLE_TIME -> interrupted(group, () -> groups.enableTime(group));
             case SET_COMPRESSION -> interrupted(group, () -> groups.setCompression(group));
             case CHECK_CONSISTENCY -> interrupted(group, () -> groups.checkConsistency(group));
             case SNAPSHOT -> groups.snapshot(group);

@@ -6,6 +6,7 @@ import io.flotilla.InitialData;
 import io.flotilla.SnapshotInfo;
 import io.flotilla.StoppedHost;
 import io.flotilla.model.Compression;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
@@ -275,6 +276,20 @@ final class GroupOperations {
                 "setCompression of " + group + " to " + compression,
                 TIMEOUT_MS,
                 (node, timeout) -> node.groups().setCompression(group.id, compression, timeout));
+    }
+
+    void enableTime(GroupModel group) {
+        calls.<MembershipEntry>operate(
+                anyHost(),
+                "enableTime of " + group,
+                2 * TIMEOUT_MS,
+                (node, timeout) -> node.groups()
+                        .enableTime(group.id, timeout.dividedBy(2))
+                        .thenCompose(enabled -> node.membership(group.id, timeout.dividedBy(2))),
+                entry -> cluster.require(
+                        entry.membership().features().supports(GroupFeatures.TIME),
+                        Invariant.GROUP_TIME,
+                        () -> group + " has no group time after enableTime: " + entry));
     }
 
     void checkConsistency(GroupModel group) {

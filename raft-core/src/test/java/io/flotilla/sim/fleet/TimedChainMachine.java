@@ -26,6 +26,11 @@ final class TimedChainMachine extends ChainMachine implements TimedStateMachine,
     }
 
     @Override
+    public boolean startsTimeAutomatically() {
+        return group.id % 2 == 0;
+    }
+
+    @Override
     public void onTimer(Command timer) {
         cluster.reach(state.deadlineMs() <= timer.timeMs() ? "timer fired" : "time recorded");
         apply(-timer.index(), timer);
