@@ -1,6 +1,7 @@
 package io.flotilla.example.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.example.kv.client.KvClient;
 import io.flotilla.example.kv.client.KvLock;
@@ -9,6 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -22,13 +25,13 @@ class LockTest extends NodesTestBase {
     }
 
     @Test
-    void isRenewedAndHandedOverWithAHigherToken() throws InterruptedException {
+    void isRenewedAndHandedOverWithAHigherToken() {
         try (KvClient client = nodes.client(1)) {
             KvLock first = client.campaign("e", "web 1", TTL).join();
             client.campaign("e", "cancelled", TTL).cancel(false);
             CompletableFuture<KvLock> second = client.campaign("e", "web 2", TTL);
-            Thread.sleep(TTL.toMillis() + 500);
-            assertThat(second).isNotDone();
+            assertThatThrownBy(() -> second.get(TTL.toMillis() + 500, TimeUnit.MILLISECONDS))
+                    .isInstanceOf(TimeoutException.class);
             assertThat(first.isHeld()).isTrue();
             assertThat(client.leader("e").join()).contains("web 1");
             first.close();
