@@ -5,6 +5,7 @@ import static io.flotilla.model.EntryBlock.HEADER_LENGTH;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.function.Consumer;
 import net.jpountz.lz4.LZ4Exception;
 import net.jpountz.lz4.LZ4Factory;
 
@@ -21,6 +22,11 @@ final class Lz4Blocks {
     private Lz4Blocks() {}
 
     static EntryBlock compress(EntryBlock block, long groupUid) {
+        return compress(block, groupUid, bytes -> {});
+    }
+
+    /** @param beforeChecksum lets a test damage the compressed bytes */
+    static EntryBlock compress(EntryBlock block, long groupUid, Consumer<byte[]> beforeChecksum) {
         int size = block.length() - HEADER_LENGTH;
         if (size < MIN_ENTRIES_BYTES || size > MAX_ENTRIES_BYTES) {
             return block;
@@ -32,7 +38,28 @@ final class Lz4Blocks {
             return block;
         }
         bytes[HEADER_LENGTH] = block.kind();
-        return withHeader(block, Arrays.copyOf(bytes, DATA_OFFSET + stored), CODEC, groupUid);
+        beforeChecksum.accept(bytes);
+        EntryBlock compressed = withHeader(block, Arrays.copyOf(bytes, DATA_OFFSET + stored), CODEC, groupUid);
+        return decompressesTo(compressed, block, bytes) ? compressed : block;
+    }
+
+    /** Followers verify only the checksum, so damage from before it was computed would commit and stop every replica. */
+    private static boolean decompressesTo(EntryBlock compressed, EntryBlock plain, byte[] scratch) {
+        try {
+            int size = LZ4.safeDecompressor()
+                    .decompress(compressed.bytes(), DATA_OFFSET, compressed.length() - DATA_OFFSET, scratch, 0);
+            return compressed.kind() == plain.kind()
+                    && compressed.uncompressedLength() == plain.length()
+                    && Arrays.equals(
+                            scratch,
+                            0,
+                            size,
+                            plain.bytes(),
+                            plain.offset() + HEADER_LENGTH,
+                            plain.offset() + plain.length());
+        } catch (LZ4Exception | IndexOutOfBoundsException e) {
+            return false;
+        }
     }
 
     static EntryBlock decompress(EntryBlock block) {

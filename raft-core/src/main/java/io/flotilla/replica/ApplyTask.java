@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.HostMetrics;
 import io.flotilla.ProposalResult;
 import io.flotilla.codec.StoredRecord;
+import io.flotilla.model.CorruptBlockException;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
@@ -124,7 +125,21 @@ public final class ApplyTask implements ReplicaMachine.Results {
         return syncProblem;
     }
 
-    /** Why the state machine failed; null if it did not. */
+    /** Whether the task failed because a block could not be decompressed. */
+    boolean foundCorruptBlock() {
+        return failure instanceof CorruptBlockException;
+    }
+
+    /** The quarantine reason for a task that has failed. */
+    String describeFailure() {
+        String where = leaderEvent != null ? "in " + leaderEvent : "at or after index " + low;
+        return failure instanceof CorruptBlockException corrupt
+                ? "the log is corrupt " + where + ": " + corrupt.getMessage()
+                        + "; remove this member and add it again, or restore a backup if all replicas report this"
+                : "state machine failed " + where + ": " + failure;
+    }
+
+    /** Why the task failed; null if it did not. */
     @Nullable
     Throwable failure() {
         return failure;

@@ -374,10 +374,11 @@ final class PendingRequests {
         }
         Throwable cause = task.failure();
         if (cause != null) {
+            String reason = task.foundCorruptBlock() ? task.describeFailure() : "the state machine failed";
             for (int i = 0; i < task.batches.size(); i++) {
-                failAppended(task.batches.get(i), unavailable("the state machine failed", cause));
+                failAppended(task.batches.get(i), unavailable(reason, cause));
             }
-            task.lookups.forEach(lookup -> abandon(lookup, unavailable("the state machine failed", null)));
+            task.lookups.forEach(lookup -> abandon(lookup, unavailable(reason, null)));
         }
     }
 

@@ -238,9 +238,9 @@ public final class Replica extends Scheduled {
         requests().onApplied(task, nowNs);
         Throwable cause = task.failure();
         if (cause != null) {
-            String where = task.leaderEvent != null ? "in " + task.leaderEvent : "at or after index " + task.low;
+            String reason = task.describeFailure();
             feed.onFailed(task);
-            fail("state machine failed " + where + ": " + cause, cause);
+            fail(reason, cause);
             stopLeadingIfDisabled();
             return;
         }

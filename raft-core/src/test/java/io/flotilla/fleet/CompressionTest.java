@@ -148,6 +148,14 @@ class CompressionTest {
     /** Restarts h1 as the leader. Each later read of its log returns a corrupt block that starts one entry early. */
     private void damageReadsOfLeader() {
         AtomicBoolean damaged = new AtomicBoolean();
+        restartWithDamagedReads(damaged, 1);
+        fleet.count(1);
+        fleet.await(fleet.host(1).transferLeadership(1, 1, TIMEOUT));
+        fleet.count(1);
+        damaged.set(true);
+    }
+
+    private void restartWithDamagedReads(AtomicBoolean damaged, int entriesEarly) {
         fleet.stage.wrapStores((host, factory) -> directory -> {
             LogDb store = factory.open(directory);
             InvocationHandler handler = (proxy, method, arguments) -> {
@@ -157,17 +165,23 @@ class CompressionTest {
                         && method.getName().equals("read")
                         && result instanceof List<?> blocks
                         && blocks.get(0) instanceof EntryBlock first) {
-                    return List.of(DamagedBlocks.compressed(first.firstIndex() - 1, first.term()));
+                    return List.of(DamagedBlocks.compressed(first.firstIndex() - entriesEarly, first.term()));
                 }
                 return result;
             };
             return (LogDb) Proxy.newProxyInstance(LogDb.class.getClassLoader(), new Class<?>[] {LogDb.class}, handler);
         });
         fleet.restart(1);
-        fleet.count(1);
-        fleet.await(fleet.host(1).transferLeadership(1, 1, TIMEOUT));
-        fleet.count(1);
-        damaged.set(true);
+    }
+
+    @Test
+    void applyingACorruptBlockReportsTheLogAndTheRemedy() {
+        fleet.write(1);
+        restartWithDamagedReads(new AtomicBoolean(true), 0);
+        fleet.stage.runFor(5_000);
+        assertThat(fleet.host(1).health().toString())
+                .contains("the log is corrupt", "add it again")
+                .doesNotContain("state machine failed");
     }
 
     @Test
