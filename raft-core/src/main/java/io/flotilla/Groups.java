@@ -62,7 +62,10 @@ public interface Groups {
      *
      * <p><b>All callers of one id must name the same hosts</b>, in any order, even after the members have changed.
      * Without the registry, concurrent calls with different hosts can create two groups with the same id. So can a
-     * repeated call after all of these hosts were wiped, while the current members are unreachable.
+     * repeated call after all of these hosts were wiped, if this host has no address of a host that has met their old disks.
+     *
+     * <p>Before it starts a new group, this host asks all its peers whether the id is in use. It waits for a peer that is
+     * down, unless that peer has met the current disk of each named host and no earlier one.
      *
      * @param hostIds 1 to 63 different hosts
      * @return fails with {@link FlotillaException.InvalidRequest} if the group was created on other hosts or the registry
@@ -110,8 +113,12 @@ public interface Groups {
      * the same initial members on each initial member's host. The new group has no sessions and no lease. Blocks; the
      * import is durable once {@link #ready} completes.
      *
+     * <p>With the group registry, name only this host; placement adds the other replicas. The call first records the id
+     * in the metadata group. If it fails after that, repeat it with the same file, or call {@link #forceDestroy}.
+     *
      * @throws FlotillaException.BadSnapshot if the file is damaged, or comes from another kind of state machine
-     * @throws FlotillaException.InvalidRequest if this host has or had a replica of that group
+     * @throws FlotillaException.InvalidRequest if this host has or had a replica of that group, or the registry has
+     *     another group with that id
      */
     void importSnapshot(GroupConfig founding, Path file, StateMachineFactory factory);
 
@@ -136,6 +143,20 @@ public interface Groups {
      * @return fails with {@link FlotillaException.Unsupported} if a member runs an older release
      */
     CompletableFuture<@Nullable Void> destroy(long groupId, Duration timeout);
+
+    /**
+     * Destroys a group that has permanently lost its quorum. Needs the group registry, and only the metadata group's
+     * quorum. Completes when the registry has recorded the decision. Idempotent.
+     *
+     * <p>Remaining replicas delete their data once placement reaches their hosts. <b>Until then, a quorum of them can
+     * still acknowledge writes</b>, so use {@link #destroy} for a group that is only unreachable.
+     *
+     * @return fails with {@link FlotillaException.UnknownGroup} if the group is absent, and with {@link
+     *     FlotillaException.InvalidRequest} if the registry is off
+     */
+    default CompletableFuture<@Nullable Void> forceDestroy(long groupId, Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
 
     /**
      * Sets the leader lease for {@link Reads#withLease}. The setting is replicated. Voters hold no election for this
@@ -178,6 +199,9 @@ public interface Groups {
      *
      * <p>A replica that was removed from its group can rejoin with {@link GroupConfig#joining}, without being stopped
      * first. Starting an initial member does nothing if the host's resolver has already started the group's replica.
+     *
+     * <p>The group registry forbids bootstrapping. Before a host with placement but no configuration bootstraps a group
+     * that omits one of its peers, it asks them for up to 2 s whether the registry is on.
      *
      * @throws FlotillaException.InvalidRequest if the replica is already running or still stopping, or if {@code group}
      *     conflicts with the stored configuration; the message then gives both values

@@ -25,8 +25,11 @@ public final class GroupCallServer {
     private static final long REPLY_MARGIN_NS = 100_000_000L;
 
     private final RequestIntake requests;
+    /** Without placement, the id of the metadata group is an ordinary id. */
+    private final boolean hasPlacement;
 
-    public GroupCallServer(RequestIntake requests) {
+    public GroupCallServer(RequestIntake requests, boolean hasPlacement) {
+        this.hasPlacement = hasPlacement;
         this.requests = requests;
     }
 
@@ -83,6 +86,9 @@ public final class GroupCallServer {
             int maxValue = use.feature() == GroupFeatures.COMPRESSION ? 1 : GroupFeatures.MAX_LEASE_MS;
             if (Long.bitCount(use.feature()) != 1 || use.leaseMs() < 0 || use.leaseMs() > maxValue) {
                 throw new FlotillaException.InvalidRequest("malformed call: " + use + " is out of range");
+            }
+            if (hasPlacement && use.feature() == GroupFeatures.DESTROY) {
+                GroupCreator.requireApplicationGroup(groupId);
             }
             return requests.submit(new FeatureRequest(groupId, use, timeoutNs));
         }

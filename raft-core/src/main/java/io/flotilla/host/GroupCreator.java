@@ -24,7 +24,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Starts the initial members of a group through the {@link BootstrapService} of their hosts. Thread safe. */
 public record GroupCreator(
-        Engine engine, RequestIntake requests, ReplicaLifecycle lifecycle, GroupCalls calls, HostCalls hostCalls) {
+        Engine engine,
+        RequestIntake requests,
+        ReplicaLifecycle lifecycle,
+        GroupCalls calls,
+        HostCalls hostCalls,
+        BootstrapGuard guard) {
     /** One host's answer. If the request failed, {@code status} is null and {@code failure} gives the reason. */
     public record Answer(String hostId, @Nullable Status status, String failure) {}
 
@@ -93,11 +98,18 @@ public record GroupCreator(
         return calls.findLeader(groupId, deadline.step())
                 .handle((leader, cause) -> Optional.ofNullable(cause).map(Futures::toFlotillaException))
                 .thenCompose(lookupFailure -> probe(groupId, uidOf(groupId, members), hosts, deadline)
-                        .thenApply(answers -> needsStart(groupId, hosts, lookupFailure.orElse(null), answers)))
-                .thenCompose(needed -> needed
-                        ? start(groupId, members, deadline)
-                                .thenCompose(answers -> awaitLeader(groupId, answers, deadline))
-                        : CompletableFuture.<@Nullable Void>completedFuture(null));
+                        .thenCompose(answers -> needsStart(groupId, hosts, lookupFailure.orElse(null), answers)
+                                ? checkAndStart(groupId, members, answers, deadline)
+                                : CompletableFuture.<@Nullable Void>completedFuture(null)));
+    }
+
+    private CompletableFuture<@Nullable Void> checkAndStart(
+            long groupId, Membership members, Answers probed, Deadline deadline) {
+        CompletableFuture<@Nullable Void> checked = probed.count(Status.NONE) == probed.all.size()
+                ? guard.requireUnused(groupId, members.voters().values(), deadline)
+                : CompletableFuture.<@Nullable Void>completedFuture(null);
+        return checked.thenCompose(nothing -> start(groupId, members, deadline))
+                .thenCompose(started -> awaitLeader(groupId, started, deadline));
     }
 
     /** Returns false if the requested group already has a leader. Throws if starting it now could duplicate a group. */

@@ -16,4 +16,12 @@ public interface GroupRegistry {
 
     /** Destroys a group, and records that if the registry is on. */
     CompletableFuture<@Nullable Void> destroy(long groupId, Duration timeout);
+
+    CompletableFuture<@Nullable Void> forceDestroy(long groupId, Duration timeout);
+
+    /** Whether the registry is on. A host without a configuration asks its peers, for at most {@code timeout}. */
+    CompletableFuture<Boolean> isEnabled(Duration timeout);
+
+    /** Records a group that is about to be imported. Fails if its id belongs to a group with another uid. */
+    CompletableFuture<@Nullable Void> recordImport(long groupId, long groupUid, Duration timeout);
 }

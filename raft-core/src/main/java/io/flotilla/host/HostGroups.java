@@ -49,6 +49,7 @@ public final class HostGroups implements Groups {
     private final InactiveMembers inactiveMembers;
     private final ConsistencyChecks checks;
     private final GroupCreator creator;
+    private final ManualStarts starts;
     /** Returns null on a host without placement. */
     private final Supplier<@Nullable GroupRegistry> registry;
 
@@ -65,6 +66,7 @@ public final class HostGroups implements Groups {
             Supplier<@Nullable GroupRegistry> registry) {
         this.creator = creator;
         this.registry = registry;
+        this.starts = new ManualStarts(engine, lifecycle, registry);
         this.engine = engine;
         this.requests = requests;
         this.checks = checks;
@@ -155,7 +157,8 @@ public final class HostGroups implements Groups {
             throw new FlotillaException.InvalidRequest("an import needs the initial members of group "
                     + founding.groupId() + "; use GroupConfig.founding");
         }
-        lifecycle.start(founding, Objects.requireNonNull(factory, "factory"), Objects.requireNonNull(file, "file"));
+        starts.importSnapshot(
+                founding, Objects.requireNonNull(file, "file"), Objects.requireNonNull(factory, "factory"));
     }
 
     @Override
@@ -169,6 +172,11 @@ public final class HostGroups implements Groups {
         return found == null
                 ? commitDestruction(groupId, timeout)
                 : catchIntoFuture(() -> found.destroy(groupId, timeout));
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> forceDestroy(long groupId, Duration timeout) {
+        return catchIntoFuture(() -> requireRegistry().forceDestroy(groupId, timeout));
     }
 
     /** Destroys a group through its own log. */
@@ -224,7 +232,7 @@ public final class HostGroups implements Groups {
         Objects.requireNonNull(group, "group");
         Objects.requireNonNull(factory, "factory");
         EngineThreads.requireNonEngineThread("startReplica");
-        lifecycle.start(group, factory);
+        starts.start(group, factory);
     }
 
     @Override

@@ -34,7 +34,9 @@ public final class OfflineImport {
 
     public SnapshotInfo importSnapshot(GroupConfig founding, Path file) {
         return bootstrap(
-                founding, storage -> SnapshotImport.copy(file, storage, host.config.deployment(), founding, false));
+                founding,
+                storage -> SnapshotImport.copy(
+                        file, storage, host.config.deployment(), founding, founding.foundingMembership(), false));
     }
 
     public SnapshotInfo importState(GroupConfig founding, InitialData data) {
@@ -55,7 +57,8 @@ public final class OfflineImport {
                     },
                     storage,
                     host.config.deployment(),
-                    founding);
+                    founding,
+                    founding.foundingMembership());
         });
     }
 

@@ -78,14 +78,7 @@ public final class ReplicaLifecycle {
 
     /** Starts a replica, or waits for an invitation to join. Blocks while the state machine opens. */
     public void start(GroupConfig group, StateMachineFactory factory) {
-        start(group, factory, null);
-    }
-
-    /**
-     * As {@link #start(GroupConfig, StateMachineFactory)}; a new group starts from {@code imported} if a file is given.
-     */
-    void start(GroupConfig group, StateMachineFactory factory, @Nullable Path imported) {
-        start(group, factory, imported, null);
+        start(group, factory, null, null);
     }
 
     /** Starts an initial member. {@code registered} is the initial membership from the registry, which names the stores. */
@@ -98,15 +91,24 @@ public final class ReplicaLifecycle {
         registryEnabled = true;
     }
 
+    boolean isRegistryEnabled() {
+        return registryEnabled;
+    }
+
     void requireBootstrapAllowed(long groupId) {
         if (registryEnabled && groupId != Placement.METADATA_GROUP) {
-            throw new FlotillaException.InvalidRequest(
-                    "group " + groupId
-                            + " cannot be bootstrapped with chosen members, because the group registry is on; use Groups.create(groupId, timeout)");
+            throw registryEnabledError(groupId);
         }
     }
 
-    private void start(
+    static FlotillaException registryEnabledError(long groupId) {
+        return new FlotillaException.InvalidRequest(
+                "group " + groupId
+                        + " cannot be bootstrapped with chosen members, because the group registry is on; use Groups.create(groupId, timeout)");
+    }
+
+    /** As the other start methods; a new group starts from {@code imported} if a file is given. */
+    void start(
             GroupConfig group, StateMachineFactory factory, @Nullable Path imported, @Nullable Membership registered) {
         long groupId = group.groupId();
         requireOpen();
@@ -147,7 +149,7 @@ public final class ReplicaLifecycle {
                     slot,
                     registered == null
                             ? starter.prepare(group, factory, imported, stop)
-                            : starter.prepareRegistered(group, registered, factory, stop));
+                            : starter.prepareRegistered(group, registered, factory, imported, stop));
         } catch (RuntimeException | Error e) {
             synchronized (lock) {
                 if (slot.state() != State.STOPPING) {
@@ -264,6 +266,10 @@ public final class ReplicaLifecycle {
         synchronized (lock) {
             return !slots.containsKey(groupId) && catalog.get(groupId) == null;
         }
+    }
+
+    boolean hasReplicaOrTombstone(long groupId) {
+        return catalog.uidOf(groupId) != 0;
     }
 
     /** Whether this host has or had a replica of the group. */

@@ -119,7 +119,7 @@ public final class ReplicaStarter {
                             GroupUid.of(config.deployment(), group.groupId(), group.foundingMembership()),
                             factory,
                             stop)
-                    : bootstrapFrom(imported, group, factory, stop);
+                    : bootstrapFrom(imported, group, group.foundingMembership(), factory, stop);
         } else if (imported == null) {
             prepared = restart(entry, group, entry.isWitness() ? WitnessMachine.FACTORY : factory, stop);
         } else {
@@ -135,14 +135,21 @@ public final class ReplicaStarter {
     }
 
     /** Prepares an initial member of a group that the registry has assigned to this store. */
-    Prepared prepareRegistered(GroupConfig group, Membership members, StateMachineFactory factory, StopSignal stop) {
+    Prepared prepareRegistered(
+            GroupConfig group,
+            Membership members,
+            StateMachineFactory factory,
+            @Nullable Path imported,
+            StopSignal stop) {
         if (catalog.get(group.groupId()) != null) {
             throw new FlotillaException.InvalidRequest(
                     "group " + group.groupId() + " already has a replica on this host");
         }
         requireInitialMember(group);
         engine.onJoined();
-        return bootstrap(group, members, GroupUid.of(config.deployment(), group.groupId(), members), factory, stop);
+        return imported != null
+                ? bootstrapFrom(imported, group, members, factory, stop)
+                : bootstrap(group, members, GroupUid.of(config.deployment(), group.groupId(), members), factory, stop);
     }
 
     /** Whether the replica is an initial member whose store the other initial members must accept. */
@@ -150,17 +157,16 @@ public final class ReplicaStarter {
         return !ReplicaCatalog.hasJoined(record) && !ReplicaCatalog.isFromRegistry(record);
     }
 
-    private Prepared bootstrapFrom(Path file, GroupConfig group, StateMachineFactory factory, StopSignal stop) {
-        SnapshotImport imported = SnapshotImport.copy(file, engine.snapshots(), config.deployment(), group, true);
+    private Prepared bootstrapFrom(
+            Path file, GroupConfig group, Membership members, StateMachineFactory factory, StopSignal stop) {
+        SnapshotImport imported =
+                SnapshotImport.copy(file, engine.snapshots(), config.deployment(), group, members, true);
         SnapshotRecord snapshot = imported.snapshot();
         ReplicaCatalog.Entry entry = new ReplicaCatalog.Entry(imported.group());
         entry.snapshot = snapshot;
         ReplicaMachine machine;
         try {
-            if (entry.group.kindCode() != factory.kind().code()) {
-                throw new FlotillaException.BadSnapshot(
-                        file + " is not a snapshot of a state machine of kind " + factory.kind(), null);
-            }
+            SnapshotImport.requireKind(file, entry.group.kindCode(), factory.kind());
             machine = machines.open(entry.key(), factory, snapshot, stop);
         } catch (FlotillaException e) {
             try {

@@ -18,6 +18,7 @@ import io.flotilla.snapshot.SnapshotWriter;
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.SnapshotStorage.NewFile;
 import io.flotilla.spi.SnapshotStorage.StoredFile;
+import io.flotilla.statemachine.StateMachineKind;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -33,12 +34,18 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot) {
     /**
      * Copies {@code file} into {@code storage}, where it is durable when this returns. Blocks.
      *
-     * @param founding the new group's configuration, with its initial members
+     * @param founding the new group's configuration
+     * @param members its initial members
      * @throws FlotillaException.BadSnapshot if the file is not a whole snapshot of that group
      * @throws FlotillaException.SnapshotFailed if it cannot be written
      */
     public static SnapshotImport copy(
-            Path file, SnapshotStorage storage, String deployment, GroupConfig founding, boolean anyGroup) {
+            Path file,
+            SnapshotStorage storage,
+            String deployment,
+            GroupConfig founding,
+            Membership members,
+            boolean anyGroup) {
         try (StoredFile source = FileSnapshotStorage.openFile(file)) {
             SnapshotReader reader = new SnapshotReader(source);
             reader.verify();
@@ -48,10 +55,37 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot) {
                         file + " is a snapshot of group " + header.groupId() + ", not of group " + founding.groupId(),
                         null);
             }
-            return write(header, writer -> writer.finishAs(reader), storage, deployment, founding);
+            return write(header, writer -> writer.finishAs(reader), storage, deployment, founding, members);
         } catch (IOException e) {
-            throw new FlotillaException.BadSnapshot(file + " cannot be imported: " + e.getMessage(), e);
+            throw unreadableError(file, e);
         }
+    }
+
+    /** Verifies {@code file}, and returns the uid of the group that its import would start. Blocks. */
+    static long uidOf(Path file, StateMachineKind kind, String deployment, long groupId, Membership members) {
+        try (StoredFile source = FileSnapshotStorage.openFile(file)) {
+            SnapshotReader reader = new SnapshotReader(source);
+            reader.verify();
+            requireKind(file, reader.header().kindCode(), kind);
+            return uidOf(reader.header(), deployment, groupId, members);
+        } catch (IOException e) {
+            throw unreadableError(file, e);
+        }
+    }
+
+    private static long uidOf(SnapshotHeader was, String deployment, long groupId, Membership members) {
+        return GroupUid.ofImport(GroupUid.of(deployment, groupId, members), was.groupUid(), was.index(), was.term());
+    }
+
+    static void requireKind(Path file, int kindCode, StateMachineKind expected) {
+        if (kindCode != expected.code()) {
+            throw new FlotillaException.BadSnapshot(
+                    file + " is not a snapshot of a state machine of kind " + expected, null);
+        }
+    }
+
+    private static FlotillaException unreadableError(Path file, IOException cause) {
+        return new FlotillaException.BadSnapshot(file + " cannot be imported: " + cause.getMessage(), cause);
     }
 
     /** Writes the rest of a snapshot file, and returns its length. */
@@ -61,11 +95,14 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot) {
 
     /** Writes the first snapshot of a new group, at the index and term of {@code was}. */
     public static SnapshotImport write(
-            SnapshotHeader was, Body body, SnapshotStorage storage, String deployment, GroupConfig founding) {
-        Membership members = founding.foundingMembership();
+            SnapshotHeader was,
+            Body body,
+            SnapshotStorage storage,
+            String deployment,
+            GroupConfig founding,
+            Membership members) {
         long groupId = founding.groupId();
-        long groupUid =
-                GroupUid.ofImport(GroupUid.of(deployment, groupId, members), was.groupUid(), was.index(), was.term());
+        long groupUid = uidOf(was, deployment, groupId, members);
         SnapshotHeader header = new SnapshotHeader(
                 groupId,
                 groupUid,

@@ -11,12 +11,24 @@ import io.flotilla.model.MemberSpec;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Group creation without the registry. */
 class CreateOnHostsTest {
     private static final List<String> HOSTS = List.of("h1", "h2", "h3");
     private final Fleet fleet = new Fleet(IN_MEMORY);
+
+    /** A host that has met the others may be down. */
+    @BeforeEach
+    void startFifthHostOnce() {
+        fleet.start(5);
+        fleet.stage.runFor(2_000);
+        fleet.crash(5);
+        fleet.stage.runFor(2_000);
+    }
 
     private CompletableFuture<?> create(int caller, List<String> hosts) {
         return fleet.host(caller).groups().create(1, hosts, TIMEOUT);
@@ -67,5 +79,25 @@ class CreateOnHostsTest {
         assertThat(fleet.host(1).groups().recorded()).isEmpty();
         assertThatThrownBy(() -> fleet.await(fleet.host(1).groups().create(1, TIMEOUT)))
                 .hasMessageContaining("needs placement");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void groupThatMovedAwayFromWipedHostsIsNotCreatedAgain(boolean hostIsDown) {
+        fleet.start(5);
+        fleet.await(create(4, HOSTS));
+        fleet.write(4);
+        fleet.await(fleet.host(2).reconfigure(1, Map.of("h4", MemberSpec.voter("")), TIMEOUT));
+        fleet.await(fleet.host(4).stopReplica(1));
+        if (hostIsDown) {
+            fleet.crash(4);
+            fleet.crash(5);
+        }
+        HOSTS.forEach(fleet.stage::crash);
+        HOSTS.forEach(fleet.stage::wipe);
+        List.of(1, 2, 3).forEach(fleet::start);
+
+        assertThatThrownBy(() -> fleet.await(create(1, HOSTS))).hasMessageContainingAll("h4", "a group with this id");
+        assertThat(fleet.host(1).groups().recorded()).isEmpty();
     }
 }

@@ -11,23 +11,33 @@ import io.flotilla.GroupState;
 import io.flotilla.Groups;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The metadata group is on h1 to h3. */
 class GroupRegistryTest {
-    private final Fleet fleet = new Fleet(IN_MEMORY, (host, config) -> config.placement(true));
+    private boolean joining;
+    private final Fleet fleet = new Fleet(IN_MEMORY, (host, config) -> {
+        config.placement(true);
+        if (joining) {
+            config.joining(true);
+        }
+    });
 
     @BeforeEach
     void bootstrap() {
@@ -230,5 +240,208 @@ class GroupRegistryTest {
         enable(config(3));
 
         assertThat(state(1)).isEqualTo(GroupState.ACTIVE);
+    }
+
+    /** Unlike {@link Fleet#wipe}, returns before the host has met its peers. */
+    private void startWiped(int host) {
+        fleet.crash(host);
+        fleet.stage.wipe("h" + host);
+        fleet.start(host);
+    }
+
+    private void createGroupOneOn(String... hosts) {
+        enableWithGroupOneOn(hosts);
+        fleet.await(groups(1).create(1, TIMEOUT));
+        fleet.write(1);
+    }
+
+    private static GroupConfig alone(long group, int host) {
+        return GroupConfig.founding(group, 1, Map.of(1L, "h" + host));
+    }
+
+    private PlacementConfig stored() {
+        return Objects.requireNonNull(fleet.await(fleet.host(1).placement().read(TIMEOUT)));
+    }
+
+    private void awaitThreeVoters(long group) {
+        fleet.until(() -> fleet.stage.hosts().values().stream()
+                        .filter(host -> host.groups().hasActiveVoter(group))
+                        .count()
+                == 3);
+    }
+
+    @Test
+    void wipedHostRefusesToBootstrapEvenWithoutAMetadataQuorum() {
+        createGroupOneOn("h3", "h4", "h5");
+        fleet.crash(1);
+        fleet.crash(2);
+        startWiped(5);
+
+        assertThatThrownBy(() -> fleet.host(5).startReplica(alone(1, 5), fleet.factory("h5", 1)))
+                .hasMessageContaining("the group registry is on");
+    }
+
+    @Test
+    void twoWipedHostsCannotBootstrapTogether() {
+        createGroupOneOn("h1", "h2", "h3");
+        startWiped(4);
+        startWiped(5);
+        GroupConfig group = GroupConfig.founding(1, 5, Map.of(4L, "h4", 5L, "h5"));
+
+        assertThatThrownBy(() -> fleet.host(5).startReplica(group, fleet.factory("h5", 1)))
+                .hasMessageContaining("the group registry is on");
+    }
+
+    @Test
+    void newHostOutsideTheConfigurationRefusesNamedHosts() {
+        enable(config(3));
+        fleet.wipe(5);
+
+        assertThatThrownBy(() -> fleet.await(groups(5).create(1, List.of("h5"), TIMEOUT)))
+                .hasMessageContaining("the group registry is on");
+    }
+
+    @Test
+    void destructionOnAWipedHostIsRecordedAtOnce() {
+        createGroupOneOn("h4");
+        startWiped(5);
+        fleet.await(groups(5).destroy(1, TIMEOUT));
+
+        assertThat(state(1)).isEqualTo(GroupState.DESTROYED);
+    }
+
+    @Test
+    void hostWithoutPlacementCannotDestroyTheMetadataGroup() {
+        enable(config(3));
+        fleet.stage.configure((host, config) -> config.placement(false));
+        fleet.restart(5);
+        fleet.stage.runFor(2_000);
+
+        fleet.assertFails(
+                groups(5).destroy(Placement.METADATA_GROUP, TIMEOUT),
+                FlotillaException.InvalidRequest.class,
+                Outcome.NOT_APPLIED);
+        assertThat(state(1)).isEqualTo(GroupState.ABSENT);
+    }
+
+    @Test
+    void forcedDestructionReleasesTheHostOfALostGroup() {
+        createGroupOneOn("h5");
+        fleet.crash(5);
+        fleet.await(fleet.host(1).placement().update(config(4).withVersion(stored().version()), TIMEOUT));
+        assertThatThrownBy(() -> fleet.await(groups(1).destroy(1, TIMEOUT))).hasMessageContaining("forceDestroy");
+        assertThat(stored().hosts()).containsKey("h5");
+
+        fleet.await(groups(1).forceDestroy(1, TIMEOUT));
+        fleet.await(groups(2).forceDestroy(1, TIMEOUT));
+        fleet.stage.runFor(10_000);
+
+        assertThat(stored().hosts()).doesNotContainKey("h5");
+        fleet.assertFails(groups(1).create(1, TIMEOUT), FlotillaException.GroupDestroyed.class, Outcome.NOT_APPLIED);
+        fleet.assertFails(
+                groups(1).forceDestroy(2, TIMEOUT), FlotillaException.UnknownGroup.class, Outcome.NOT_APPLIED);
+        assertThat(state(2)).isEqualTo(GroupState.ABSENT);
+        fleet.start(5);
+        fleet.until(() -> replicasOn(5) == 0);
+    }
+
+    @Test
+    void forcedDestructionDeletesSleepingReplicas() {
+        createGroupOneOn("h3", "h4", "h5");
+        fleet.stage.runFor(60_000);
+        fleet.await(groups(1).forceDestroy(1, TIMEOUT));
+
+        fleet.until(() -> replicasOn(3) + replicasOn(4) + replicasOn(5) == 0);
+    }
+
+    @Test
+    void importIsRecordedOnceAndReplicated(@TempDir Path directory) {
+        createGroupOneOn("h4");
+        Path file = directory.resolve("export");
+        groups(4).exportSnapshot(1, file);
+        var factory = fleet.factory("h5", 2);
+        assertThatThrownBy(() -> groups(5).importSnapshot(alone(1, 5), file, factory))
+                .hasMessageContaining("already in the registry");
+        assertThatThrownBy(() -> groups(5).importSnapshot(alone(2, 4), file, factory))
+                .hasMessageContaining("name only host h5");
+        assertThatThrownBy(() -> groups(5).importSnapshot(alone(2, 5), directory.resolve("missing"), factory))
+                .isInstanceOf(FlotillaException.BadSnapshot.class);
+        assertThat(state(2)).isEqualTo(GroupState.ABSENT);
+        fleet.failingToOpen.add("h5");
+        assertThatThrownBy(() -> groups(5).importSnapshot(alone(2, 5), file, fleet.factory("h5", 2)))
+                .hasMessageContaining("too many open files");
+        fleet.failingToOpen.clear();
+
+        groups(5).importSnapshot(alone(2, 5), file, factory);
+        assertThat(fleet.await(fleet.host(5).read(2, "count", TIMEOUT))).isEqualTo(1L);
+        fleet.restart(5);
+        awaitThreeVoters(2);
+
+        startWiped(5);
+        assertThatThrownBy(() -> groups(5).importSnapshot(alone(2, 5), file, factory))
+                .hasMessageContaining("already in the registry");
+    }
+
+    @Test
+    void groupWithoutAQuorumIsRepairedOffline() {
+        createGroupOneOn("h3", "h4", "h5");
+        fleet.count(3);
+        startWiped(4);
+        startWiped(5);
+        fleet.crash(3);
+        try (StoppedHost stopped = fleet.stage.stopped("h3")) {
+            stopped.repair(stopped.plan(1));
+        }
+        fleet.start(3);
+
+        awaitThreeVoters(1);
+        assertThat(fleet.count(5)).isEqualTo(1L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {4, 5})
+    void lostGroupIsRestoredOfflineUnderItsId(int host, @TempDir Path directory) {
+        createGroupOneOn("h5");
+        Path file = directory.resolve("export");
+        groups(5).exportSnapshot(1, file);
+        fleet.wipe(5);
+        importOffline(host, file);
+        joining = host == 5;
+        fleet.start(host);
+        fleet.await(fleet.host(1).placement().update(stored().withPins(Map.of()), TIMEOUT));
+
+        awaitThreeVoters(1);
+        assertThat(fleet.write(1).value()).isEqualTo(2);
+        fleet.await(groups(1).forceDestroy(1, TIMEOUT));
+        fleet.stage.runFor(5_000);
+        assertThat(statuses()).contains("cannot delete the destroyed group 1");
+    }
+
+    private void importOffline(int host, Path file) {
+        fleet.crash(host);
+        try (StoppedHost stopped = fleet.stage.stopped("h" + host)) {
+            stopped.importSnapshot(alone(1, host), file);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void offlineImportIsNotCreatedAgain(boolean started, @TempDir Path directory) {
+        Path file = directory.resolve("export");
+        Fleet source = new Fleet(IN_MEMORY).create(1, 1);
+        source.write(1);
+        source.host(1).exportSnapshot(1, file);
+        enableWithGroupOneOn("h4");
+        importOffline(5, file);
+        fleet.stage.start("h5").groups().startAll(group -> started ? fleet.factory("h5", group) : null);
+        fleet.stage.runFor(1_500);
+
+        CompletableFuture<?> created = groups(1).create(1, TIMEOUT);
+        fleet.stage.runFor(3_000);
+        assertThat(state(1)).isEqualTo(GroupState.ACTIVE);
+        groups(5).startAll(group -> fleet.factory("h5", group));
+        fleet.await(created);
+        fleet.until(() -> groups(4).hasActiveVoter(1));
+        assertThat(fleet.count(4)).isEqualTo(1L);
     }
 }

@@ -319,4 +319,9 @@ public final class PeerIncarnations {
     public synchronized List<String> hostsYetToPin(List<String> hosts) {
         return hosts.stream().filter(host -> !pinnedBy.containsKey(host)).toList();
     }
+
+    /** The peers that have persisted this host's current store incarnation, and so have seen no earlier one. */
+    public synchronized List<String> hostsPinningCurrentStore() {
+        return List.copyOf(pinnedBy.keySet());
+    }
 }

@@ -13,6 +13,7 @@ import io.flotilla.engine.runtime.JvmFlags;
 import io.flotilla.engine.runtime.SplitMixRandom;
 import io.flotilla.engine.runtime.SystemClock;
 import io.flotilla.engine.runtime.Uninterruptible;
+import io.flotilla.host.BootstrapGuard;
 import io.flotilla.host.BootstrapService;
 import io.flotilla.host.ConsistencyChecks;
 import io.flotilla.host.GroupCallServer;
@@ -114,7 +115,9 @@ public final class HostAssembly {
             this.inactiveMembers = new InactiveMembers(engine, replicas, catalog, lifecycle, calls, hostCalls);
             hostCalls.register(
                     BootstrapService.NAME, new BootstrapService(engine, catalog, lifecycle, resolver)::serve);
-            GroupCreator creator = new GroupCreator(engine, requests, lifecycle, calls, hostCalls);
+            BootstrapGuard guard = new BootstrapGuard(engine, transport, requests, lifecycle, hostCalls);
+            hostCalls.register(BootstrapGuard.SERVICE, guard::serve);
+            GroupCreator creator = new GroupCreator(engine, requests, lifecycle, calls, hostCalls, guard);
             this.groups = new HostGroups(
                     engine,
                     requests,
@@ -130,7 +133,8 @@ public final class HostAssembly {
             this.reads = new HostReads(requests, calls, store, subscriptions);
             this.status = new HostStatus(
                     config.hostId(), engine, transport, lifecycle, joins, replicas, this::placementProblems);
-            events.connect(engine, catalog, lifecycle, joins, new GroupCallServer(requests), hostCalls);
+            events.connect(
+                    engine, catalog, lifecycle, joins, new GroupCallServer(requests, config.placement()), hostCalls);
             this.placement =
                     config.placement() ? new HostPlacement(placementContext(catalog, creator), store.records()) : null;
             store.releaseRecovered();

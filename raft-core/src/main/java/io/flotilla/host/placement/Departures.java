@@ -53,7 +53,8 @@ final class Departures {
                         - led.subSet(config.firstGroup(), config.firstGroup() + config.groups())
                                 .size();
         for (String id : droppable) {
-            String reason = reasonToKeep(unknown, view.hosts().getOrDefault(id, ClusterView.Host.UP), led);
+            String reason =
+                    reasonToKeep(unknown, registry.open, view.hosts().getOrDefault(id, ClusterView.Host.UP), led);
             if (reason != null) {
                 kept.put(id, reason);
             }
@@ -70,12 +71,14 @@ final class Departures {
      *
      * @param unknown the number of managed groups that have no leader in the view
      */
-    private static @Nullable String reasonToKeep(long unknown, ClusterView.Host host, Set<Long> led) {
+    private static @Nullable String reasonToKeep(
+            long unknown, boolean hasRegistry, ClusterView.Host host, Set<Long> led) {
         if (!host.up()) {
             return unknown == 0
                     ? null
                     : "it is down, and may hold one of " + unknown
-                            + " managed groups that have no leader or do not exist; start it once, even with an empty directory";
+                            + " managed groups that have no leader or do not exist; start it once, even with an empty directory"
+                            + (hasRegistry ? ", or give up lost groups with Groups.forceDestroy" : "");
         }
         if (host.stoppedGroups().size() >= ClusterView.Host.MAX_STOPPED_GROUPS) {
             return "it has at least " + ClusterView.Host.MAX_STOPPED_GROUPS + " stopped replicas; start or delete them";

@@ -16,6 +16,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiPredicate;
+import org.agrona.collections.LongHashSet;
 
 /** Chooses the initial members of new groups by the planner's rules: pins, then zones, then load. Thread safe. */
 final class HostChooser {
@@ -24,13 +25,17 @@ final class HostChooser {
     private final Map<String, Long> stores;
     private final Map<String, Integer> replicaCounts = new TreeMap<>();
     private final Map<String, Integer> leaderCounts = new TreeMap<>();
+    /** The groups that have a replica on some host. The registry may not have recorded all of them yet. */
+    private final LongHashSet existing = new LongHashSet();
 
     /** @param stores the store incarnations of the hosts that may be chosen */
     HostChooser(PlacementConfig config, ClusterView view, Map<String, Long> stores) {
         this.config = config;
         this.states = view.hosts();
         this.stores = stores;
+        states.values().forEach(host -> existing.addAll(host.stoppedGroups()));
         for (ClusterView.Group group : view.groups()) {
+            existing.add(group.groupId());
             if (config.manages(group.groupId())) {
                 group.replicas().forEach(replica -> replicaCounts.merge(replica.hostId(), 1, Integer::sum));
                 leaderCounts.merge(group.leader(), 1, Integer::sum);
@@ -46,9 +51,12 @@ final class HostChooser {
      * Returns the members of a new group, and counts them as load. Chooses an unusable host only if no other is left.
      *
      * @param isConnected whether a host is connected now, with that store incarnation
-     * @throws io.flotilla.FlotillaException if the usable hosts would not form a quorum
+     * @throws io.flotilla.FlotillaException if the usable hosts would not form a quorum, or the group exists
      */
     synchronized Membership choose(long groupId, BiPredicate<String, Long> isConnected) {
+        if (existing.contains(groupId)) {
+            throw Deadline.notYet("a host has a replica of group " + groupId + " that is not in the registry yet");
+        }
         List<String> pin = config.pins().get(groupId);
         List<String> candidates =
                 new ArrayList<>(pin != null ? pin : config.hosts().keySet());

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -109,15 +110,36 @@ record RegistryClient(PlacementContext host, Placement placement, RegistryReques
     @Override
     public CompletableFuture<@Nullable Void> destroy(long groupId, Duration timeout) {
         GroupCreator.requireApplicationGroup(groupId);
-        if (!hasRegistry(placement.cached())) {
+        if (placement.cached() != null && !hasRegistry(placement.cached())) {
             return host.groups().commitDestruction(groupId, timeout);
         }
         Deadline deadline = new Deadline(host.requests(), timeout);
+        return Futures.then(
+                isEnabled(deadline.step().dividedBy(2)),
+                enabled -> enabled
+                        ? destroyRegistered(groupId, deadline, record -> tryDestroy(record, deadline))
+                        : host.groups().commitDestruction(groupId, deadline.remaining()));
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> forceDestroy(long groupId, Duration timeout) {
+        GroupCreator.requireApplicationGroup(groupId);
+        Deadline deadline = new Deadline(host.requests(), timeout);
+        return destroyRegistered(
+                groupId,
+                deadline,
+                record -> record.state() == GroupState.ABSENT
+                        ? CompletableFuture.completedFuture(record)
+                        : registry.advance(record, GroupState.DESTROYED, deadline.step()));
+    }
+
+    private CompletableFuture<@Nullable Void> destroyRegistered(
+            long groupId, Deadline deadline, Function<RegistryRecord, CompletableFuture<RegistryRecord>> attempt) {
         CompletableFuture<RegistryRecord> result = retry(
                 deadline,
                 "destroying group " + groupId,
                 Outcome.UNKNOWN,
-                () -> registry.get(groupId, deadline.step()).thenCompose(record -> destroy(record, deadline)));
+                () -> registry.get(groupId, deadline.step()).thenCompose(attempt));
         return Futures.map(result, record -> {
             if (record.state() == GroupState.ABSENT) {
                 throw new FlotillaException.UnknownGroup(groupId);
@@ -127,17 +149,61 @@ record RegistryClient(PlacementContext host, Placement placement, RegistryReques
         });
     }
 
-    private CompletableFuture<RegistryRecord> destroy(RegistryRecord record, Deadline deadline) {
+    private CompletableFuture<RegistryRecord> tryDestroy(RegistryRecord record, Deadline deadline) {
         return switch (record.state()) {
             case ABSENT, DESTROYED -> CompletableFuture.completedFuture(record);
             case CREATING, FAILED ->
                 registry.change(RegistryState.ABORT, 0, record.withState(GroupState.DESTROYED), deadline.step())
-                        .thenCompose(current -> destroy(current, deadline));
+                        .thenCompose(current -> tryDestroy(current, deadline));
             case ACTIVE ->
                 host.groups()
                         .commitDestruction(record.groupId(), deadline.remaining())
+                        .exceptionally(cause -> {
+                            throw withRemedy(Futures.toFlotillaException(cause));
+                        })
                         .thenCompose(done -> registry.advance(record, GroupState.DESTROYED, deadline.step()));
         };
+    }
+
+    private static FlotillaException withRemedy(FlotillaException failure) {
+        return failure instanceof FlotillaException.UnknownGroup
+                        || failure instanceof FlotillaException.NoLeader
+                        || failure instanceof FlotillaException.DeadlineExceeded
+                ? Deadline.notYet(failure.getMessage() + "; if its quorum is permanently lost, use Groups.forceDestroy")
+                : failure;
+    }
+
+    @Override
+    public CompletableFuture<Boolean> isEnabled(Duration timeout) {
+        PlacementConfig known = placement.cached();
+        return known != null
+                ? CompletableFuture.completedFuture(known.registry())
+                : host.creator().guard().findRegistry(timeout);
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> recordImport(long groupId, long groupUid, Duration timeout) {
+        Deadline deadline = new Deadline(host.requests(), timeout);
+        RegistryRecord imported = new RegistryRecord(groupId, groupUid, GroupState.ACTIVE, null);
+        // The read fails until the registry has recorded the existing groups.
+        return retry(
+                deadline,
+                "recording the import of group " + groupId,
+                Outcome.UNKNOWN,
+                () -> registry.get(groupId, deadline.step())
+                        .thenCompose(
+                                before -> registry.change(RegistryState.ADD_EXISTING, 0, imported, deadline.step()))
+                        .thenAccept(record -> requireImported(record, groupUid)));
+    }
+
+    private static void requireImported(RegistryRecord record, long groupUid) {
+        if (record.state() == GroupState.DESTROYED) {
+            throw new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, record.groupId());
+        }
+        if (record.groupUid() != groupUid) {
+            throw new FlotillaException.InvalidRequest("group " + record.groupId() + " is already in the registry;"
+                    + " import under another id, or use StoppedHost.importSnapshot if all its replicas are lost");
+        }
     }
 
     /** Retries a call. Fails if the registry is off; the cached configuration alone is too old to show that. */

@@ -41,6 +41,7 @@ final class RegistryReconciler {
     private final Map<String, CompletableFuture<?>> registering = new TreeMap<>();
     private final AtomicBoolean changed = new AtomicBoolean();
     private Set<Long> unrecordedBefore = Set.of();
+    private Set<Long> undeletedBefore = Set.of();
     private CompletableFuture<?> groupWork = CompletableFuture.completedFuture(null);
     private long batches;
 
@@ -83,13 +84,35 @@ final class RegistryReconciler {
             groupWork = reconcileGroups(state, view);
         }
         failures.keySet().removeIf(groupId -> state.get(groupId).state() != GroupState.CREATING);
-        return Stream.concat(
+        return Stream.of(
                         state.inState(GroupState.FAILED).map(RegistryClient::describeFailure),
                         failures.entrySet().stream()
                                 .map(failure -> "placement cannot create group " + failure.getKey() + " yet: "
-                                        + failure.getValue()))
+                                        + failure.getValue()),
+                        describeUndeleted(state, view).stream())
+                .flatMap(lines -> lines)
                 .limit(MAX_LINES)
                 .toList();
+    }
+
+    /** Describes the destroyed groups that had replicas in two rounds, for example quarantined or imported ones. */
+    private List<String> describeUndeleted(RegistryState state, ClusterView view) {
+        Set<Long> undeleted = new TreeSet<>();
+        List<String> lines = new ArrayList<>();
+        for (ClusterView.Group group : view.groups()) {
+            if (state.get(group.groupId()).state() == GroupState.DESTROYED) {
+                undeleted.add(group.groupId());
+                if (undeletedBefore.contains(group.groupId())) {
+                    lines.add("placement cannot delete the destroyed group " + group.groupId() + " on hosts "
+                            + group.replicas().stream()
+                                    .map(ClusterView.Replica::hostId)
+                                    .toList()
+                            + "; stop and delete its remaining replicas");
+                }
+            }
+        }
+        undeletedBefore = undeleted;
+        return lines;
     }
 
     /** The hosts that must be registered. Until the registry opens, they include reachable hosts outside the configuration. */
@@ -101,7 +124,7 @@ final class RegistryReconciler {
         return hosts;
     }
 
-    /** Registers new and wiped hosts, and hosts that run a group without a record, for example after an offline import. */
+    /** Registers new and wiped hosts, and hosts that have a group without a record, for example after an offline import. */
     private void registerHosts(PlacementConfig config, RegistryState state, ClusterView view) {
         KnownStores stores = host.engine().incarnations().stores();
         Set<String> due = requiredHosts(config, state, view);
@@ -117,6 +140,12 @@ final class RegistryReconciler {
             }
         }
         unrecordedBefore = unrecorded;
+        view.hosts().forEach((id, each) -> {
+            if (each.stoppedGroups().stream()
+                    .anyMatch(group -> config.manages(group) && !state.groups.containsKey(group))) {
+                due.add(id);
+            }
+        });
         due.retainAll(hostsUp(view));
         registering.values().removeIf(CompletableFuture::isDone);
         for (String hostId : due) {

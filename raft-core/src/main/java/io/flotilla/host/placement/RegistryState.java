@@ -31,7 +31,7 @@ final class RegistryState {
     static final byte ADVANCE = -2;
     /** Marks a group as destroyed, unless it has become active. */
     static final byte ABORT = -3;
-    /** Records the groups that a host has reported. */
+    /** Records the groups that a host has reported, or is about to import. */
     static final byte ADD_EXISTING = -4;
     /** Records that all groups of a host are known. The argument is its store incarnation, and the body its id. */
     static final byte REGISTER_HOST = -5;
