@@ -42,6 +42,7 @@ class FleetSimulationTest {
                 "disk filled",
                 "drain succeeded",
                 "fenced proposal applied",
+                "forceDestroy succeeded",
                 "frames lost",
                 "group restored",
                 "host dropped",

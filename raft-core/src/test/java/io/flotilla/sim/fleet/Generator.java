@@ -36,6 +36,7 @@ final class Generator {
         }
         mix.add(Action.SNAPSHOT);
         mix.addAll(Collections.nCopies(cluster.hasRegistry ? 1 + mix.size() / 12 : 0, Action.CREATE));
+        mix.addAll(Collections.nCopies(cluster.hasRegistry ? 1 : 0, Action.DESTROY));
     }
 
     /** Blocks until the time has passed and no call blocks any more. */

@@ -14,6 +14,7 @@ final class GroupModel {
     final Copies copies;
 
     boolean destroyRequested;
+    boolean destroyForced;
     /** A destruction was acknowledged, or some host has its tombstone. */
     boolean destroyed;
     /** The longest lease that was requested, in milliseconds. */

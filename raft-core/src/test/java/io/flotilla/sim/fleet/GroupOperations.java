@@ -138,11 +138,15 @@ final class GroupOperations {
     void destroy(GroupModel group) {
         if (cluster.liveGroups().size() > 1 && group.creation.isComplete()) {
             group.destroyRequested = true;
+            boolean force = cluster.hasRegistry && cluster.numbers.chance(50);
+            group.destroyForced |= force;
             calls.<@Nullable Void>operate(
                     anyHost(),
-                    "destroy " + group,
+                    (force ? "forceDestroy " : "destroy ") + group,
                     TIMEOUT_MS,
-                    (node, timeout) -> node.groups().destroy(group.id, timeout),
+                    (node, timeout) -> force
+                            ? node.groups().forceDestroy(group.id, timeout)
+                            : node.groups().destroy(group.id, timeout),
                     done -> group.destroyed = true);
         }
     }

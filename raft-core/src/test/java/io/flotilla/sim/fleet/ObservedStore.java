@@ -71,10 +71,9 @@ final class ObservedStore implements LogDb {
         if (copy.lost || committed == null) {
             return;
         }
-        // The registry destroys an unfinished creation without the group's own log.
+        // A forced destruction, or that of an unfinished creation, bypasses the group's own log.
         boolean aborted = group.destroyRequested
-                && group.creation.byRegistry
-                && !group.creation.acknowledged
+                && (group.destroyForced || (group.creation.byRegistry && !group.creation.acknowledged))
                 && committed.membership().members().containsKey(key.replicaId());
         if (committed.membership().features().destroyed() || aborted) {
             group.destroyed = true;
@@ -137,6 +136,12 @@ final class ObservedStore implements LogDb {
             EntryBlock plain = EntryBlock.parse(block.bytes(), block.offset(), block.length(), write.groupUid())
                     .decompress();
             cluster.require(block.length() < plain.length(), Invariant.COMPRESSION, () -> event + " and saves nothing");
+            if (block.entryCount() > 1) {
+                // Replication rarely cuts a compressed block, so check a slice here.
+                EntryBlock rest = block.slice(block.firstIndex() + 1, block.lastIndex() + 1, write.groupUid());
+                EntryBlock.parse(rest.bytes(), rest.offset(), rest.length(), write.groupUid())
+                        .decompress();
+            }
         } catch (CorruptBlockException e) {
             throw cluster.world.violated(Invariant.COMPRESSION, event + ": " + e.getMessage());
         }

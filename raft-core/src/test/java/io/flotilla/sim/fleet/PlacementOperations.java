@@ -50,6 +50,9 @@ final class PlacementOperations {
                 .forEach(host -> hosts.put(host.id, new PlacementConfig.Host("", "", false)));
         PlacementConfig first =
                 withLimits(PlacementConfig.of(1, Cluster.MANAGED_GROUPS, (int) cluster.numbers.pick(3, 3, 1), hosts));
+        if (cluster.hasRegistry) {
+            cluster.stage.runFor(1); // runs the blocking starts of the first groups, which the registry would refuse
+        }
         calls.operate(
                 voters.get(0),
                 "configure " + first,
