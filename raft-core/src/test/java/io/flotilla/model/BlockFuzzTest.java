@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import io.flotilla.testkit.AllocationMeter;
+import io.flotilla.testkit.Damage;
 import java.nio.ByteOrder;
+import java.util.List;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 
@@ -30,6 +32,13 @@ class BlockFuzzTest {
         } catch (CorruptBlockException e) {
             assertThat(e.getMessage()).isNotEmpty();
         }
+    }
+
+    @FuzzTest
+    void compressedBlock(byte[] mask) throws Exception {
+        EntryBlock valid = EntryBlockBuilder.of(EntryKind.COMMAND, List.of(new byte[300], new byte[400]), 1, 1, UID)
+                .compress(UID);
+        block(Damage.apply(valid.bytes(), mask));
     }
 
     private static void walk(EntryBlock block) {
