@@ -4,6 +4,11 @@
 # chaos.sh --workload=operator: five nodes with placement are removed, added, wiped, drained, restarted, backed up and
 # checked during the faults. Batches and the Java client join the load, and a ready node must serve.
 # --operations=A,B selects among remove_and_add, wipe, wipe_two, rolling_restart, drain, backup and check.
+# chaos.sh --workload=coordination: adds transactions, TTLs, locks and watchers, under kills and partitions, and with
+# --replicas also moves. Money must be conserved, lock holders must not overlap, fencing tokens must grow, keys must
+# expire but not early, and watchers must get each change once and in order. "rescans" counts their 410 answers.
+# --coordination adds the same load and checks to the other workloads. For a long run with all faults:
+#   chaos.sh --coordination --nodes=5 --replicas=3 --seconds=1800
 # The last line is JSON: "good" is the verdict. On failure, "wrong" gives the reason and "kept" the directory with the
 # nodes' data, their logs and the history.
 # chaos.sh build: builds without running. chaos.sh check-history FILE: same as examples/check-history.

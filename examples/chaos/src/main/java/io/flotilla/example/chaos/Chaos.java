@@ -1,5 +1,6 @@
 package io.flotilla.example.chaos;
 
+import io.flotilla.example.chaos.coordination.Coordination;
 import io.flotilla.example.chaos.fault.Fault;
 import io.flotilla.example.chaos.fault.Faults;
 import io.flotilla.example.chaos.operator.DuringOperation;
@@ -41,7 +42,8 @@ public final class Chaos {
         this.console = console;
         Path named = options.history;
         this.history = named == null ? directory.resolve("history.jsonl") : named.toAbsolutePath();
-        this.deployment = new Deployment(directory, options.nodes(), options.replicas(), options.operator());
+        this.deployment = new Deployment(
+                directory, options.nodes(), options.replicas(), options.operator(), options.coordination());
     }
 
     /** See {@link ChaosOptions}. */
@@ -128,7 +130,12 @@ public final class Chaos {
         console.print("Starting " + options.nodes() + " nodes behind proxies; seed " + options.seed);
         deployment.start();
         console.print("Every group has a leader. Injecting faults under load for " + options.seconds + " s:");
-        try (Recorder recorder = new Recorder(history)) {
+        try (Recorder recorder = new Recorder(history);
+                Coordination coordination =
+                        options.coordination() ? new Coordination(deployment, options.seed, console::print) : null) {
+            if (coordination != null) {
+                coordination.start();
+            }
             Workload workload = new Workload(deployment, recorder, options.seed);
             Nemesis nemesis = new Nemesis(deployment, faults(), options.seed, console::print);
             ServiceWatch watch = new ServiceWatch(deployment);
@@ -146,6 +153,11 @@ public final class Chaos {
             }
             workload.stop();
             watch.finish(verdict);
+            if (coordination != null) {
+                coordination.finish().forEach(verdict::addFailure);
+                verdict.put("coordination", coordination.counts());
+                console.print("Coordination: " + coordination.counts());
+            }
             int lost = workload.countLostKeys();
             recorder.close();
             if (options.sabotage) {
@@ -161,7 +173,8 @@ public final class Chaos {
                     .filter(operation -> options.operations().contains(operation.kind()))
                     .toList();
         }
-        return options.replicas() == 0 ? Faults.all() : Faults.duringMoves();
+        List<Fault> faults = options.onlyKillsAndPartitions() ? Faults.killsAndPartitions() : Faults.all();
+        return options.replicas() == 0 ? faults : Faults.duringMoves(faults);
     }
 
     private void checkResults(Verdict verdict, Recorder recorder, Workload workload, Nemesis nemesis, int lost)

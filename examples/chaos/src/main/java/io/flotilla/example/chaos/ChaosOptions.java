@@ -26,8 +26,11 @@ final class ChaosOptions {
     @Option(names = "--replicas", paramLabel = "3", description = "Nodes per group; adds moves. Default: every node.")
     private @Nullable Integer replicas;
 
-    @Option(names = "--workload", paramLabel = "NAME", description = "faults, or operator on 5 nodes.")
+    @Option(names = "--workload", paramLabel = "NAME", description = "faults, coordination, or operator on 5 nodes.")
     private String workload = "faults";
+
+    @Option(names = "--coordination", description = "Adds transactions, TTLs, locks and watchers to any workload.")
+    private boolean coordination;
 
     @Option(names = "--operations", paramLabel = "A,B", description = "The operator's tasks. Default: all.")
     private @Nullable String operations;
@@ -57,8 +60,8 @@ final class ChaosOptions {
         require(nodes() == 3 || nodes() == 5, "--nodes must be 3 or 5, not \"" + nodes + "\"");
         require(replicas == null || replicas == 3, "--replicas must be 3, not " + replicas);
         require(
-                operator() || workload.equals("faults"),
-                "--workload must be faults or operator, not \"" + workload + "\"");
+                operator() || onlyKillsAndPartitions() || workload.equals("faults"),
+                "--workload must be faults, coordination or operator, not \"" + workload + "\"");
         require(!operator() || nodes() == 5, "--workload=operator needs 5 nodes, not 3; omit --nodes");
         require(operator() || operations == null, "--operations needs --workload=operator");
         require(
@@ -71,6 +74,15 @@ final class ChaosOptions {
     /** Whether an operator changes the cluster during the faults. */
     boolean operator() {
         return workload.equals("operator");
+    }
+
+    /** Whether transactions, TTLs, locks and watchers join the load. */
+    boolean coordination() {
+        return coordination || onlyKillsAndPartitions();
+    }
+
+    boolean onlyKillsAndPartitions() {
+        return workload.equals("coordination");
     }
 
     int nodes() {

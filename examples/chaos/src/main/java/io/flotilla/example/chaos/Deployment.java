@@ -30,7 +30,7 @@ public final class Deployment {
 
     /** Allocates ports and mounts the disk. It starts no node. */
     Deployment(Path directory, int size) throws IOException {
-        this(directory, size, 0, false);
+        this(directory, size, 0, false, false);
     }
 
     /**
@@ -39,8 +39,9 @@ public final class Deployment {
      * @param replicas nodes per group; 0 for every node
      * @param seeded whether nodes find each other through seeds, which lets one join with an empty directory. A node then has
      *     one address, so all links to it are one proxy
+     * @param coordination whether nodes use key tags and serve Thrift
      */
-    Deployment(Path directory, int size, int replicas, boolean seeded) throws IOException {
+    Deployment(Path directory, int size, int replicas, boolean seeded, boolean coordination) throws IOException {
         this.replicas = replicas;
         this.directory = directory;
         List<Integer> ports = RunDirectory.freePorts(2 * size + size * size);
@@ -50,15 +51,18 @@ public final class Deployment {
             if (seeded) {
                 connectThroughSeeds(ports, size);
             } else {
-                connect(ports, size);
+                connect(ports, size, coordination);
             }
         } catch (IOException e) {
             close(false);
             throw e;
         }
+        if (coordination) {
+            nodes.forEach(node -> node.with("--key.tags"));
+        }
     }
 
-    private void connect(List<Integer> ports, int size) throws IOException {
+    private void connect(List<Integer> ports, int size, boolean thrift) throws IOException {
         for (int i = 0; i < size; i++) {
             List<String> members = new ArrayList<>();
             for (int j = 0; j < size; j++) {
@@ -73,6 +77,11 @@ public final class Deployment {
                             name(i), ports.get(size + i), ports.get(i), place, String.join(",", members), GROUPS)
                     .unadvertised()
                     .with("--request.timeout=2s", "--replicas=" + replicas));
+            if (thrift) {
+                int port = ports.get(2 * size + i * size + i); // a node needs no proxy to itself
+                thriftAddresses.add("127.0.0.1:" + port);
+                nodes.get(i).with("--thrift.port=" + port);
+            }
         }
     }
 
@@ -105,7 +114,7 @@ public final class Deployment {
     }
 
     /** The Thrift address of each node; empty if they serve none. */
-    List<String> thriftAddresses() {
+    public List<String> thriftAddresses() {
         return thriftAddresses;
     }
 

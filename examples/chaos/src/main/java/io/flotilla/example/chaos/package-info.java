@@ -7,6 +7,7 @@
  *   Chaos ─┬─ Deployment ─┬─ NodeProcess × nodes ── raft ──▶ Link (a proxy per direction) ──▶ another node
  *          │              └─ SmallDisk (the last node's file system)
  *          ├─ Workload ── Client × n ── HTTP ──▶ nodes        └─ Recorder ──▶ history file ──▶ LinearizabilityChecker
+ *          ├─ coordination.* : transactions, TTLs, locks and watchers, with their own checks
  *          └─ Nemesis ── fault.* , one small class each
  * </pre>
  */

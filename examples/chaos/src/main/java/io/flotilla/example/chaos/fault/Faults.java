@@ -26,8 +26,18 @@ public final class Faults {
         return faults;
     }
 
-    /** One fault of each kind, injected while replicas are moving. */
-    public static List<Fault> duringMoves() {
-        return all().stream().<Fault>map(DuringMoves::new).toList();
+    /** Each shape of partition, and as many kills. */
+    public static List<Fault> killsAndPartitions() {
+        List<Fault> faults = new ArrayList<>();
+        for (Partition.Shape shape : Partition.Shape.values()) {
+            faults.add(new Partition(shape));
+            faults.add(new Kill());
+        }
+        return faults;
+    }
+
+    /** The same faults, injected while replicas are moving. */
+    public static List<Fault> duringMoves(List<Fault> faults) {
+        return faults.stream().<Fault>map(DuringMoves::new).toList();
     }
 }

@@ -1,0 +1,5 @@
+/** Tests of the coordination checks. */
+@NullMarked
+package io.flotilla.example.chaos.coordination;
+
+import org.jspecify.annotations.NullMarked;
