@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 
 /** Durations as operators write them: a whole number with the unit ms, s, m, h or d. */
 public final class Durations {
-    private static final Pattern FORMAT = Pattern.compile("([0-9]{1,9})(ms|s|m|h|d)");
+    private static final Pattern FORMAT = Pattern.compile("([0-9]{1,9}|[0-9]{10,11}(?=ms))(ms|s|m|h|d)");
     private static final Map<String, Long> UNIT_MS =
             Map.of("ms", 1L, "s", 1000L, "m", 60_000L, "h", 3_600_000L, "d", 86_400_000L);
 
