@@ -93,6 +93,18 @@ class WatchTest extends NodesTestBase {
     }
 
     @Test
+    void firstCursorOfAnIdleClusterSurvivesARestart() throws IOException {
+        nodes.start(nodes.members(1) + " --groups=1", 1);
+        String cursor = scanCursor(1);
+        nodes.stop(1);
+        nodes.start("", 1);
+        try (EventReader events = new EventReader(nodes.http(1), "cursor=" + cursor)) {
+            nodes.put(1, "key=a&val=1");
+            assertThat(events.take(1)).containsExactly("put a=1");
+        }
+    }
+
+    @Test
     void continuesWhileReplicasMoveAwayAndBack() throws IOException {
         nodes.start(nodes.members(1, 2) + " --groups=1", 1, 2);
         try (EventReader events = new EventReader(nodes.http(1), "")) {
@@ -162,6 +174,9 @@ class WatchTest extends NodesTestBase {
             assertThat(System.nanoTime() - startNs).isGreaterThan(200_000_000L);
             assertThat(nodes.send(1, "GET", "/raft/key?key=a&raw=true&afterRevision=0"))
                     .isEqualTo("200 1");
+            CompletableFuture<Value> large = client.awaitChange("a", revision, Duration.ofMinutes(5));
+            client.put("a", new byte[100_000], Duration.ofHours(1)).join();
+            assertThat(large.join().getValue()).hasSize(100_000);
         }
         for (String query :
                 List.of("wait=1s", "afterRevision=-1", "afterRevision=0&wait=5", "afterRevision=0&wait=11m")) {

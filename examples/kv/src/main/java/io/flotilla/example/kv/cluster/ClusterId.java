@@ -25,6 +25,10 @@ public final class ClusterId {
         this.writer = writer;
     }
 
+    synchronized boolean isKnown() {
+        return id != null && id.isDone() && !id.isCompletedExceptionally();
+    }
+
     /** The future is shared, so the caller must not complete it. */
     synchronized CompletableFuture<Long> get() {
         if (id == null || id.isCompletedExceptionally()) {

@@ -28,6 +28,17 @@ public final class KeyScans {
     }
 
     public CompletableFuture<ScanResult> scan(KvQuery.Scan scan, boolean linearizable) {
+        if (clusterId.isKnown()) {
+            return readPage(scan, linearizable);
+        }
+        // Storing the id is a write to group 0. A restart would invalidate a cursor from before that write.
+        return readPage(scan, linearizable)
+                .thenCompose(first -> first.cursor() == null
+                        ? CompletableFuture.completedFuture(first)
+                        : readPage(scan, linearizable));
+    }
+
+    private CompletableFuture<ScanResult> readPage(KvQuery.Scan scan, boolean linearizable) {
         KeyGroups.Range range = groups.groupsOf(new KeyFilter(scan.prefix(), false));
         MergedScan merged = new MergedScan(scan, range, (group, part) -> reads.scan(group, part, linearizable));
         return merged.run().thenCompose(page -> {
