@@ -17,13 +17,16 @@ import io.flotilla.example.kv.api.Watch;
 import io.flotilla.example.kv.api.WatchCursor;
 import io.flotilla.example.kv.store.KeyFilter;
 import io.flotilla.example.kv.store.KvBatch;
+import io.flotilla.example.kv.store.KvPage;
 import io.flotilla.example.kv.store.KvQuery;
 import io.flotilla.example.kv.store.KvTxn;
 import io.flotilla.example.kv.store.KvValue;
+import io.flotilla.example.kv.watch.WatchHub;
 import io.flotilla.model.Membership;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -37,6 +40,7 @@ public final class FakeKvService implements KvService {
     public final Map<String, KvValue> values = new ConcurrentHashMap<>();
     public final AtomicLong index = new AtomicLong();
     public volatile boolean lastReadWasLinearizable;
+    public volatile @Nullable WatchHub watches;
     public volatile String notReady = "";
     public volatile List<String> warnings = List.of();
 
@@ -110,7 +114,17 @@ public final class FakeKvService implements KvService {
 
     @Override
     public Watch watch(KeyFilter filter, @Nullable WatchCursor cursor) {
-        throw unsupported();
+        WatchHub hub = watches;
+        if (hub == null) {
+            throw unsupported();
+        }
+        return hub.open(filter, cursor);
+    }
+
+    @Override
+    public CompletableFuture<Optional<KvValue>> getIfSmall(byte[] key, int maxBytes) {
+        return CompletableFuture.completedFuture(Optional.of(values.getOrDefault(text(key), KvValue.ABSENT))
+                .filter(value -> new KvPage.Item(key, value).bytes() <= maxBytes));
     }
 
     @Override

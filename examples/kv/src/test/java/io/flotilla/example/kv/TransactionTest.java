@@ -74,11 +74,30 @@ class TransactionTest extends NodesTestBase {
     }
 
     @Test
-    void initialMembersThatDisagreeOnTagsFormNoGroup() {
-        nodes.launch(nodes.members(1, 2) + " --groups=1 --key.tags", 1);
-        nodes.launch(nodes.members(1, 2) + " --groups=1", 2);
-        assertThat(nodes.send(1, "POST", "/raft/key?key=a&val=1")).startsWith("503");
-        TestNodes.await(() -> assertThat(nodes.send(1, "GET", "/readyz") + nodes.send(2, "GET", "/readyz"))
-                .contains("key.tags"));
+    void nodesThatDisagreeOnTagsDoNotConnect() {
+        String pki = directory.resolve("pki").toString();
+        nodes.succeeds(1, "certs", pki, "--nodes=n1=127.0.0.1,n2=127.0.0.1");
+        String flags = nodes.members(1, 2)
+                + " --groups=1 --replicas=1 --tls.ca=%1$s/ca.pem --tls.cert=%1$s/n#.pem --tls.key=%1$s/n#.key"
+                        .formatted(pki);
+        nodes.launch(flags + " --key.tags", 1);
+        nodes.launch(flags, 2);
+        TestNodes.await(() -> assertThat(nodes.send(2, "GET", "/readyz"))
+                .contains("deployment mismatch", "same values of deployment and key.tags"));
+        nodes.wipe(2);
+        nodes.start(flags + " --key.tags", 2);
+        assertThat(nodes.send(2, "GET", "/raft/members")).contains("\"flotilla-kv\"");
+    }
+
+    @Test
+    void limitsConcurrentTransactionsWithGets() {
+        nodes.launch(nodes.members(1, 2) + " --groups=1 --request.timeout=3s", 1); // no quorum, so requests stay open
+        List<CompletableFuture<String>> answers = IntStream.range(0, 40)
+                .mapToObj(i -> CompletableFuture.supplyAsync(
+                        () -> txn("{'else':[{'get':'a'}]}"), task -> new Thread(task).start()))
+                .toList();
+        assertThat(answers)
+                .map(CompletableFuture::join)
+                .anyMatch(answer -> answer.startsWith("429") && answer.contains("with gets"));
     }
 }

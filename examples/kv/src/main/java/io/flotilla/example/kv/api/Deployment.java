@@ -20,8 +20,8 @@ public record Deployment(String deployment, int groups, List<Host> hosts, boolea
         this(deployment, groups, hosts, false);
     }
 
-    public Deployment withKeyTags(boolean tags) {
-        return new Deployment(deployment, groups, hosts, tags);
+    public Deployment withSettings(String name, boolean tags) {
+        return new Deployment(name, groups, hosts, tags);
     }
 
     /**

@@ -10,6 +10,9 @@ import java.util.function.Consumer;
 
 /** Waits until a key's revision differs from a given one. */
 public final class KeyWait {
+    /** Thousands of waits can end at once, so a larger value is read within the node's memory limit for watches. */
+    private static final int SMALL_VALUE_BYTES = 2048;
+
     private final KvService service;
     private final Watch watch;
     private final byte[] key;
@@ -39,9 +42,15 @@ public final class KeyWait {
         return waiter.result;
     }
 
+    private CompletableFuture<KvValue> read() {
+        return service.getIfSmall(key, SMALL_VALUE_BYTES)
+                .thenCompose(small -> small.map(CompletableFuture::completedFuture)
+                        .orElseGet(() -> watch.withReservedMemory(() -> service.get(key, true))));
+    }
+
     /** The watch starts before the first read, so a change between two reads is not missed. */
     private void readAfter(CompletableFuture<Watch.Burst> event) {
-        var unused = event.thenCompose(burst -> service.get(key, true)).whenComplete((value, failure) -> {
+        var unused = event.thenCompose(burst -> read()).whenComplete((value, failure) -> {
             long leftNs = deadlineNs - System.nanoTime();
             if (failure != null) {
                 result.completeExceptionally(

@@ -13,6 +13,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,9 @@ public interface KvService {
      * @param linearizable true to see every write that was acknowledged before; false for the locally applied state, which may be stale
      */
     CompletableFuture<KvValue> get(byte[] key, boolean linearizable);
+
+    /** Reads a key linearizably. The result is empty if it would take more than {@code maxBytes}. */
+    CompletableFuture<Optional<KvValue>> getIfSmall(byte[] key, int maxBytes);
 
     /** Stores a value. Completes with the log index of the write when it is durable on a majority and applied by the leader. */
     CompletableFuture<Long> put(byte[] key, byte[] value);

@@ -4,6 +4,7 @@ import io.flotilla.example.kv.store.Change;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /** One client's watch, from which a server pulls changes. Thread safe and non-blocking; callbacks must not block. */
 public interface Watch extends AutoCloseable {
@@ -20,6 +21,9 @@ public interface Watch extends AutoCloseable {
 
     /** As {@link #next} without waiting, but first checks that every group still has the history after the cursor. */
     CompletableFuture<Burst> start();
+
+    /** Starts a read once memory for the largest value is reserved. Call it in place of {@link #next}, with the same rules. */
+    <T> CompletableFuture<T> withReservedMemory(Supplier<CompletableFuture<T>> read);
 
     /** Completes if the client does not read its last burst in time. The server must then close the connection. */
     CompletableFuture<?> evicted();

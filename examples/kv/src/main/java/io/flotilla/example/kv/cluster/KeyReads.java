@@ -10,7 +10,9 @@ import io.flotilla.example.kv.store.KvPage;
 import io.flotilla.example.kv.store.KvQuery;
 import io.flotilla.example.kv.store.KvValue;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
@@ -42,6 +44,12 @@ public final class KeyReads {
                 .thenApply(answer -> answer instanceof byte[] page
                         ? KvPage.decode(page).items().get(0).value()
                         : (KvValue) answer);
+    }
+
+    /** See {@link io.flotilla.example.kv.api.KvService#getIfSmall}. */
+    public CompletableFuture<Optional<KvValue>> getIfSmall(byte[] key, int maxBytes) {
+        return get(config.keyGroups().groupOf(key), new KvQuery.Gets(List.of(key), maxBytes))
+                .thenApply(page -> page.items().stream().findFirst().map(KvPage.Item::value));
     }
 
     /** Reads several keys of one group linearizably. */

@@ -7,13 +7,13 @@ import io.flotilla.example.kv.api.SeedInfo;
 import io.flotilla.example.kv.security.PortSecurity;
 import io.flotilla.example.kv.server.ClientConnection;
 import io.flotilla.example.kv.server.Listener;
+import io.flotilla.example.kv.server.RequestQueue;
 import io.flotilla.example.kv.server.TimeoutHandler;
 import io.flotilla.transport.DirectMemory;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpRequestDecoder;
-import io.netty.handler.flow.FlowControlHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -118,7 +118,7 @@ public final class HttpServer implements AutoCloseable {
             pipeline.addLast(ClientConnection.rejecting(
                     watch, ResponseCodec.encode(response, ResponseCodec.Connection.CLOSE, false)));
         } else {
-            pipeline.addLast(new FlowControlHandler(), new HttpConnection(router, limits, memory, watch));
+            pipeline.addLast(new RequestQueue(), new HttpConnection(router, limits, memory, watch));
         }
     }
 }

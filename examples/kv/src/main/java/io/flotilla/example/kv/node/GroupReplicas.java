@@ -60,9 +60,8 @@ public final class GroupReplicas {
 
     /** @param replicaId of the recorded replica; 0 for none */
     private void start(long group, long replicaId) {
-        boolean initial = config.isInitialMember()
-                && replicaId
-                        < HostWiring.firstReplicaId(config) + config.members().size();
+        boolean initial =
+                config.isInitialMember() && replicaId <= config.members().size();
         try {
             if (initial) {
                 host.startReplica(HostWiring.group(config, group), machines);

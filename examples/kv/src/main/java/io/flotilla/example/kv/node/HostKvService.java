@@ -27,6 +27,7 @@ import io.flotilla.placement.PlacementConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
@@ -36,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 public final class HostKvService implements KvService {
     private static final Duration OBSERVE_TIMEOUT = Duration.ofSeconds(1);
 
-    /** Scans and batches with gets can each hold megabytes, so only this many run at a time. */
+    /** Scans, and batches and transactions with gets, can each hold megabytes, so only this many run at a time. */
     private static final int MAX_LARGE_READS = 32;
 
     private final NodeHost host;
@@ -51,6 +52,11 @@ public final class HostKvService implements KvService {
     @Override
     public CompletableFuture<KvValue> get(byte[] key, boolean linearizable) {
         return parts.reads.get(key, linearizable);
+    }
+
+    @Override
+    public CompletableFuture<Optional<KvValue>> getIfSmall(byte[] key, int maxBytes) {
+        return parts.reads.getIfSmall(key, maxBytes);
     }
 
     @Override
@@ -87,7 +93,9 @@ public final class HostKvService implements KvService {
 
     @Override
     public CompletableFuture<TxnResult> transact(KvTxn txn) {
-        return parts.writes.transact(txn);
+        return txn.allOps().stream().anyMatch(KvBatch.Op::isGet)
+                ? withLargeReadLimit(() -> parts.writes.transact(txn))
+                : parts.writes.transact(txn);
     }
 
     @Override
@@ -104,7 +112,7 @@ public final class HostKvService implements KvService {
     private <T> CompletableFuture<T> withLargeReadLimit(Supplier<CompletableFuture<T>> read) {
         if (!largeReads.tryAcquire()) {
             return CompletableFuture.failedFuture(new FlotillaException.Busy(
-                    MAX_LARGE_READS + " scans and batches with gets are in progress; try again"));
+                    MAX_LARGE_READS + " scans, batches and transactions with gets are in progress; try again"));
         }
         return CompletableFuture.completedFuture(read)
                 .thenCompose(Supplier::get)
@@ -132,7 +140,8 @@ public final class HostKvService implements KvService {
     @Override
     public Deployment deployment() {
         PlacementConfig config = host.placement().cached();
-        return (config == null ? parts.members.deployment() : parts.placed.deployment(config)).withKeyTags(keyTags());
+        return (config == null ? parts.members.deployment() : parts.placed.deployment(config))
+                .withSettings(parts.deploymentName, keyTags());
     }
 
     @Override

@@ -25,7 +25,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds the engine, log store and transport configuration from a node's settings. */
 public final class HostWiring {
-    private static final long FIRST_REPLICA_ID_WITH_TAGS = 101;
+    /**
+     * Appended to the deployment name that hosts compare in their handshake. So nodes that disagree on key tags, and would
+     * miss each other's keys, never connect. Certificates and clients use the name without it.
+     */
+    static final String KEY_TAGS_SUFFIX = "_key.tags";
 
     private HostWiring() {}
 
@@ -51,11 +55,12 @@ public final class HostWiring {
 
     private static NodeHostConfig.Builder builder(KvConfig config, TransportFactory transport) {
         return NodeHostConfig.builder(
-                        config.deployment(),
+                        config.deployment() + (config.keyTags() ? KEY_TAGS_SUFFIX : ""),
                         config.hostId(),
                         config.dataDir().resolve("raft"),
                         LmdbLogDb.factory(),
-                        transport)
+                        (deployment, hostId, listen, clock) ->
+                                transport.create(config.deployment(), hostId, listen, clock))
                 .listenAddress(config.listen().toString())
                 .advertisedAddress(config.advertised())
                 .addresses(addresses(config))
@@ -84,19 +89,11 @@ public final class HostWiring {
         Map<Long, String> initialMembers = new TreeMap<>();
         long mine = 0;
         for (String hostId : config.members().keySet()) {
-            long replicaId = firstReplicaId(config) + initialMembers.size();
+            long replicaId = initialMembers.size() + 1L;
             initialMembers.put(replicaId, hostId);
             mine = hostId.equals(config.hostId()) ? replicaId : mine;
         }
         return GroupConfig.founding(groupId, mine, initialMembers);
-    }
-
-    /**
-     * A group's identity depends on its initial replica ids. Key tags select other ids, so nodes that disagree on the setting
-     * cannot form a group, in which they would miss each other's keys.
-     */
-    static long firstReplicaId(KvConfig config) {
-        return config.keyTags() ? FIRST_REPLICA_ID_WITH_TAGS : 1;
     }
 
     public static NettyTransportConfig transport(KvConfig config) {

@@ -53,6 +53,7 @@ public final class NodeParts implements AutoCloseable {
     final KeyReads reads;
     final KeyWrites writes;
     final KeyScans scans;
+    final String deploymentName;
     final KeyGroups keyGroups;
     final UpgradeGate gate;
     final WatchHub watches;
@@ -86,6 +87,7 @@ public final class NodeParts implements AutoCloseable {
         cluster = new ClusterConfig(config, host, members, writer, adminPool);
         placed = new PlacedMembers(host, cluster, book, adminPool);
         reads = new KeyReads(config, host, store::lookupMayBlock, readers);
+        deploymentName = config.deployment();
         keyGroups = config.keyGroups();
         gate = new UpgradeGate(host, config.clients().timeout());
         writes = new KeyWrites(writer, reads, keyGroups, gate);

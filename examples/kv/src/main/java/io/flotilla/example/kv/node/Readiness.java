@@ -234,8 +234,9 @@ public final class Readiness implements AutoCloseable {
         if (!joins.isEmpty()) {
             return joins + ". ";
         }
-        if (host.status().contains("has a conflicting group")) {
-            return "all initial members need the same values of members and key.tags. ";
+        if (host.info().connections().values().stream()
+                .anyMatch(connection -> connection.lastProblem().contains(HostWiring.KEY_TAGS_SUFFIX))) {
+            return "all nodes need the same values of deployment and key.tags. ";
         }
         return joining == null && isRefused() ? LOST_STORE_ADVICE + ". " : "";
     }

@@ -5,11 +5,11 @@ import io.flotilla.example.kv.security.AccessControl;
 import io.flotilla.example.kv.security.PortSecurity;
 import io.flotilla.example.kv.server.ClientConnection;
 import io.flotilla.example.kv.server.Listener;
+import io.flotilla.example.kv.server.RequestQueue;
 import io.flotilla.example.kv.server.ServerTls;
 import io.flotilla.example.kv.server.TimeoutHandler;
 import io.flotilla.transport.DirectMemory;
 import io.netty.channel.ChannelPipeline;
-import io.netty.handler.flow.FlowControlHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import org.apache.thrift.TApplicationException;
@@ -91,7 +91,7 @@ public final class ThriftServer implements AutoCloseable {
         } else {
             pipeline.addLast(
                     new FrameDecoder(limits.frameBytes(), memory),
-                    new FlowControlHandler(),
+                    new RequestQueue(),
                     new ThriftConnection(calls, limits, watch));
         }
     }

@@ -5,7 +5,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
-import io.netty.handler.flow.FlowControlHandler;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
@@ -28,6 +27,8 @@ public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
     private static final int LINGER_MS = 2_000;
 
     private final TimeoutHandler watch;
+
+    private long messagesRead;
 
     /** Whether a read is pending. */
     private boolean readPending;
@@ -100,13 +101,20 @@ public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
      */
     protected final void markLongRequest(ChannelHandlerContext ctx, Runnable end) {
         endLongRequest = end;
-        ChannelHandlerContext queue = ctx.pipeline().context(FlowControlHandler.class);
-        if (queue != null) {
-            // Only a read notices that the client has gone. A further request stays in the queue.
-            ctx.executor().execute(queue::read);
-        }
+        ctx.executor().execute(() -> detectDisconnect(ctx));
         if (inputEnded) {
             finishLongRequest();
+        }
+    }
+
+    /**
+     * Only a read notices that the client has gone. But a read after the end of the input can close the connection, and
+     * reads while requests are queued would grow the queue without limit.
+     */
+    private void detectDisconnect(ChannelHandlerContext ctx) {
+        ChannelHandlerContext queue = ctx.pipeline().context(RequestQueue.class);
+        if (!inputEnded && queue != null && ((RequestQueue) queue.handler()).received() == messagesRead) {
+            queue.read();
         }
     }
 
@@ -179,6 +187,7 @@ public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
     @Override
     public final void channelRead(ChannelHandlerContext ctx, Object message) {
         readPending = false;
+        messagesRead++;
         try {
             if (!ending) {
                 onMessage(ctx, message);

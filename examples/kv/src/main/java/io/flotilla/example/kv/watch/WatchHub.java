@@ -133,7 +133,7 @@ public final class WatchHub implements AutoCloseable {
 
     void removeFeed(int group, Throwable cause) {
         feeds.remove(group);
-        watchers.stream().filter(watcher -> watcher.range.contains(group)).forEach(watcher -> watcher.end(cause));
+        watchers.stream().filter(watcher -> watcher.follows(group)).forEach(watcher -> watcher.end(cause));
     }
 
     /** Marks the watchers that match the changes, which follow the log index {@code after}. */

@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +43,7 @@ final class Watcher implements Watch {
     private static final KeyFilter NO_KEY = new KeyFilter(new byte[0], true);
 
     final KeyFilter filter;
-    final KeyGroups.Range range;
+    private final KeyGroups.Range range;
     private final WatchHub hub;
     private final ChangeSource source;
     private final CompletableFuture<Boolean> started = new CompletableFuture<>();
@@ -55,6 +56,9 @@ final class Watcher implements Watch {
 
     /** Where the next burst begins, so that a busy group cannot starve the others. Random, as each poll has a new watcher. */
     private int nextOffset;
+
+    /** The read of {@link #withReservedMemory}, while it waits for memory. */
+    private @Nullable Runnable queuedRead;
 
     private long clusterId;
     private @Nullable CompletableFuture<Burst> demand;
@@ -96,6 +100,11 @@ final class Watcher implements Watch {
             }
             registerAfter(confirmations, cursor);
         });
+    }
+
+    /** Whether this watch depends on the group's current feed. While it waits for the cluster id, it has no feeds. */
+    boolean follows(int group) {
+        return !feeds.isEmpty() && range.contains(group);
     }
 
     private void registerAfter(ArrayDeque<CompletableFuture<Boolean>> confirmations, @Nullable WatchCursor cursor) {
@@ -142,6 +151,27 @@ final class Watcher implements Watch {
             if (!behind.isEmpty()) {
                 hub.markReady(this);
             }
+        });
+    }
+
+    @Override
+    public <T> CompletableFuture<T> withReservedMemory(Supplier<CompletableFuture<T>> read) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        return request(() -> {
+                    queuedRead = () -> startRead(read, result);
+                    hub.markReady(this);
+                })
+                .thenCompose(empty -> result);
+    }
+
+    private <T> void startRead(Supplier<CompletableFuture<T>> read, CompletableFuture<T> result) {
+        queuedRead = null;
+        fetching = true;
+        reserve(FETCH_BYTES);
+        whileOpen(CompletableFuture.completedFuture(read).thenCompose(Supplier::get), value -> {
+            fetching = false;
+            result.complete(value);
+            respond(List.of(), FETCH_BYTES);
         });
     }
 
@@ -207,6 +237,10 @@ final class Watcher implements Watch {
         if (demand == null || fetching) {
             return;
         }
+        if (queuedRead != null) {
+            queuedRead.run();
+            return;
+        }
         List<Change> burst = new ArrayList<>();
         int bytes = 0;
         while (!behind.isEmpty() && bytes < ChangeQuery.RESULT_BYTES) {
@@ -227,7 +261,7 @@ final class Watcher implements Watch {
             bytes += changes.bytes();
         }
         if (!burst.isEmpty()) {
-            respond(burst, bytes);
+            sendChanges(burst, bytes);
         }
     }
 
@@ -239,11 +273,16 @@ final class Watcher implements Watch {
             reserve(0);
             advance(offset, changes.through());
             if (waitIsOver || !changes.list().isEmpty()) {
-                respond(changes.list(), changes.bytes());
+                sendChanges(changes.list(), changes.bytes());
             } else {
                 hub.markReady(this);
             }
         });
+    }
+
+    /** A wait for one key discards the changes and reads the key. It must not be evicted if that read is slow. */
+    private void sendChanges(List<Change> changes, int bytes) {
+        respond(changes, filter.exact() ? 0 : bytes);
     }
 
     private void respond(List<Change> changes, int bytes) {
@@ -309,7 +348,9 @@ final class Watcher implements Watch {
     @Override
     public void close() {
         hub.execute(() -> {
-            end(new FlotillaException.Stopped(Outcome.NOT_APPLIED, "the watch was closed"));
+            end(new FlotillaException.Stopped(
+                    Outcome.NOT_APPLIED,
+                    "the client has closed its side of the connection; keep it open during a watch or wait"));
             reserve(0);
             hub.remove(this);
         });
