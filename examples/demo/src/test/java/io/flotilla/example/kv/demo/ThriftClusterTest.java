@@ -130,7 +130,8 @@ class ThriftClusterTest {
                     print(ttypes.Outcome._VALUES_TO_NAMES[e.outcome], e.message)
                 print(store.get(b"nothing", True))
                 """, thriftPorts.get(2).toString());
-        assertThat(refused).isEqualTo(new Run(0, "NOT_APPLIED the key is not UTF-8\nValue(value=None, revision=0)\n"));
+        assertThat(refused)
+                .isEqualTo(new Run(0, "NOT_APPLIED the key is not UTF-8\nValue(value=None, revision=0, ttlMs=None)\n"));
     }
 
     /** The generated client on libthrift's own transports. */
