@@ -39,6 +39,12 @@ final class ReplicaTimers {
     /** The commit delay grows by this much for each group in progress, because the next append takes longer too. */
     private static final long COMMIT_DELAY_PER_GROUP_NS = 250_000L;
 
+    /** A worker counts as quiet if it has had no commit index to announce for this long. */
+    private static final long QUIET_NS = 4_000_000L;
+
+    /** A worker that was quiet sends this many announcements at once: one for each follower of a group of five. */
+    private static final int IMMEDIATE_ANNOUNCEMENTS = 4;
+
     /**
      * Limits the timers that fire in one iteration. A long iteration stops protocol time, so timers with a protocol
      * deadline would fire again in the next iteration, and make that iteration long too.
@@ -51,6 +57,8 @@ final class ReplicaTimers {
     private final TimerWheel wheel;
     private final ArrayDeque<Replica> fired = new ArrayDeque<>();
     private int suspendedTimers;
+    private long quietFromNs = Long.MIN_VALUE;
+    private long announcementsSinceQuiet;
 
     ReplicaTimers(Timers timers, ActiveReplicas groups, Admission admission) {
         this.timers = timers;
@@ -74,11 +82,23 @@ final class ReplicaTimers {
         if (replica.maintenanceDueNs > nowNs + groups.maintenancePeriods() * STATUS_PERIOD_NS) {
             replica.maintenanceDueNs = nextMaintenanceNs(replica, nowNs);
         }
-        replica.commitDueNs = replica.raft().wantsCommitDue()
-                ? Math.min(replica.commitDueNs, nowNs + commitDelayNs(replica))
-                : Long.MAX_VALUE;
+        if (!replica.raft().wantsCommitDue()) {
+            replica.commitDueNs = Long.MAX_VALUE;
+        } else if (replica.commitDueNs == Long.MAX_VALUE && tryAnnounceAtOnce(nowNs)) {
+            replica.commitDueNs = nowNs;
+            fired.add(replica); // the wheel would wait for the end of its tick
+        } else {
+            replica.commitDueNs = Math.min(replica.commitDueNs, nowNs + commitDelayNs(replica));
+        }
         replica.callersDueNs = Math.min(replica.callersDueNs, replica.nextPollNs(nowNs, timers.protocolNowNs()));
         arm(replica);
+    }
+
+    /** On a quiet worker, no append is likely to follow, so a delay would only hold up the followers' subscribers. */
+    private boolean tryAnnounceAtOnce(long nowNs) {
+        announcementsSinceQuiet = nowNs >= quietFromNs ? 1 : announcementsSinceQuiet + 1;
+        quietFromNs = nowNs + QUIET_NS;
+        return announcementsSinceQuiet <= IMMEDIATE_ANNOUNCEMENTS;
     }
 
     private long commitDelayNs(Replica replica) {
