@@ -2,6 +2,7 @@ package io.flotilla.model;
 
 import java.util.Objects;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The unit of the log: consecutive entries of one group and term in one byte range. The in-memory log, the store, the
@@ -48,6 +49,9 @@ public final class EntryBlock {
     private final int entryCount;
     private final long firstIndex;
     private final long term;
+
+    /** The block from which this one was compressed, until its first use. A race only costs a decompression. */
+    private @Nullable EntryBlock original;
 
     EntryBlock(byte[] bytes, int offset, int length, int entryCount, long firstIndex, long term) {
         this.bytes = bytes;
@@ -147,16 +151,26 @@ public final class EntryBlock {
 
     /** Returns a copy compressed with LZ4, or this block if it is small or would shrink by less than an eighth. */
     public EntryBlock compress(long groupUid) {
-        return isCompressed() ? this : Lz4Blocks.compress(this, groupUid);
+        if (isCompressed()) {
+            return this;
+        }
+        EntryBlock result = Lz4Blocks.compress(this, groupUid);
+        result.original = result.isCompressed() ? this : null;
+        return result;
     }
 
     /**
-     * Returns an uncompressed copy, or this block if it is not compressed. The copy has no checksum, so it must not be
+     * Returns an uncompressed copy, or this block if it is not compressed. The copy may lack a checksum, so it must not be
      * stored or sent.
      *
      * @throws CorruptBlockException if the compressed entries are malformed, which {@link #parse} does not check
      */
     public EntryBlock decompress() {
+        EntryBlock cached = original;
+        if (cached != null) {
+            original = null;
+            return cached;
+        }
         return isCompressed() ? Lz4Blocks.decompress(this) : this;
     }
 

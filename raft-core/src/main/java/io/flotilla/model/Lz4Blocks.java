@@ -17,6 +17,7 @@ final class Lz4Blocks {
     static final int MAX_ENTRIES_BYTES = (1 << 20) - 2048;
 
     private static final int MIN_ENTRIES_BYTES = 256;
+    private static final int SAMPLE_BYTES = 8192;
     private static final LZ4Factory LZ4 = LZ4Factory.safeInstance();
 
     private Lz4Blocks() {}
@@ -28,7 +29,7 @@ final class Lz4Blocks {
     /** @param beforeChecksum lets a test damage the compressed bytes */
     static EntryBlock compress(EntryBlock block, long groupUid, Consumer<byte[]> beforeChecksum) {
         int size = block.length() - HEADER_LENGTH;
-        if (size < MIN_ENTRIES_BYTES || size > MAX_ENTRIES_BYTES) {
+        if (size < MIN_ENTRIES_BYTES || size > MAX_ENTRIES_BYTES || hasIncompressibleSample(block, size)) {
             return block;
         }
         byte[] bytes = new byte[DATA_OFFSET + LZ4.fastCompressor().maxCompressedLength(size)];
@@ -41,6 +42,15 @@ final class Lz4Blocks {
         beforeChecksum.accept(bytes);
         EntryBlock compressed = withHeader(block, Arrays.copyOf(bytes, DATA_OFFSET + stored), CODEC, groupUid);
         return decompressesTo(compressed, block, bytes) ? compressed : block;
+    }
+
+    /** Tests the middle of a large block, so that little time is spent on data that is encrypted or already compressed. */
+    private static boolean hasIncompressibleSample(EntryBlock block, int size) {
+        if (size < 4 * SAMPLE_BYTES) {
+            return false;
+        }
+        byte[] sample = LZ4.fastCompressor().compress(block.bytes(), block.offset() + size / 2, SAMPLE_BYTES);
+        return sample.length > SAMPLE_BYTES - SAMPLE_BYTES / 32;
     }
 
     /** Followers verify only the checksum, so damage from before it was computed would commit and stop every replica. */

@@ -41,6 +41,24 @@ class Lz4BlocksTest {
     }
 
     @Test
+    void theOriginalIsReusedOnceAndThenReleased() {
+        assertThat(compressed.decompress()).isSameAs(plain);
+        assertThat(compressed.decompress()).isNotSameAs(plain);
+        assertThat(entries(compressed)).isEqualTo(entries(plain));
+    }
+
+    @Test
+    void theMiddleOfALargeBlockDecidesWhetherToCompressIt() {
+        byte[] zeros = new byte[20_000];
+        byte[] random = new byte[20_000];
+        new Random(1).nextBytes(random);
+        assertThat(block(EntryKind.COMMAND, random, zeros, zeros).compress(UID).isCompressed())
+                .isTrue();
+        assertThat(block(EntryKind.COMMAND, zeros, random, zeros).compress(UID).isCompressed())
+                .isFalse();
+    }
+
+    @Test
     void everyBitFlipIsRejectedAndAValidChecksumCausesNoOtherException() {
         for (int bit = 0; bit < compressed.length() * Byte.SIZE; bit++) {
             byte[] bytes = compressed.bytes().clone();
