@@ -37,8 +37,8 @@ public interface HostCalls {
     CompletableFuture<byte[]> call(String hostId, String service, byte[] request, Duration timeout);
 
     /**
-     * Whether a host lacked one of these {@link io.flotilla.model.GroupFeatures} bits when it last connected, even before this
-     * host restarted. Use it to hold a feature back during an upgrade. False for a host that has never connected.
+     * Whether a host lacked one of these {@link io.flotilla.model.GroupFeatures} bits when it last connected to this host
+     * or to one of its peers, even before a restart. Use it to hold a feature back during an upgrade. False for an unknown host.
      */
     default boolean lacksFeature(String hostId, long bits) {
         throw new UnsupportedOperationException();

@@ -58,7 +58,7 @@ public final class HostCallRouter implements HostCalls {
 
     @Override
     public boolean lacksFeature(String hostId, long bits) {
-        return engine.incarnations().lacksFeature(hostId, bits);
+        return engine.incarnations().reports().lacksFeature(hostId, bits);
     }
 
     private @Nullable FlotillaException refusal(String hostId, String service, byte[] request) {

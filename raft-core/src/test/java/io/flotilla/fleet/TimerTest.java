@@ -147,6 +147,17 @@ class TimerTest {
     }
 
     @Test
+    void aHostLearnsFromItsPeersThatAnUnreachableHostIsOlder() throws TransportException {
+        fleet.crash(4);
+        fleet.stage.partition(List.of("h4"), List.of("h5"));
+        var unused = new ScriptedPeer(fleet.stage, "h5");
+        fleet.stage.runFor(2_000);
+        fleet.start(4);
+        fleet.until(() -> fleet.host(4).calls().lacksFeature("h5", GroupFeatures.TIME));
+        assertThat(fleet.host(4).status()).contains("host h5 is not connected");
+    }
+
+    @Test
     void timeStandsStillUntilTheOlderMemberIsGone() throws TransportException {
         var unused = new ScriptedPeer(fleet.stage, "h5");
         fleet.await(fleet.host(1).groups().setMember(1, "h5", MemberSpec.learner(""), TIMEOUT));

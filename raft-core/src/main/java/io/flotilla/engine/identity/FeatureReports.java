@@ -73,6 +73,11 @@ public final class FeatureReports {
         return known == null ? 0 : known.features();
     }
 
+    /** Whether a host is known to lack one of these feature bits. */
+    public synchronized boolean lacksFeature(String hostId, long bits) {
+        return byHost.containsKey(hostId) && (featuresOf(hostId) & bits) != bits;
+    }
+
     /** The known features of all hosts, in host id order. */
     public synchronized List<PeerFeatures> all() {
         return List.copyOf(byHost.values());
