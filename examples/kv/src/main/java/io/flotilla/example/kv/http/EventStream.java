@@ -13,6 +13,7 @@ import io.flotilla.example.kv.store.KvValue;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +28,16 @@ final class EventStream {
 
     /** An idle stream gets its cursor, or a comment if that is unchanged, at this interval. */
     private static final Duration HEARTBEAT = Duration.ofSeconds(2);
+
+    /** Heartbeats are aligned to multiples of this time, so that many streams share one thread wake-up. */
+    private static final long HEARTBEAT_SLOT_NS = 100_000_000L;
+
+    /** The burst that this thread encoded last. Watchers of the same prefix usually receive equal bursts in a row. */
+    private static final ThreadLocal<WeakReference<Encoded>> LAST_ENCODED =
+            ThreadLocal.withInitial(() -> new WeakReference<>(null));
+
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
+    private record Encoded(Watch.Burst burst, byte[] bytes) {}
 
     private final ChannelHandlerContext ctx;
     private final TimeoutHandler timeouts;
@@ -68,6 +79,15 @@ final class EventStream {
                 .getBytes(UTF_8);
     }
 
+    private static byte[] encodeOnce(Watch.Burst burst) {
+        Encoded last = LAST_ENCODED.get().get();
+        if (last == null || !last.burst.equals(burst)) {
+            last = new Encoded(burst, encode(burst));
+            LAST_ENCODED.set(new WeakReference<>(last));
+        }
+        return last.bytes;
+    }
+
     void start(Response first, boolean isHead) {
         ByteBuf head = ascii("HTTP/1.1 200 OK\r\ncontent-type: " + CONTENT_TYPE
                 + "\r\ncache-control: no-store\r\nx-accel-buffering: no\r\nconnection: close"
@@ -84,7 +104,8 @@ final class EventStream {
         ctx.writeAndFlush(bytes).addListener(written -> {
             if (written.isSuccess()) {
                 timeouts.markServing();
-                watch.next(HEARTBEAT).whenCompleteAsync(this::onBurst, ctx.executor());
+                watch.next(HEARTBEAT.minusNanos(Math.floorMod(System.nanoTime(), HEARTBEAT_SLOT_NS)))
+                        .whenCompleteAsync(this::onBurst, ctx.executor());
             } else {
                 ctx.close();
             }
@@ -100,7 +121,7 @@ final class EventStream {
             send(chunk(":\n\n".getBytes(UTF_8)));
         } else {
             cursor = burst.cursor();
-            send(chunk(encode(burst)));
+            send(chunk(encodeOnce(burst)));
         }
     }
 

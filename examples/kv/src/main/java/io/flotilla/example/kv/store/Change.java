@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * @param value null if the key was deleted or has expired
  * @param revision the log index of the command or timer
  */
-@SuppressWarnings("ArrayRecordComponent") // instances are never compared
+@SuppressWarnings("ArrayRecordComponent") // equal only if they share their arrays
 public record Change(byte[] key, byte @Nullable [] value, long revision) {
     private static final int OVERHEAD_BYTES = 80;
 
