@@ -1,5 +1,7 @@
 package io.flotilla;
 
+import io.flotilla.raft.Repair;
+
 /**
  * The leader of a group as known to one replica. May be stale.
  *
@@ -12,5 +14,13 @@ public record LeaderInfo(long groupId, long replicaId, String hostId, long term)
     /** True if a leader is known. */
     public boolean isKnown() {
         return replicaId != 0;
+    }
+
+    /**
+     * How often the group was repaired after a quorum loss, as of {@link #term}. A repair can reuse the log indexes of lost
+     * writes, so two indexes are comparable only if they were read with the same count.
+     */
+    public int repairCount() {
+        return Repair.count(term);
     }
 }

@@ -31,6 +31,11 @@ public final class Repair {
         return term != 0 && other != 0 && historyOf(term) != historyOf(other);
     }
 
+    /** The number of repairs that precede a term. */
+    public static int count(long term) {
+        return (int) (term / TERMS_PER_REPAIR);
+    }
+
     private static long historyOf(long term) {
         return term < TERMS_PER_REPAIR ? 0 : term / TERMS_PER_REPLICA;
     }

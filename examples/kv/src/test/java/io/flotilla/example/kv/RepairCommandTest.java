@@ -33,6 +33,7 @@ class RepairCommandTest {
         List<Integer> ports = FreePorts.find(3);
         String members = "--members=n1=127.0.0.1:" + ports.get(0) + ",n2=127.0.0.1:" + ports.get(1) + ",n3=127.0.0.1:"
                 + ports.get(2);
+        String cursor;
         try (KvNode first = start("n1", members);
                 KvNode second = start("n2", members);
                 KvNode third = start("n3", members)) {
@@ -41,6 +42,7 @@ class RepairCommandTest {
             }
             assertThat(send(first, "POST", "/raft/key?key=a&val=1")).contains("OK");
             assertThat(send(first, "GET", "/raft/key?key=a&sync=true&raw=true")).isEqualTo("1");
+            cursor = scanCursor(first);
             assertThat(repair(1, "--data.dir=" + directory.resolve("n1"))).contains("in use");
         }
         assertThat(repair(0, "--data.dir=" + directory.resolve("n1")))
@@ -54,9 +56,14 @@ class RepairCommandTest {
         try (KvNode first = start("n1")) {
             awaitReady(first);
             assertThat(send(first, "GET", "/raft/key?key=a&sync=true&raw=true")).isEqualTo("1");
+            assertThat(watchStatus(first, cursor)).isEqualTo(410);
             try (KvNode second = start("n2")) {
                 send(first, "POST", "/raft/join?host=n2&addr=127.0.0.1:" + ports.get(1));
                 awaitReady(second);
+                String fresh = scanCursor(second);
+                send(first, "POST", "/raft/key?key=b&val=2");
+                assertThat(watchStatus(second, cursor)).isEqualTo(410);
+                assertThat(watchStatus(first, fresh)).isEqualTo(200);
                 assertThat(send(second, "GET", "/raft/key?key=a&sync=true&raw=true"))
                         .isEqualTo("1");
             }
@@ -89,6 +96,17 @@ class RepairCommandTest {
             arguments.addAll(List.of(settings));
         }
         return KvNode.start(KvConfigReader.read(arguments));
+    }
+
+    private String scanCursor(KvNode node) throws Exception {
+        return send(node, "GET", "/raft/keys?sync=true").replaceAll("(?s).*\"cursor\":\"([^\"]+)\".*", "$1");
+    }
+
+    private int watchStatus(KvNode node, String cursor) throws Exception {
+        URI uri = URI.create("http://127.0.0.1:" + node.httpPort() + "/raft/watch?cursor=" + cursor);
+        var response = http.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofInputStream());
+        response.body().close();
+        return response.statusCode();
     }
 
     private void awaitReady(KvNode node) {

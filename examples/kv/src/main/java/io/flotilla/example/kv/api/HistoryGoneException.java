@@ -3,7 +3,14 @@ package io.flotilla.example.kv.api;
 /** A watch cannot continue without a gap. HTTP reports it as 410. */
 public final class HistoryGoneException extends RuntimeException {
     public HistoryGoneException(long group, long index) {
-        super("no reachable node has the history of group " + group + " after revision " + index
-                + "; scan again, and watch from the cursor of that scan");
+        this("no reachable node has the history of group " + group + " after revision " + index);
+    }
+
+    private HistoryGoneException(String reason) {
+        super(reason + "; scan again, and watch from the cursor of that scan");
+    }
+
+    public static HistoryGoneException afterRepair(long group) {
+        return new HistoryGoneException("group " + group + " was repaired, and may have lost writes");
     }
 }

@@ -9,7 +9,8 @@ import java.util.stream.LongStream;
 import java.util.zip.CRC32C;
 
 /**
- * The position of a watch: for each of its groups, the log index up to which it has all changes. Its text is URL-safe
+ * For each group of a watch, the {@linkplain io.flotilla.example.kv.store.Positions position} up to which the watch has all
+ * changes. Its text is URL-safe
  * base64 of: u8 version, i64 cluster id, then as unsigned LEB128 the first group, the lowest position, and each position
  * minus the lowest; then the CRC32C of all that as i32.
  */

@@ -78,8 +78,8 @@ public final class ClusterChanges implements ChangeSource {
     }
 
     @Override
-    public CompletableFuture<Long> confirmedIndex(int group) {
-        return reads.appliedIndex(group);
+    public CompletableFuture<Long> confirmedPosition(int group) {
+        return reads.appliedPosition(group);
     }
 
     @Override
@@ -167,7 +167,7 @@ public final class ClusterChanges implements ChangeSource {
                         null));
             } else {
                 // A node that is cut off must not claim that the history is gone.
-                var unused = confirmedIndex(query.group())
+                var unused = confirmedPosition(query.group())
                         .whenComplete((index, failure) -> result.completeExceptionally(
                                 failure != null ? failure : new HistoryGoneException(query.group(), query.after())));
             }

@@ -63,12 +63,12 @@ public final class KeyReads {
                 .thenApplyAsync(page -> KvPage.decode((byte[]) page), readers);
     }
 
-    /** Reads the log index of a group's last command or timer linearizably. */
-    CompletableFuture<Long> appliedIndex(long group) {
+    /** Reads the position of a group's last command or timer linearizably. */
+    CompletableFuture<Long> appliedPosition(long group) {
         KvQuery.Applied query = new KvQuery.Applied();
         return read(group, query, query::encode, true)
                 .thenApply(answer ->
-                        answer instanceof byte[] page ? KvPage.decode(page).index() : (long) answer);
+                        answer instanceof byte[] page ? KvPage.decode(page).position() : (long) answer);
     }
 
     /** Whether reads of the group use this node's replica. */

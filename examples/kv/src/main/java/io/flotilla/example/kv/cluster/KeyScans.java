@@ -42,16 +42,16 @@ public final class KeyScans {
         KeyGroups.Range range = groups.groupsOf(new KeyFilter(scan.prefix(), false));
         MergedScan merged = new MergedScan(scan, range, (group, part) -> reads.scan(group, part, linearizable));
         return merged.run().thenCompose(page -> {
-            long[] indexes = merged.indexes();
+            long[] positions = merged.positions();
             if (range.size() > WatchCursor.MAX_GROUPS
                     || !gate.outdatedNodes().isEmpty()
-                    || Arrays.stream(indexes).anyMatch(index -> index == KvPage.NO_INDEX)) {
+                    || Arrays.stream(positions).anyMatch(position -> position == KvPage.NO_POSITION)) {
                 return CompletableFuture.completedFuture(new ScanResult(page, null));
             }
             CompletableFuture<Long> id = clusterId.get().copy();
             return (linearizable ? id : id.orTimeout(STALE_ID_WAIT_MS, TimeUnit.MILLISECONDS))
                     .handle((known, failure) -> new ScanResult(
-                            page, failure != null ? null : new WatchCursor(known, range.first(), indexes).encode()));
+                            page, failure != null ? null : new WatchCursor(known, range.first(), positions).encode()));
         });
     }
 }

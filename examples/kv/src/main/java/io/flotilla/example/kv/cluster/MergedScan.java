@@ -19,7 +19,7 @@ final class MergedScan {
 
     private final KvQuery.Scan scan;
     private final KeyGroups.Range groups;
-    private final long[] indexes;
+    private final long[] positions;
     private final BiFunction<Long, KvQuery.Scan, CompletableFuture<KvPage>> reader;
     private final CompletableFuture<KvPage> result = new CompletableFuture<>();
     private final TreeMap<byte[], KvPage.Item> items = new TreeMap<>(Arrays::compareUnsigned);
@@ -37,7 +37,7 @@ final class MergedScan {
             BiFunction<Long, KvQuery.Scan, CompletableFuture<KvPage>> reader) {
         this.scan = scan;
         this.groups = groups;
-        this.indexes = new long[groups.size()];
+        this.positions = new long[groups.size()];
         this.reader = reader;
         this.before = scan.before();
     }
@@ -49,9 +49,9 @@ final class MergedScan {
         return result;
     }
 
-    /** The {@link KvPage#index} at which each group was read. Call after the scan has completed. */
-    synchronized long[] indexes() {
-        return indexes;
+    /** The {@link KvPage#position} at which each group was read. Call after the scan has completed. */
+    synchronized long[] positions() {
+        return positions;
     }
 
     private void readNext() {
@@ -75,7 +75,7 @@ final class MergedScan {
     }
 
     private synchronized void merge(long group, KvPage page) {
-        indexes[(int) group - groups.first()] = page.index();
+        positions[(int) group - groups.first()] = page.position();
         for (KvPage.Item item : page.items()) {
             items.put(item.key(), item);
             bytes += item.bytes();

@@ -93,6 +93,7 @@ public final class NodeParts implements AutoCloseable {
         writes = new KeyWrites(writer, reads, keyGroups, gate);
         ClusterId clusterId = new ClusterId(reads, writer);
         scans = new KeyScans(keyGroups, reads, clusterId, gate);
+        store.history().setRepairCounts(group -> host.leader(group).repairCount());
         ClusterChanges changes = new ClusterChanges(host, reads, clusterId, store.history(), config.groups());
         watches = new WatchHub(keyGroups, changes, store.history(), WatchLimits.forHeap(config.groups()));
         metrics.monitor(store, watches);

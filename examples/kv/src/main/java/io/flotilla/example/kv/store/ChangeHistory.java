@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,17 @@ public final class ChangeHistory {
     private final ArrayDeque<Chunk> oldestFirst = new ArrayDeque<>();
     private long maxBytes = DEFAULT_BYTES;
     private long bytes;
+    private volatile LongToIntFunction repairCounts = groupId -> 0;
+
+    /** Sets the function that returns the repair count of a group with a local replica. */
+    public void setRepairCounts(LongToIntFunction byGroup) {
+        repairCounts = byGroup;
+    }
+
+    /** Converts a log index of the local replica to a {@linkplain Positions position}. */
+    long positionOf(long groupId, long index) {
+        return Positions.of(repairCounts.applyAsInt(groupId), index);
+    }
 
     public synchronized void setMaxBytes(long limit) {
         maxBytes = limit;

@@ -11,14 +11,14 @@ import java.util.List;
  * Keys with their values, as they travel between nodes. Encoded big-endian: u8 flags (1 more, 2 trailer), then per item
  * u16 key length, key, i64 revision, i32 value length, value. Revision 0 stands for an absent key.
  *
- * <p>A page with an index or a TTL ends with a trailer. It is encoded as one more item, with an empty key and revision 0,
- * so release 0.3 can still read the result of a get. Its value is i64 index, then per TTL i32 item number, i64 expiry.
+ * <p>A page with a position or a TTL ends with a trailer. It is encoded as one more item, with an empty key and revision 0,
+ * so release 0.3 can still read the result of a get. Its value is i64 position, then per TTL i32 item number, i64 expiry.
  *
  * @param more whether further keys may follow the last item
- * @param index the log index of the state that was read, or {@link #NO_INDEX}
+ * @param position the {@linkplain Positions position} of the state that was read, or {@link #NO_POSITION}
  */
-public record KvPage(List<Item> items, boolean more, long index) {
-    public static final long NO_INDEX = -1;
+public record KvPage(List<Item> items, boolean more, long position) {
+    public static final long NO_POSITION = -1;
 
     /** A page of this size fits in one frame. So does a page with a single item of any size. */
     public static final int MAX_BYTES = 1_000_000;
@@ -29,7 +29,7 @@ public record KvPage(List<Item> items, boolean more, long index) {
     private static final int TRAILER = 2;
 
     public KvPage(List<Item> items, boolean more) {
-        this(items, more, NO_INDEX);
+        this(items, more, NO_POSITION);
     }
 
     /** A key and its value. */
@@ -43,7 +43,7 @@ public record KvPage(List<Item> items, boolean more, long index) {
     }
 
     public byte[] encode() {
-        boolean hasTrailer = index != NO_INDEX || items.stream().anyMatch(item -> item.value.hasTtl());
+        boolean hasTrailer = position != NO_POSITION || items.stream().anyMatch(item -> item.value.hasTtl());
         int length = 1 + items.stream().mapToInt(Item::bytes).sum() + (hasTrailer ? ITEM_BYTES + Long.BYTES : 0);
         ByteBuffer out = ByteBuffer.allocate(length).put((byte) ((more ? MORE : 0) | (hasTrailer ? TRAILER : 0)));
         for (Item item : items) {
@@ -53,7 +53,7 @@ public record KvPage(List<Item> items, boolean more, long index) {
         }
         if (hasTrailer) {
             out.putChar((char) 0).putLong(0);
-            out.putInt(out.remaining() - Integer.BYTES).putLong(index);
+            out.putInt(out.remaining() - Integer.BYTES).putLong(position);
             for (int i = 0; i < items.size(); i++) {
                 KvValue value = items.get(i).value;
                 if (value.hasTtl()) {
@@ -83,7 +83,7 @@ public record KvPage(List<Item> items, boolean more, long index) {
     }
 
     private static KvPage withTrailer(List<Item> items, boolean more, ByteBuffer trailer) {
-        long index = trailer.getLong();
+        long position = trailer.getLong();
         while (trailer.hasRemaining()) {
             int number = trailer.getInt();
             if (number < 0 || number >= items.size()) {
@@ -94,7 +94,7 @@ public record KvPage(List<Item> items, boolean more, long index) {
                     number,
                     new Item(item.key, new KvValue(item.value.value(), item.value.revision(), trailer.getLong())));
         }
-        return new KvPage(items, more, index);
+        return new KvPage(items, more, position);
     }
 
     /** Returns the key of the last item, which must exist. */

@@ -25,10 +25,10 @@ public sealed interface KvQuery {
      * @param after exclusive; empty to start at the first key
      * @param before exclusive
      * @param limit the most items, at least 1
-     * @param wantsIndex whether the page must have its log index. Release 0.3 ignores this, and cannot read such a page
+     * @param wantsPosition whether the page must have its position. Release 0.3 ignores this, and cannot read such a page
      */
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
-    record Scan(byte[] prefix, byte[] after, byte[] before, int limit, boolean wantsIndex) implements KvQuery {
+    record Scan(byte[] prefix, byte[] after, byte[] before, int limit, boolean wantsPosition) implements KvQuery {
         /**
          * Returns a scan that covers only clients' keys. These are UTF-8, so they sort before internal keys, which
          * start with 0xFF.
@@ -42,7 +42,7 @@ public sealed interface KvQuery {
                     .put((byte) 'S');
             List.of(prefix, after, before)
                     .forEach(key -> out.putChar((char) key.length).put(key));
-            return out.putInt(limit).put((byte) (wantsIndex ? 1 : 0)).array();
+            return out.putInt(limit).put((byte) (wantsPosition ? 1 : 0)).array();
         }
     }
 
@@ -96,9 +96,9 @@ public sealed interface KvQuery {
         };
     }
 
-    /** Reads the replica's applied index, as a {@link Long}. */
+    /** Reads the {@linkplain Positions position} of the replica's last command or timer, as a {@link Long}. */
     record Applied() implements KvQuery {
-        /** Encodes the query for another node, which responds with an empty {@link KvPage} that has the index. */
+        /** Encodes the query for another node, which responds with an empty {@link KvPage} that has the position. */
         public byte[] encode() {
             return new byte[] {'A'};
         }

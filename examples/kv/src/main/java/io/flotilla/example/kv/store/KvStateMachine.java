@@ -129,7 +129,7 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot>, Tim
         if (query instanceof byte[] bytes) {
             KvQuery decoded = KvQuery.decode(bytes);
             if (decoded instanceof KvQuery.Applied) {
-                return new KvPage(List.of(), false, store.appliedIndex(groupId)).encode();
+                return new KvPage(List.of(), false, position()).encode();
             }
             return decoded instanceof KvQuery.Get get
                     ? new KvPage(List.of(new KvPage.Item(new byte[0], get(get.key()))), false).encode()
@@ -151,7 +151,11 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot>, Tim
                 }
             }
         }
-        return known instanceof KvQuery.Freeze ? freeze() : store.appliedIndex(groupId);
+        return known instanceof KvQuery.Freeze ? freeze() : position();
+    }
+
+    private long position() {
+        return store.history().positionOf(groupId, store.appliedIndex(groupId));
     }
 
     private KvPage read(KvQuery.Gets gets) throws KvStoreException {

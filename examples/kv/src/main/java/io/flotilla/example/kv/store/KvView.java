@@ -78,7 +78,10 @@ public final class KvView implements AutoCloseable {
             return !more[0]
                     && items.add(new KvPage.Item(item.key(), item.value().relativeTo(nowMs)));
         });
-        return new KvPage(items, more[0], scan.wantsIndex() ? appliedIndex() : KvPage.NO_INDEX);
+        return new KvPage(
+                items,
+                more[0],
+                scan.wantsPosition() ? store.history().positionOf(groupId, appliedIndex()) : KvPage.NO_POSITION);
     }
 
     /** Returns the SHA-256 of all keys, revisions and values. Reading them verifies their checksums. */

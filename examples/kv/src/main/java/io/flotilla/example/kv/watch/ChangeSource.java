@@ -11,8 +11,8 @@ public interface ChangeSource {
     /** Whether this node has a replica of the group that serves reads. */
     boolean isLocal(int group);
 
-    /** Reads the log index of the group's last command linearizably. */
-    CompletableFuture<Long> confirmedIndex(int group);
+    /** Reads the {@linkplain io.flotilla.example.kv.store.Positions position} of the group's last command linearizably. */
+    CompletableFuture<Long> confirmedPosition(int group);
 
     /**
      * Reads changes from any node that has them. The result ends beyond {@code query.after()}, unless the query's wait has

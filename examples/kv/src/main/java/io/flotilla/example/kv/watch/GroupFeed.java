@@ -4,16 +4,18 @@ import static java.util.Objects.requireNonNull;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.example.kv.api.HistoryGoneException;
 import io.flotilla.example.kv.store.ChangeHistory;
 import io.flotilla.example.kv.store.Changes;
 import io.flotilla.example.kv.store.KeyFilter;
+import io.flotilla.example.kv.store.Positions;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Follows one group for all its watchers on this node. Silence can mean that the group is idle or that this node is cut
- * off, so the feed regularly compares its position with a linearizable read. Owned by the hub's thread.
+ * off, so the feed regularly compares its index with a linearizable read. Owned by the hub's thread.
  */
 final class GroupFeed {
     private static final long CONFIRM_INTERVAL_NS = 2_000_000_000L;
@@ -39,7 +41,9 @@ final class GroupFeed {
     private final ChangeHistory.Group cache;
 
     /** The log index up to which changes have been published. */
-    private long position = UNKNOWN;
+    private long index = UNKNOWN;
+
+    private int repairCount;
 
     /** The pending wait or fetch. The result of any other is ignored. */
     private @Nullable CompletableFuture<?> pending;
@@ -47,7 +51,7 @@ final class GroupFeed {
     /** Whether {@link #pending} waits for the group to advance, as opposed to fetching changes that are known to exist. */
     private boolean waiting;
 
-    /** The confirmation in progress. It completes when the position reaches {@link #target}. */
+    /** The confirmation in progress. It completes when the index reaches {@link #target}. */
     private @Nullable CompletableFuture<Boolean> confirmation;
 
     /** Shared by the callers that arrived after the current confirmation began. */
@@ -69,8 +73,12 @@ final class GroupFeed {
         this.cache = history.newCache();
     }
 
-    long position() {
-        return position;
+    long index() {
+        return index;
+    }
+
+    int repairCount() {
+        return repairCount;
     }
 
     void retain() {
@@ -82,7 +90,7 @@ final class GroupFeed {
         releasedNs = nowNs;
     }
 
-    /** Completes when the position includes every write that was acknowledged before this call. */
+    /** Completes when the index includes every write that was acknowledged before this call. */
     CompletableFuture<Boolean> confirm() {
         if (nextConfirmation == null) {
             nextConfirmation = new CompletableFuture<>();
@@ -96,22 +104,29 @@ final class GroupFeed {
         if (confirmation == null && nextConfirmation != null && !closed) {
             confirmation = nextConfirmation;
             nextConfirmation = null;
-            hub.onComplete(source.confirmedIndex(group), this::onTarget, this::finishConfirmation);
+            hub.onComplete(source.confirmedPosition(group), this::onTarget, this::finishConfirmation);
         }
     }
 
-    private void onTarget(long index) {
-        target = index;
+    private void onTarget(long position) {
+        if (closed) {
+            return;
+        }
+        target = Positions.index(position);
         targetNs = System.nanoTime();
-        if (position == UNKNOWN) {
-            position = index;
+        if (index == UNKNOWN) {
+            index = target;
+            repairCount = Positions.repairCount(position);
             follow();
+        } else if (repairCount != Positions.repairCount(position)) {
+            close(HistoryGoneException.afterRepair(group));
+            return;
         }
         checkTarget();
     }
 
     private void checkTarget() {
-        if (target != UNKNOWN && position >= target) {
+        if (target != UNKNOWN && index >= target) {
             finishConfirmation(null);
         }
     }
@@ -148,22 +163,22 @@ final class GroupFeed {
         }
         Changes local = source.isLocal(group) ? nextQuery(0).readFrom(replica) : null;
         if (local == null) {
-            fetch(position < target ? 0 : POLL_WAIT_MS);
+            fetch(index < target ? 0 : POLL_WAIT_MS);
             return;
         }
         publish(local);
         waiting = true;
-        await(replica.whenAdvanced(position), advanced -> follow());
+        await(replica.whenAdvanced(index), advanced -> follow());
     }
 
     private ChangeQuery nextQuery(int waitMs) {
-        return new ChangeQuery(group, position, Long.MAX_VALUE, waitMs, KeyFilter.ALL);
+        return new ChangeQuery(group, index, Long.MAX_VALUE, waitMs, KeyFilter.ALL);
     }
 
     private void fetch(int waitMs) {
         waiting = waitMs > 0;
         await(source.fetch(nextQuery(waitMs)), changes -> {
-            cache.append(position, changes);
+            cache.append(index, changes);
             publish(changes);
             follow();
         });
@@ -195,8 +210,8 @@ final class GroupFeed {
     }
 
     private void publish(Changes changes) {
-        long previous = position;
-        position = changes.through();
+        long previous = index;
+        index = changes.through();
         hub.publish(group, previous, changes.list());
         checkTarget();
     }
@@ -210,7 +225,7 @@ final class GroupFeed {
                     null));
         } else if (confirmation == null && nowNs - confirmedNs > CONFIRM_INTERVAL_NS) {
             var unused = confirm();
-        } else if (waiting && position < target && nowNs - targetNs > STALL_NS) {
+        } else if (waiting && index < target && nowNs - targetNs > STALL_NS) {
             fetch(0);
         }
     }

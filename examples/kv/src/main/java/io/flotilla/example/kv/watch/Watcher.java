@@ -11,6 +11,7 @@ import io.flotilla.example.kv.api.WatchCursor;
 import io.flotilla.example.kv.store.Change;
 import io.flotilla.example.kv.store.Changes;
 import io.flotilla.example.kv.store.KeyFilter;
+import io.flotilla.example.kv.store.Positions;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -25,7 +26,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One watch. In each group its position is that of the feed, unless it is marked as behind. So a change that it does not
+ * One watch. In each group its log index is that of the feed, unless it is marked as behind. So a change that it does not
  * match costs it nothing, and still advances its cursor. The methods of {@link Watch} hand over to the hub's thread, which
  * owns all state.
  */
@@ -49,10 +50,10 @@ final class Watcher implements Watch {
     private final CompletableFuture<Boolean> started = new CompletableFuture<>();
     private final CompletableFuture<Boolean> evicted = new CompletableFuture<>();
 
-    // These three are indexed by a group's offset in the range. A position is valid only while its bit is set.
+    // These three are indexed by a group's offset in the range. An index is valid only while its bit is set.
     private final List<GroupFeed> feeds = new ArrayList<>();
     private final BitSet behind = new BitSet();
-    private final long[] positions;
+    private final long[] indexes;
 
     /** Where the next burst begins, so that a busy group cannot starve the others. Random, as each poll has a new watcher. */
     private int nextOffset;
@@ -75,7 +76,7 @@ final class Watcher implements Watch {
         this.source = source;
         this.filter = filter;
         this.range = range;
-        this.positions = new long[range.size()];
+        this.indexes = new long[range.size()];
         this.nextOffset = ThreadLocalRandom.current().nextInt(range.size());
     }
 
@@ -94,7 +95,7 @@ final class Watcher implements Watch {
                 GroupFeed feed = hub.feed(group);
                 feed.retain();
                 feeds.add(feed);
-                if (cursor == null || feed.position() < cursor.positionOf(group)) {
+                if (cursor == null || feed.index() < Positions.index(cursor.positionOf(group))) {
                     confirmations.add(feed.confirm());
                 }
             }
@@ -115,11 +116,16 @@ final class Watcher implements Watch {
                 return;
             }
         }
-        for (int i = 0; cursor != null && i < positions.length; i++) {
+        for (int i = 0; cursor != null && i < indexes.length; i++) {
             GroupFeed feed = feeds.get(i);
-            advance(i, cursor.positionOf(feed.group));
-            if (positions[i] > feed.position()) { // the group has lost entries in a repair
-                end(new HistoryGoneException(feed.group, positions[i]));
+            long position = cursor.positionOf(feed.group);
+            if (Positions.repairCount(position) != feed.repairCount()) {
+                end(HistoryGoneException.afterRepair(feed.group));
+                return;
+            }
+            advance(i, Positions.index(position));
+            if (indexes[i] > feed.index()) {
+                end(new HistoryGoneException(feed.group, indexes[i]));
                 return;
             }
         }
@@ -196,7 +202,7 @@ final class Watcher implements Watch {
     /** Checks the groups from an offset on, and then responds without changes. */
     private void verifyHistory(int from) {
         for (int i = behind.nextSetBit(from); i >= 0; i = behind.nextSetBit(i + 1)) {
-            ChangeQuery probe = new ChangeQuery(range.first() + i, positions[i], positions[i] + 1, 0, NO_KEY);
+            ChangeQuery probe = new ChangeQuery(range.first() + i, indexes[i], indexes[i] + 1, 0, NO_KEY);
             if (feeds.get(i).readLocally(probe) == null) {
                 int next = i + 1;
                 fetching = true;
@@ -227,9 +233,9 @@ final class Watcher implements Watch {
         }
     }
 
-    private void advance(int offset, long position) {
-        positions[offset] = position;
-        behind.set(offset, position < feeds.get(offset).position());
+    private void advance(int offset, long index) {
+        indexes[offset] = index;
+        behind.set(offset, index < feeds.get(offset).index());
     }
 
     /** Reads the groups in which this watch is behind, and responds if they have matching changes. */
@@ -246,7 +252,7 @@ final class Watcher implements Watch {
         while (!behind.isEmpty() && bytes < ChangeQuery.RESULT_BYTES) {
             int offset = behind.nextSetBit(nextOffset < behind.length() ? nextOffset : 0);
             GroupFeed feed = feeds.get(offset);
-            ChangeQuery query = new ChangeQuery(feed.group, positions[offset], feed.position(), 0, filter);
+            ChangeQuery query = new ChangeQuery(feed.group, indexes[offset], feed.index(), 0, filter);
             Changes changes = feed.readLocally(query);
             if (changes == null && !burst.isEmpty()) {
                 break;
@@ -286,8 +292,12 @@ final class Watcher implements Watch {
     }
 
     private void respond(List<Change> changes, int bytes) {
-        long[] current = new long[positions.length];
-        Arrays.setAll(current, i -> behind.get(i) ? positions[i] : feeds.get(i).position());
+        long[] current = new long[indexes.length];
+        Arrays.setAll(
+                current,
+                i -> Positions.of(
+                        feeds.get(i).repairCount(),
+                        behind.get(i) ? indexes[i] : feeds.get(i).index()));
         reserve(bytes);
         backlogBytes = 0;
         sentNs = System.nanoTime();

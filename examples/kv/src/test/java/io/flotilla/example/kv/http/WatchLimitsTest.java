@@ -59,7 +59,7 @@ class WatchLimitsTest {
         }
 
         @Override
-        public CompletableFuture<Long> confirmedIndex(int group) {
+        public CompletableFuture<Long> confirmedPosition(int group) {
             return CompletableFuture.completedFuture(1L);
         }
 
