@@ -1,9 +1,12 @@
 package io.flotilla.chaos;
 
+import static java.util.Objects.requireNonNull;
+
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
 import io.flotilla.model.EntryKind;
 import io.flotilla.model.LocalInput;
+import io.flotilla.model.LogStart;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
@@ -19,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** One {@link RaftNode} with a disk whose writes take until someone says so, and a state machine that is a list of what was applied. */
 public final class ProtocolNode {
@@ -42,6 +46,7 @@ public final class ProtocolNode {
     private long nowNs;
     private long appliedIndex;
     private long applyTo;
+    private Message.@Nullable SnapshotOffer acceptedOffer;
     private boolean removed;
     private boolean gathering;
 
@@ -177,6 +182,21 @@ public final class ProtocolNode {
         settle();
     }
 
+    /** The last snapshot that the protocol has decided to fetch. There must be one. */
+    public Message.SnapshotOffer acceptedOffer() {
+        return requireNonNull(acceptedOffer, "no snapshot was accepted");
+    }
+
+    /** Replaces the log with the accepted snapshot and restarts, as the engine does. */
+    public void install(MembershipEntry snapshotMembership) {
+        LogStart start = new LogStart(acceptedOffer().index(), acceptedOffer().indexTerm());
+        writes.forEach(this::save);
+        disk.save(new LogWrite(
+                config.key(), config.groupUid(), disk.lastWriteId() + 1, null, start.index(), List.of(), 0, start));
+        savedMemberships = List.of(snapshotMembership);
+        restart(start.index());
+    }
+
     private RaftNode newRaft() {
         return newRaft(
                 new InitialState(disk.hardState(), disk.terms(), disk.lastWriteId(), savedMemberships, appliedIndex));
@@ -223,6 +243,7 @@ public final class ProtocolNode {
                 reads.add(ready);
             }
             removed |= update.removed;
+            acceptedOffer = update.snapshotOffer != null ? update.snapshotOffer : acceptedOffer;
             readsDropped.addAll(update.readsDropped);
             ranges.addAll(update.ranges);
             Update.TransferEnded transfer = update.transfer;

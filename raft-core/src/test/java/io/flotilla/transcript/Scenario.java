@@ -1,5 +1,7 @@
 package io.flotilla.transcript;
 
+import static java.util.Objects.requireNonNull;
+
 import io.flotilla.chaos.DurableImage;
 import io.flotilla.chaos.ProtocolCluster;
 import io.flotilla.chaos.ProtocolNode;
@@ -7,7 +9,9 @@ import io.flotilla.model.EntryBlock;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.LogWrite;
+import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
+import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.Message;
 import io.flotilla.model.Message.Replicate;
 import io.flotilla.raft.ProtocolError;
@@ -16,7 +20,9 @@ import io.flotilla.raft.RaftNode;
 import io.flotilla.testkit.SeededRandom;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -35,6 +41,10 @@ import java.util.TreeSet;
  *   inject N from=F term=T prev=I/T commit=C terms=(..)   a Replicate out of nowhere, with one entry per term
  *   stabilize [N...]                   delivers, makes durable, reads and applies until these nodes have no more to do
  *   status [N...] · log [N...] · writes N     what is the case
+ *   add-nodes invariants=false         turns off the checks that assume one membership and no snapshots
+ *   stabilize quiet=true               omits the output, for a scenario's setup
+ *   join N · reconfigure N voters=(..) learners=(..) · members [N...]
+ *   offer N to                         offers a snapshot at the commit index of N · install N: installs the offer that N has accepted
  * </pre>
  */
 final class Scenario {
@@ -45,6 +55,7 @@ final class Scenario {
     private final SortedMap<Long, DurableImage> disks = new TreeMap<>();
     private final List<Message> network = new ArrayList<>();
     private final TreeSet<Long> cut = new TreeSet<>();
+    private final Map<Message.SnapshotOffer, MembershipEntry> snapshots = new HashMap<>();
     private long nowNs;
 
     /** Does what the line says. @return everything that happened, a line each */
@@ -57,7 +68,7 @@ final class Scenario {
         }
         gather();
         String happened = trace.take();
-        return happened.isEmpty() ? "ok\n" : happened;
+        return happened.isEmpty() || directive.flag("quiet", false) ? "ok\n" : happened;
     }
 
     private void execute(Directive d) {
@@ -67,6 +78,8 @@ final class Scenario {
             case "deliver" -> deliver(d, false);
             case "drop" -> deliver(d, true);
             case "cut" -> d.words().forEach(word -> cut.add(d.numberOf(word)));
+            case "join" -> join(d.id());
+            case "members" -> selected(d).forEach(this::members);
             case "heal" -> cut.clear();
             case "advance" -> advance(d);
             case "stabilize" -> stabilize(d);
@@ -90,6 +103,9 @@ final class Scenario {
             case "heartbeat" -> node.step(new LocalInput.HeartbeatDue());
             case "commit-due" -> node.step(new LocalInput.CommitDue());
             case "durable" -> durable(d, node);
+            case "reconfigure" -> reconfigure(d, node);
+            case "offer" -> offer(node, d.number(1));
+            case "install" -> node.install(requireNonNull(snapshots.get(node.acceptedOffer())));
             case "range" -> node.readRange();
             case "apply" -> node.apply(Integer.MAX_VALUE);
             case "restart" -> node.restart(node.appliedIndex());
@@ -102,7 +118,7 @@ final class Scenario {
     private void addNodes(Directive d) {
         long[] voters = d.list("voters");
         long[] learners = d.list("learners");
-        if (disks.isEmpty()) {
+        if (disks.isEmpty() && d.flag("invariants", true)) {
             trace.alsoCheck(voters.length);
         }
         Membership membership = new Membership(hosts(voters), hosts(learners), new TreeMap<>(), new TreeSet<>());
@@ -120,6 +136,49 @@ final class Scenario {
             DurableImage disk = disks.computeIfAbsent(id, none -> new DurableImage(ProtocolCluster.GROUP_UID));
             nodes.put(id, new ProtocolNode(config, membership, disk, new SeededRandom(id), trace, trace.observer(id)));
         }
+    }
+
+    /** Adds a replica that has no log, and knows only replica 1. */
+    private void join(long id) {
+        Membership known =
+                new Membership(hosts(new long[] {1}), hosts(new long[] {id}), new TreeMap<>(), new TreeSet<>());
+        DurableImage disk = new DurableImage(ProtocolCluster.GROUP_UID);
+        nodes.put(
+                id,
+                new ProtocolNode(
+                        ProtocolCluster.config(id), known, disk, new SeededRandom(id), trace, trace.observer(id)));
+    }
+
+    private void reconfigure(Directive d, ProtocolNode node) {
+        SortedMap<String, MemberSpec> target = ProtocolCluster.voters(d.list("voters"));
+        hosts(d.list("learners")).values().forEach(host -> target.put(host, MemberSpec.learner("")));
+        long[] all = nodes.keySet().stream().mapToLong(Long::longValue).toArray();
+        node.step(new LocalInput.Reconfigure(target, ProtocolCluster.stores(all)));
+    }
+
+    private void offer(ProtocolNode node, long to) {
+        RaftNode raft = node.raft();
+        long index = raft.commitIndex();
+        var offer = new Message.SnapshotOffer(
+                ProtocolCluster.GROUP_ID,
+                ProtocolCluster.GROUP_UID,
+                node.id(),
+                to,
+                raft.term(),
+                index,
+                raft.termAt(index),
+                1,
+                0);
+        snapshots.put(offer, raft.committedMembership());
+        network.add(offer);
+        trace.line(Trace.describe(offer));
+    }
+
+    private void members(ProtocolNode node) {
+        Membership membership = node.raft().membership();
+        trace.line(node.id() + " membership " + node.raft().membershipIndex() + " voters "
+                + membership.voters().keySet() + " outgoing " + membership.outgoing() + " learners "
+                + membership.learners().keySet());
     }
 
     private static SortedMap<Long, String> hosts(long[] ids) {

@@ -108,6 +108,16 @@ final class Trace implements Checks {
         for (Update.RangeWanted range : update.ranges) {
             line(node.id() + " wants [" + range.low() + ", " + range.high() + ") for " + range.member());
         }
+        update.snapshotsWanted.forEach(member -> line(node.id() + " wants a snapshot for " + member));
+        if (update.snapshotOffer != null) {
+            line(node.id() + " fetches the snapshot");
+        }
+        if (update.changeRefused != null) {
+            line(node.id() + " refuses the change: " + update.changeRefused.reason());
+        }
+        if (update.removed) {
+            line(node.id() + " is removed");
+        }
         Update.TransferEnded transfer = update.transfer;
         if (transfer != null) {
             line(node.id() + (transfer.success() ? " transferred to " : " did not transfer to ") + transfer.target()
@@ -170,7 +180,8 @@ final class Trace implements Checks {
                 ReadIndexResponse m = (ReadIndexResponse) message;
                 yield " request " + m.requestId() + " index " + m.index();
             }
-            case TIMEOUT_NOW, MATCHED_BY_ALL, REMOVED, INVITE, SNAPSHOT_OFFER -> "";
+            case TIMEOUT_NOW, MATCHED_BY_ALL, REMOVED, INVITE -> "";
+            case SNAPSHOT_OFFER -> " index " + ((Message.SnapshotOffer) message).index();
         };
     }
 

@@ -3,7 +3,7 @@
  *
  * <p>Many have the name and the outcome of one of etcd-io/raft's. Of theirs these are not here: {@code forget_leader}, {@code forget_leader_prevote_checkquorum}
  * and {@code forget_leader_read_only_lease_based}, because nobody can ask a replica to forget its leader: it does so with an election timeout of silence, or with
- * a later term. Snapshots and most membership changes have directed tests instead.
+ * a later term.
  */
 @NullMarked
 package io.flotilla.transcript;
