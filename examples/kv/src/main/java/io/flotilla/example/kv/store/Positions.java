@@ -5,12 +5,13 @@ package io.flotilla.example.kv.store;
  * so an index alone does not identify a state.
  */
 public final class Positions {
-    private static final int INDEX_BITS = 52;
+    /** Each restore raises the indexes by up to 2^48, so they need most bits. The count wraps around. */
+    private static final int INDEX_BITS = 58;
 
     private Positions() {}
 
     public static long of(int repairCount, long index) {
-        return ((long) repairCount << INDEX_BITS) | index;
+        return (((long) repairCount << INDEX_BITS) & Long.MAX_VALUE) | index;
     }
 
     public static int repairCount(long position) {
