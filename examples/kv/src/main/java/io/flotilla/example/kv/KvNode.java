@@ -157,9 +157,7 @@ public final class KvNode implements AutoCloseable {
     }
 
     static int run(List<String> arguments) {
-        if (!arguments.isEmpty() && arguments.get(0).equals(RepairCommand.NAME)) {
-            return RepairCommand.run(arguments.subList(1, arguments.size()), System.out, System.err);
-        }
+
         if (Cli.isCommand(arguments)) {
             if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
                 root.setLevel(ch.qos.logback.classic.Level.OFF); // standard output is for results

@@ -3,6 +3,7 @@ package io.flotilla.example.kv;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.example.kv.cli.Cli;
 import io.flotilla.example.kv.config.KvConfigReader;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -10,10 +11,13 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,6 +53,9 @@ class RepairCommandTest {
                 .contains("group 2: last entry has term")
                 .contains("current members [n1, n2, n3], after repair [n1]; the repair loses")
                 .contains("Nothing was changed");
+        Path file = Files.writeString(
+                directory.resolve("repair.properties"), "apply=true\ndata.dir=" + directory.resolve("n1"));
+        assertThat(repair(0, file.toString(), "--apply=false", "--groups=")).contains("Nothing was changed");
         assertThat(repair(0, "--data.dir=" + directory.resolve("n1"), "--apply"))
                 .contains("3 groups repaired");
         assertThat(repair(0, "--data.dir=" + directory.resolve("n2"), "--discard", "--apply"))
@@ -76,14 +83,18 @@ class RepairCommandTest {
         assertThat(repair(2)).contains("data.dir is missing");
         assertThat(repair(2, "--data.dir=" + directory)).contains("is not a node's data directory");
         assertThat(repair(2, "--data.dir=" + directory, "--groups=1,x")).contains("groups must be numbers");
-        assertThat(repair(2, "--data.dir=" + directory, "--keep=n1")).contains("flag --keep is unknown");
+        assertThat(repair(2, "--data.dir=" + directory, "--keep=n1")).contains("--keep");
     }
 
     /** What the command says, on both streams. */
     private static String repair(int exitCode, String... arguments) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(bytes, true, UTF_8);
-        assertThat(RepairCommand.run(List.of(arguments), out, out))
+        assertThat(Cli.run(
+                        Stream.concat(Stream.of("repair"), Stream.of(arguments)).toList(),
+                        Map.of("FLOTILLA_DATA_DIR", "ignored"),
+                        out,
+                        out))
                 .as(() -> bytes.toString(UTF_8))
                 .isEqualTo(exitCode);
         return bytes.toString(UTF_8);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.example.kv.api.Failure;
+import io.flotilla.example.kv.cli.Cli;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -12,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** The commands that examine or create the data directory of a stopped node. */
@@ -50,7 +52,7 @@ class StoppedNodeTest extends NodesTestBase {
     private String repair(int exitCode, int node) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(bytes, true, UTF_8);
-        assertThat(RepairCommand.run(List.of(dataDir(node), "--apply"), out, out))
+        assertThat(Cli.run(List.of("repair", dataDir(node), "--apply"), Map.of(), out, out))
                 .as(() -> bytes.toString(UTF_8))
                 .isEqualTo(exitCode);
         return bytes.toString(UTF_8);

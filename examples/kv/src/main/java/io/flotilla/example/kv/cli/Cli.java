@@ -13,7 +13,6 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -42,7 +41,7 @@ import picocli.CommandLine.Command;
             OfflineCommands.Inspect.class,
             OfflineCommands.Verify.class,
             OfflineCommands.Compact.class,
-            Cli.Repair.class,
+            RepairCommand.class,
             CertsCommand.class,
             Cli.Completion.class,
             CommandLine.HelpCommand.class
@@ -166,21 +165,6 @@ public final class Cli {
                                     : " already exists or is not usable");
         }
         return e.getMessage() == null ? e.toString() : e.getMessage().replace("\n", "; ");
-    }
-
-    /**
-     * Declared only for help and shell completion. {@code KvNode} runs the command itself, with the arguments of
-     * earlier releases.
-     */
-    @Command(
-            name = "repair",
-            description = "Recover a stopped node from permanent loss of quorum.",
-            footer = "%nSee: flotilla-kv repair --help")
-    static final class Repair implements Callable<Integer> {
-        @Override
-        public Integer call() {
-            throw new CommandFailure(CommandFailure.USAGE, "put repair before its options");
-        }
     }
 
     @Command(

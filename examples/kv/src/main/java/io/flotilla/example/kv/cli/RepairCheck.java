@@ -1,4 +1,4 @@
-package io.flotilla.example.kv;
+package io.flotilla.example.kv.cli;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.RepairPlan;
