@@ -330,6 +330,7 @@ public final class ReplicaLifecycle {
                 slot.rejoins = resolver == null
                         && !handle.isDestroyed()
                         && slot.state() != State.STOPPING
+                        && handle.snapshot() == null // the handle of a finished restore has no indexes yet
                         && handle.info().lastIndex() == 0;
                 var unused = release(key.groupId(), slot, handle);
             }
