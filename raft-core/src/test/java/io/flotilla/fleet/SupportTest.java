@@ -53,9 +53,25 @@ class SupportTest {
     }
 
     @Test
+    void quietLeaderAnnouncesTheCommitIndexAtOnce() {
+        for (int i = 0; i < 20; i++) {
+            fleet.stage.runFor(50);
+            fleet.stage.setDelay("h2", "h1", 20);
+            fleet.stage.setDelay("h3", "h1", 40);
+            long index = fleet.write(1).index();
+            fleet.stage.runFor(2);
+            assertThat(fleet.host(2).info(1).commitIndex()).isEqualTo(index);
+        }
+    }
+
+    @Test
     void lostCommitIndexIsRepeated() {
-        fleet.write(1);
+        fleet.stage.setDelay("h2", "h1", 20);
+        fleet.stage.setDelay("h3", "h1", 20);
+        var write = fleet.host(1).propose(1, Fleet.COMMAND, Fleet.TIMEOUT);
+        fleet.stage.runFor(10);
         fleet.stage.setLoss("h1", "h2", 100);
+        assertThat(fleet.await(write).index()).isEqualTo(fleet.host(2).info(1).lastIndex());
         fleet.stage.runFor(50);
         fleet.stage.heal();
         assertThat(fleet.host(2).staleRead(1, "count")).isEqualTo(1L);

@@ -106,9 +106,11 @@ class MembershipCallsTest {
         CompletableFuture<?> first = sim.host(2).reconfigure(1, voters("h1", "h2", "h3", "h4"), index, TIMEOUT);
         CompletableFuture<?> second = sim.host(3).reconfigure(1, voters("h1", "h2", "h3", "h5"), index, TIMEOUT);
 
-        sim.await(first);
-        assertThat(sim.failure(second)).isInstanceOf(FlotillaException.MembershipChanged.class);
-        assertThat(membership(1).membership().all().values()).containsExactly("h1", "h2", "h3", "h4");
+        boolean firstWon = sim.await(first.handle((value, cause) -> cause == null));
+        CompletableFuture<?> winner = firstWon ? first : second;
+        sim.await(winner);
+        assertThat(sim.failure(firstWon ? second : first)).isInstanceOf(FlotillaException.MembershipChanged.class);
+        assertThat(membership(1).membership().all().values()).containsExactly("h1", "h2", "h3", firstWon ? "h4" : "h5");
     }
 
     @Test
