@@ -85,7 +85,7 @@ public record BootstrapGuard(
     }
 
     /**
-     * Fails if a group of which {@code initialHosts} know nothing may exist elsewhere. It could have moved there from
+     * Fails if the group may exist on other hosts than {@code initialHosts}. It could have moved there from
      * earlier stores of those hosts, so an unreachable host is ignored only if it has seen just their current stores.
      */
     CompletableFuture<@Nullable Void> requireUnused(long groupId, Collection<String> initialHosts, Deadline deadline) {

@@ -103,11 +103,13 @@ public record GroupCreator(
                                 : CompletableFuture.<@Nullable Void>completedFuture(null)));
     }
 
+    /** Checks before any member starts: once the other hosts are wiped too, nothing would reject a waiting member. */
     private CompletableFuture<@Nullable Void> checkAndStart(
             long groupId, Membership members, Answers probed, Deadline deadline) {
-        CompletableFuture<@Nullable Void> checked = probed.count(Status.NONE) == probed.all.size()
-                ? guard.requireUnused(groupId, members.voters().values(), deadline)
-                : CompletableFuture.<@Nullable Void>completedFuture(null);
+        CompletableFuture<@Nullable Void> checked =
+                probed.count(Status.PRESENT) + probed.count(Status.LOST) < probed.all.size()
+                        ? guard.requireUnused(groupId, members.voters().values(), deadline)
+                        : CompletableFuture.<@Nullable Void>completedFuture(null);
         return checked.thenCompose(nothing -> start(groupId, members, deadline))
                 .thenCompose(started -> awaitLeader(groupId, started, deadline));
     }

@@ -60,6 +60,17 @@ class CreateOnHostsTest {
     }
 
     @Test
+    void repeatedCallCompletesWhileAnInitialMemberIsDown() {
+        var unused = create(4, HOSTS);
+        fleet.until(() -> fleet.host(1).groups().hasActiveVoter(1));
+        fleet.crash(4);
+        fleet.crash(3);
+
+        fleet.await(create(1, HOSTS));
+        fleet.write(2);
+    }
+
+    @Test
     void wrongHostsAndDestroyedIdsStartNothing() {
         fleet.await(create(4, HOSTS));
         for (List<String> hosts : List.<List<String>>of(
@@ -98,6 +109,27 @@ class CreateOnHostsTest {
         List.of(1, 2, 3).forEach(fleet::start);
 
         assertThatThrownBy(() -> fleet.await(create(1, HOSTS))).hasMessageContainingAll("h4", "a group with this id");
+        assertThat(fleet.host(1).groups().recorded()).isEmpty();
+    }
+
+    @Test
+    void groupIsNotCreatedAgainIfItsLastInitialHostIsWipedDuringTheCall() {
+        fleet.start(5);
+        fleet.await(create(4, HOSTS));
+        fleet.write(4);
+        fleet.await(fleet.host(2).reconfigure(1, Map.of("h4", MemberSpec.voter("")), TIMEOUT));
+        fleet.stage.runFor(3_000);
+        fleet.await(fleet.host(4).stopReplica(1));
+        fleet.wipe(1);
+        fleet.wipe(2);
+        fleet.stage.partition(List.of("h1", "h2"), List.of("h3"));
+
+        CompletableFuture<?> repeated = create(5, HOSTS);
+        fleet.stage.runFor(3_000);
+        fleet.wipe(3);
+        fleet.stage.heal();
+
+        assertThatThrownBy(() -> fleet.await(repeated)).hasMessageContainingAll("h4", "a group with this id");
         assertThat(fleet.host(1).groups().recorded()).isEmpty();
     }
 }
