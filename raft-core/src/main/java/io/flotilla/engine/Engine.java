@@ -212,7 +212,7 @@ public final class Engine {
         }
     }
 
-    /** Starts an agent that the engine does not depend on. Its failure is only logged. */
+    /** Starts an agent that the engine does not depend on. Its failure is only logged and reported in health. */
     public AgentRunner.Running startAgent(EngineAgent agent) {
         return threads.start(agent, (dead, cause) -> {
             LOG.error("agent {} died", dead.roleName(), cause);
