@@ -328,6 +328,11 @@ public final class ReplicaStarter {
             throw new FlotillaException.InvalidRequest(which + "with a state machine of kind "
                     + StateMachineKind.ofCode(record.kindCode()) + ", but was started with " + kind);
         }
+        // The registry's initial membership also names the stores, which a configuration cannot.
+        if (ReplicaCatalog.isFromRegistry(record)
+                && record.initialMembership().voters().equals(group.founders())) {
+            return;
+        }
         if (group.founders() != null && !group.foundingMembership().equals(record.initialMembership())) {
             throw new FlotillaException.InvalidRequest(which + "with initial members "
                     + record.initialMembership().voters() + ", but was started with " + group.founders());

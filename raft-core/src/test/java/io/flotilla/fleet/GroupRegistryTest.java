@@ -444,4 +444,63 @@ class GroupRegistryTest {
         fleet.until(() -> groups(4).hasActiveVoter(1));
         assertThat(fleet.count(4)).isEqualTo(1L);
     }
+
+    @Test
+    void importedReplicaRestartsWithTheConfigurationOfItsImport(@TempDir Path directory) {
+        createGroupOneOn("h4");
+        Path file = directory.resolve("export");
+        groups(4).exportSnapshot(1, file);
+        groups(5).importSnapshot(alone(2, 5), file, fleet.factory("h5", 2));
+        fleet.await(fleet.host(5).ready(2, TIMEOUT));
+        fleet.await(groups(5).stopReplica(2));
+
+        groups(5).startReplica(alone(2, 5), fleet.factory("h5", 2));
+
+        assertThat(fleet.await(fleet.host(5).read(2, "count", TIMEOUT))).isEqualTo(1L);
+    }
+
+    @Test
+    void groupWithCommandsDoesNotYieldToAConflictingGroupAfterARestart(@TempDir Path directory) {
+        Path file = directory.resolve("export");
+        Fleet source = new Fleet(IN_MEMORY).create(1, 1);
+        source.write(1);
+        source.write(1);
+        source.host(1).exportSnapshot(1, file);
+        enableWithGroupOneOn("h3", "h4", "h5");
+        importOffline(5, file);
+        fleet.await(groups(1).create(1, TIMEOUT));
+        fleet.write(1);
+        fleet.crash(3);
+        fleet.crash(4);
+
+        for (int host = 5; host >= 3; host--) {
+            fleet.start(host);
+            fleet.stage.runFor(5_000);
+        }
+
+        assertThat(fleet.count(3)).isEqualTo(1L);
+        assertThat(fleet.count(4)).isEqualTo(1L);
+        assertThat(statuses()).contains("conflicting group 1");
+    }
+
+    @Test
+    void restoredGroupWithAHighReplicaIdReturnsToItsFormerHosts(@TempDir Path directory) {
+        createGroupOneOn("h3", "h4", "h5");
+        fleet.count(5);
+        Path file = directory.resolve("export");
+        groups(5).exportSnapshot(1, file);
+        for (int host = 3; host <= 5; host++) {
+            fleet.await(groups(host).stopReplica(1));
+        }
+        IntStream.rangeClosed(3, 5).forEach(host -> fleet.await(groups(host).deleteReplica(1)));
+        fleet.crash(1);
+        try (StoppedHost stopped = fleet.stage.stopped("h1")) {
+            stopped.importSnapshot(GroupConfig.founding(1, 1_000_000, Map.of(1_000_000L, "h1")), file);
+        }
+        fleet.start(1);
+        fleet.stage.runFor(9_000);
+
+        assertThat(IntStream.rangeClosed(3, 5)).allMatch(host -> groups(host).hasActiveVoter(1));
+        assertThat(fleet.count(3)).isEqualTo(1L);
+    }
 }

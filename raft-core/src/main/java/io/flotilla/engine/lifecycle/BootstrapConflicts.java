@@ -71,7 +71,7 @@ public final class BootstrapConflicts {
         Replica running = groups.find(other.groupId());
         if (running == null) {
             ours.publishRole("waiting", "waiting: " + message);
-        } else if (!hasCommands(ours) && (other.hasCommands() || !isKnown)) {
+        } else if (isEmpty(running) && (other.hasCommands() || !isKnown)) {
             running.disable(message, null);
         } else {
             running.overrideStatus(message);
@@ -92,6 +92,11 @@ public final class BootstrapConflicts {
                 host,
                 new HostMessage.BootstrapConflict(
                         ours.config().groupId(), ours.groupUid(), hasCommands(ours), isAnswer, ours.membership()));
+    }
+
+    /** Any unapplied entry after the bootstrap entry may be an acknowledged command, for example after a restart. */
+    private static boolean isEmpty(Replica replica) {
+        return !hasCommands(replica.handle()) && replica.raft().lastIndex() <= Math.max(1, replica.appliedIndex());
     }
 
     private static boolean hasCommands(ReplicaHandle replica) {
