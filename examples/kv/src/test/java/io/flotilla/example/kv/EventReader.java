@@ -17,14 +17,20 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Reads a watch over a plain socket, so that a test decides when bytes are read. HTTP/1.0 avoids chunked encoding. */
+/** Reads a watch over a socket, so that a test decides when bytes are read. HTTP/1.0 avoids chunked encoding. */
 final class EventReader implements AutoCloseable {
-    private final Socket socket = new Socket();
+    private final Socket socket;
     private final BufferedReader in;
     private String cursor = "";
 
     /** Returns when the watch has started. */
     EventReader(String address, String query, String... headers) throws IOException {
+        this(new Socket(), address, query, headers);
+    }
+
+    /** @param socket not connected yet */
+    EventReader(Socket socket, String address, String query, String... headers) throws IOException {
+        this.socket = socket;
         HostPort node = HostPort.parse(address);
         socket.setReceiveBufferSize(64 << 10);
         socket.connect(new InetSocketAddress(node.host(), node.port()));

@@ -6,17 +6,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import com.google.gson.JsonParseException;
 import io.flotilla.example.kv.api.HostPort;
 import io.flotilla.example.kv.client.KvClient;
+import io.flotilla.example.kv.client.KvWatch;
 import io.flotilla.example.kv.config.KvConfigException;
 import io.flotilla.example.kv.config.KvConfigReader;
 import io.flotilla.example.kv.security.ClientTls;
 import io.flotilla.example.kv.security.NodeHttpClient;
+import io.flotilla.example.kv.thrift.Events;
 import io.flotilla.example.kv.thrift.Op;
 import io.flotilla.example.kv.thrift.OpKind;
 import io.flotilla.transport.TlsCredentials;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -26,8 +31,10 @@ import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -96,6 +103,42 @@ class SecurityTest extends NodesTestBase {
                 .containsPattern("token:client-write .*DELETE /raft/del .*n2.* returned 403")
                 .containsPattern("cert:client-admin .*POST /raft/drain .* returned 200")
                 .doesNotContain(Files.readString(pki("client-write.token")).strip());
+    }
+
+    @Test
+    void watchesWorkOverTlsUntilTheClientStallsOrItsAccessIsRevoked() throws IOException {
+        nodes.succeeds(1, "certs", pki("").toString(), "--nodes=n1=127.0.0.1");
+        nodes.launch(
+                nodes.members(1) + " --groups=1 --watch.history.bytes=30000000 --http.tls --auth.file="
+                        + pki("auth.conf") + " " + tls(),
+                1);
+        TestNodes.await(() -> nodes.succeeds(1, as("write", "put", "a", "0")));
+        SSLContext context = ClientTls.context(pki("ca.pem"), pki("client-write.pem"), pki("client-write.key"));
+        CompletableFuture<Events> received = new CompletableFuture<>();
+        try (KvClient client = KvClient.connect(List.of(nodes.thrift(1)), TestNodes.TIMEOUT, context);
+                KvWatch watch = client.watch("a", received::complete).join();
+                EventReader events =
+                        new EventReader(context.getSocketFactory().createSocket(), nodes.http(1), "prefix=a");
+                EventReader stalled =
+                        new EventReader(context.getSocketFactory().createSocket(), nodes.http(1), "prefix=b")) {
+            client.put("a", new byte[] {'1'}).join();
+            assertThat(events.take(1)).containsExactly("put a=1");
+            assertThat(received).succeedsWithin(TestNodes.TIMEOUT);
+            for (int i = 0; i < 12; i++) {
+                client.put("b", new byte[1_000_000]).join();
+            }
+            HttpClient https = HttpClient.newBuilder().sslContext(context).build();
+            HttpRequest metrics = HttpRequest.newBuilder(URI.create("https://" + nodes.http(1) + "/metrics"))
+                    .build();
+            TestNodes.await(() -> assertThat(https.sendAsync(metrics, HttpResponse.BodyHandlers.ofString())
+                            .join()
+                            .body())
+                    .containsPattern("watchers_evicted_total\\S* 1"));
+            assertThatThrownBy(() -> stalled.take(12)).isInstanceOfAny(IOException.class, JsonParseException.class);
+            Files.writeString(pki("auth.conf"), "read token new a-new-and-long-secret");
+            assertThat(events.take(1)).containsExactly("error 401");
+            TestNodes.await(() -> assertThat(watch.done()).isCompletedExceptionally());
+        }
     }
 
     @Test

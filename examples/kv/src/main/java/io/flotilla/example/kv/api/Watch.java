@@ -4,6 +4,7 @@ import io.flotilla.example.kv.store.Change;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /** One client's watch, from which a server pulls changes. Thread safe and non-blocking; callbacks must not block. */
@@ -25,8 +26,12 @@ public interface Watch extends AutoCloseable {
     /** Starts a read once memory for the largest value is reserved. Call it in place of {@link #next}, with the same rules. */
     <T> CompletableFuture<T> withReservedMemory(Supplier<CompletableFuture<T>> read);
 
-    /** Completes if the client does not read its last burst in time. The server must then close the connection. */
-    CompletableFuture<?> evicted();
+    /**
+     * Completes if the client stops reading its last burst. The server must then close the connection.
+     *
+     * @param stalledSamples called regularly during a write; returns how many calls in a row have seen no progress
+     */
+    CompletableFuture<?> evicted(IntSupplier stalledSamples);
 
     /** Fails the pending and all later calls of {@link #next}. */
     void fail(RuntimeException cause);

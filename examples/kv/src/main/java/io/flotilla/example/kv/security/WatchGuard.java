@@ -7,6 +7,7 @@ import io.flotilla.example.kv.api.Role;
 import io.flotilla.example.kv.api.Watch;
 import io.flotilla.example.kv.server.Listener;
 import io.flotilla.example.kv.server.TimeoutHandler;
+import io.flotilla.example.kv.server.WriteProgress;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import java.util.concurrent.Future;
@@ -50,7 +51,7 @@ public final class WatchGuard implements Consumer<Watch> {
             endExemption.run();
         };
         channel.closeFuture().addListener(onClose);
-        opened.evicted().thenRun(channel::close);
+        opened.evicted(new WriteProgress(channel)::stalledSamples).thenRun(channel::close);
     }
 
     private void check(Watch opened) {

@@ -49,6 +49,8 @@ public final class WatchHub implements AutoCloseable {
     /** The watchers that have changes to deliver, and a client that waits for them. */
     private final Set<Watcher> ready = new LinkedHashSet<>();
 
+    private final MemoryQueue queue;
+
     /** The memory of the bursts that are being fetched or sent. */
     private long reservedBytes;
 
@@ -57,6 +59,7 @@ public final class WatchHub implements AutoCloseable {
         this.source = source;
         this.history = history;
         this.limits = limits;
+        this.queue = new MemoryQueue(limits.watchers());
         thread.setRemoveOnCancelPolicy(true);
         var unused = thread.scheduleWithFixedDelay(() -> run(this::tick), TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
     }
@@ -116,15 +119,28 @@ public final class WatchHub implements AutoCloseable {
     private void run(Runnable task) {
         try {
             task.run();
-            while (!ready.isEmpty() && reservedBytes < limits.sendBytes()) {
+            while (!queue.isEmpty() && hasMemory()) {
+                queue.removeFirst().deliver(true);
+            }
+            while (!ready.isEmpty()) {
                 Watcher first = ready.iterator().next();
                 ready.remove(first);
-                first.deliver();
+                if (!first.deliver(hasMemory())) {
+                    queue.add(first);
+                }
             }
         } catch (RuntimeException e) {
             LOG.error("ending all watches after an unexpected failure", e); // a watch must not continue with a gap
             watchers.forEach(watcher -> watcher.end(e));
         }
+    }
+
+    private boolean hasMemory() {
+        return reservedBytes < limits.sendBytes();
+    }
+
+    void savePlace(Watcher watcher) {
+        queue.savePlace(watcher);
     }
 
     GroupFeed feed(int group) {
@@ -158,6 +174,7 @@ public final class WatchHub implements AutoCloseable {
     void remove(Watcher watcher) {
         if (watchers.remove(watcher)) {
             ready.remove(watcher);
+            queue.remove(watcher);
             open.decrementAndGet();
         }
     }
@@ -166,9 +183,9 @@ public final class WatchHub implements AutoCloseable {
         long nowNs = System.nanoTime();
         feeds.values().forEach(feed -> feed.tick(nowNs));
         if (reservedBytes > 0) {
-            boolean othersWait = !ready.isEmpty();
+            boolean othersWait = !queue.isEmpty();
             for (Watcher watcher : watchers) {
-                if (watcher.evictIfStalled(nowNs, othersWait)) {
+                if (watcher.evictIfStalled(othersWait)) {
                     evictions.incrementAndGet();
                 }
             }

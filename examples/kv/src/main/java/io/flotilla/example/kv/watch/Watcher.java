@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -34,8 +35,11 @@ final class Watcher implements Watch {
     /** A client is disconnected if this many bytes of changes accumulate while it does not read its last burst. */
     private static final int MAX_BACKLOG_BYTES = 4 << 20;
 
-    /** A client always gets this long to read a burst. */
-    private static final long SEND_GRACE_NS = 1_000_000_000L;
+    /** A client counts as stalled after this many of the hub's ticks without progress. */
+    private static final int STALLED_TICKS = 10;
+
+    /** A burst up to this size does not wait for memory, because the limit on watchers bounds the total. */
+    private static final int SMALL_BURST_BYTES = 2048;
 
     /** Reserved during a fetch, whose result can be a command of the largest size. */
     private static final int FETCH_BYTES = 1 << 20;
@@ -69,7 +73,9 @@ final class Watcher implements Watch {
     private boolean waitIsOver;
     private long reservedBytes;
     private long backlogBytes;
-    private long sentNs;
+    private int ticksSinceBurst;
+    private int resumeHash;
+    private volatile IntSupplier stalledSamples = () -> 0;
 
     Watcher(WatchHub hub, ChangeSource source, KeyFilter filter, KeyGroups.Range range) {
         this.hub = hub;
@@ -90,6 +96,7 @@ final class Watcher implements Watch {
                 return;
             }
             clusterId = id;
+            resumeHash = cursor == null ? 0 : hashOf(cursor.positions());
             ArrayDeque<CompletableFuture<Boolean>> confirmations = new ArrayDeque<>();
             for (int group = range.first(); group < range.end(); group++) {
                 GroupFeed feed = hub.feed(group);
@@ -238,14 +245,20 @@ final class Watcher implements Watch {
         behind.set(offset, index < feeds.get(offset).index());
     }
 
-    /** Reads the groups in which this watch is behind, and responds if they have matching changes. */
-    void deliver() {
+    /**
+     * Reads the groups in which this watch is behind, and responds if they have matching changes.
+     *
+     * @return false if it must be called again with memory
+     */
+    boolean deliver(boolean hasMemory) {
         if (demand == null || fetching) {
-            return;
+            return true;
         }
         if (queuedRead != null) {
-            queuedRead.run();
-            return;
+            if (hasMemory) {
+                queuedRead.run();
+            }
+            return hasMemory;
         }
         List<Change> burst = new ArrayList<>();
         int bytes = 0;
@@ -254,13 +267,14 @@ final class Watcher implements Watch {
             GroupFeed feed = feeds.get(offset);
             ChangeQuery query = new ChangeQuery(feed.group, indexes[offset], feed.index(), 0, filter);
             Changes changes = feed.readLocally(query);
-            if (changes == null && !burst.isEmpty()) {
+            boolean small = changes != null && (filter.exact() || bytes + changes.bytes() <= SMALL_BURST_BYTES);
+            if ((changes == null && !burst.isEmpty()) || (!hasMemory && !small)) {
                 break;
             }
             nextOffset = offset + 1;
             if (changes == null) {
                 fetch(offset, query);
-                return;
+                return true;
             }
             advance(offset, changes.through());
             burst.addAll(changes.list());
@@ -269,6 +283,7 @@ final class Watcher implements Watch {
         if (!burst.isEmpty()) {
             sendChanges(burst, bytes);
         }
+        return !burst.isEmpty() || behind.isEmpty();
     }
 
     private void fetch(int offset, ChangeQuery query) {
@@ -300,9 +315,22 @@ final class Watcher implements Watch {
                         behind.get(i) ? indexes[i] : feeds.get(i).index()));
         reserve(bytes);
         backlogBytes = 0;
-        sentNs = System.nanoTime();
+        ticksSinceBurst = 0;
+        resumeHash = hashOf(current);
+        if (changes.isEmpty()) {
+            hub.savePlace(this);
+        }
         requireNonNull(takeDemand())
                 .complete(new Burst(changes, new WatchCursor(clusterId, range.first(), current).encode()));
+    }
+
+    /** Identifies the prefix and the client's latest cursor. */
+    int resumeHash() {
+        return resumeHash;
+    }
+
+    private int hashOf(long[] positions) {
+        return 31 * Arrays.hashCode(filter.prefix()) + Arrays.hashCode(positions);
     }
 
     private @Nullable CompletableFuture<Burst> takeDemand() {
@@ -321,13 +349,18 @@ final class Watcher implements Watch {
     }
 
     /** Evicts a client that does not read, if its backlog is too large or others wait for its memory. Returns whether it did. */
-    boolean evictIfStalled(long nowNs, boolean othersWait) {
-        boolean stalled = reservedBytes > 0 && !fetching && nowNs - sentNs > SEND_GRACE_NS;
+    boolean evictIfStalled(boolean othersWait) {
+        if (reservedBytes == 0 || fetching) {
+            return false;
+        }
+        ticksSinceBurst++;
+        boolean stalled = stalledSamples.getAsInt() >= STALLED_TICKS && ticksSinceBurst > STALLED_TICKS;
         return stalled && (othersWait || backlogBytes > MAX_BACKLOG_BYTES) && evicted.complete(true);
     }
 
     @Override
-    public CompletableFuture<?> evicted() {
+    public CompletableFuture<?> evicted(IntSupplier samples) {
+        stalledSamples = samples;
         return evicted;
     }
 

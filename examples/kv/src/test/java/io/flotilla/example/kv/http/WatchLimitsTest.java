@@ -1,5 +1,6 @@
 package io.flotilla.example.kv.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,9 +9,11 @@ import io.flotilla.example.kv.api.HistoryGoneException;
 import io.flotilla.example.kv.api.KeyGroups;
 import io.flotilla.example.kv.api.KeyWait;
 import io.flotilla.example.kv.api.Watch;
+import io.flotilla.example.kv.api.WatchCursor;
 import io.flotilla.example.kv.server.ClientConnection;
 import io.flotilla.example.kv.server.RequestQueue;
 import io.flotilla.example.kv.server.TimeoutHandler;
+import io.flotilla.example.kv.store.Change;
 import io.flotilla.example.kv.store.ChangeHistory;
 import io.flotilla.example.kv.store.Changes;
 import io.flotilla.example.kv.store.KeyFilter;
@@ -24,8 +27,10 @@ import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +40,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The limits on watches and waits, with a group that never changes. */
+/** The limits on watches and waits, with a fake group. */
 class WatchLimitsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -43,6 +48,8 @@ class WatchLimitsTest {
     private final IdleGroup source = new IdleGroup();
     private final WatchHub hub =
             new WatchHub(new KeyGroups(1, false), source, new ChangeHistory(), new WatchLimits(2, 1 << 20));
+    private final WatchHub largerHub =
+            new WatchHub(new KeyGroups(1, false), source, new ChangeHistory(), new WatchLimits(10, 1 << 20));
 
     private static final class IdleGroup implements ChangeSource {
         final CompletableFuture<Long> id = new CompletableFuture<>();
@@ -78,6 +85,7 @@ class WatchLimitsTest {
     @AfterEach
     void closeHub() {
         hub.close();
+        largerHub.close();
     }
 
     @Test
@@ -112,10 +120,80 @@ class WatchLimitsTest {
         byte[] key = {'a'};
         assertThat(KeyWait.start(service, open::add, key, 0, TIMEOUT)).succeedsWithin(TIMEOUT);
         CompletableFuture<KvValue> second = KeyWait.start(service, open::add, key, 0, TIMEOUT);
-        assertThat(open.get(0).evicted()).succeedsWithin(TIMEOUT);
+        assertThat(open.get(0).evicted(() -> Integer.MAX_VALUE)).succeedsWithin(TIMEOUT);
         assertThat(second).isNotDone();
         open.get(0).close();
         assertThat(second).succeedsWithin(TIMEOUT).isEqualTo(service.values.get("a"));
+    }
+
+    private Watch watch(String prefix) {
+        source.id.complete(1L);
+        Watch watch = largerHub.open(new KeyFilter(prefix.getBytes(UTF_8), false), null);
+        assertThat(watch.start()).succeedsWithin(TIMEOUT);
+        return watch;
+    }
+
+    /** Each of the keys a and b takes all memory for bursts. */
+    private void publish(int largeBytes) {
+        source.lastFetch.complete(new Changes(
+                List.of(
+                        new Change(new byte[] {'a'}, new byte[largeBytes], 2),
+                        new Change(new byte[] {'b'}, new byte[1 << 20], 3),
+                        new Change(new byte[] {'c'}, new byte[1], 4)),
+                4));
+    }
+
+    @Test
+    void smallBurstDoesNotWaitForMemory() {
+        Watch holder = watch("a");
+        Watch small = watch("c");
+        publish(1 << 20);
+        assertThat(holder.next(TIMEOUT).join().changes()).hasSize(1);
+        assertThat(small.next(TIMEOUT).join().changes()).hasSize(1);
+    }
+
+    @Test
+    void pollKeepsItsPlaceInTheQueueForMemory() {
+        Watch holder = watch("a");
+        Watch poll = watch("b");
+        Watch later = watch("a");
+        publish(1 << 20);
+        holder.next(TIMEOUT).join();
+        String cursor = poll.next(Duration.ZERO).join().cursor();
+        poll.close();
+        CompletableFuture<Watch.Burst> behind = later.next(TIMEOUT);
+        Watch nextPoll = largerHub.open(new KeyFilter(new byte[] {'b'}, false), WatchCursor.parse(cursor));
+        nextPoll.start().join();
+        CompletableFuture<Watch.Burst> resumed = nextPoll.next(TIMEOUT);
+        holder.close();
+        assertThat(resumed.join().changes()).hasSize(1);
+        assertThat(behind).isNotDone();
+    }
+
+    @Test
+    void clientThatKeepsReadingIsNotEvicted() throws IOException {
+        service.watches = largerHub;
+        Watch other = watch("b");
+        InetAddress loopback = InetAddress.getLoopbackAddress();
+        try (HttpServer server = HttpServer.start(new InetSocketAddress(loopback, 0), 1, HttpLimits.DEFAULT, service);
+                Socket socket = new Socket()) {
+            socket.setReceiveBufferSize(64 << 10);
+            socket.setSoTimeout((int) TIMEOUT.toMillis());
+            socket.connect(new InetSocketAddress(loopback, server.port()));
+            socket.getOutputStream().write("GET /raft/watch?prefix=a HTTP/1.0\r\n\r\n".getBytes(UTF_8));
+            InputStream in = socket.getInputStream();
+            assertThat(in.read()).isEqualTo('H');
+            publish(4 << 20); // 24 MiB of JSON, far more than the socket buffers hold
+            in.skipNBytes(1 << 20);
+            CompletableFuture<Watch.Burst> waiting = other.next(TIMEOUT);
+            AtomicInteger mebibytes = new AtomicInteger(1);
+            await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(100)).until(() -> {
+                in.skipNBytes(1 << 20);
+                return mebibytes.incrementAndGet() == 24;
+            });
+            assertThat(waiting.join().changes()).hasSize(1);
+            assertThat(largerHub.evictionCount()).isZero();
+        }
     }
 
     @Test
