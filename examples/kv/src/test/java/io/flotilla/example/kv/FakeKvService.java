@@ -10,6 +10,7 @@ import io.flotilla.example.kv.api.Deployment;
 import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.api.MemberChange;
 import io.flotilla.example.kv.api.OpResult;
+import io.flotilla.example.kv.api.ResponseMemory;
 import io.flotilla.example.kv.api.ScanResult;
 import io.flotilla.example.kv.api.Swap;
 import io.flotilla.example.kv.api.TxnResult;
@@ -17,13 +18,13 @@ import io.flotilla.example.kv.api.Watch;
 import io.flotilla.example.kv.api.WatchCursor;
 import io.flotilla.example.kv.store.KeyFilter;
 import io.flotilla.example.kv.store.KvBatch;
-import io.flotilla.example.kv.store.KvPage;
 import io.flotilla.example.kv.store.KvQuery;
 import io.flotilla.example.kv.store.KvTxn;
 import io.flotilla.example.kv.store.KvValue;
 import io.flotilla.example.kv.watch.WatchHub;
 import io.flotilla.model.Membership;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,6 +32,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +43,8 @@ public final class FakeKvService implements KvService {
     public final AtomicLong index = new AtomicLong();
     public volatile boolean lastReadWasLinearizable;
     public volatile @Nullable WatchHub watches;
+    public volatile ResponseMemory memory =
+            new ResponseMemory(256 << 20, Duration.ofSeconds(30), ForkJoinPool.commonPool());
     public volatile String notReady = "";
     public volatile List<String> warnings = List.of();
 
@@ -122,9 +126,14 @@ public final class FakeKvService implements KvService {
     }
 
     @Override
-    public CompletableFuture<Optional<KvValue>> getIfSmall(byte[] key, int maxBytes) {
-        return CompletableFuture.completedFuture(Optional.of(values.getOrDefault(text(key), KvValue.ABSENT))
-                .filter(value -> new KvPage.Item(key, value).bytes() <= maxBytes));
+    public CompletableFuture<Optional<KvValue>> getIfSmall(byte[] key, boolean linearizable, int maxBytes) {
+        return get(key, linearizable)
+                .thenApply(found -> Optional.of(found).filter(new KvQuery.SmallGet(maxBytes, key)::accepts));
+    }
+
+    @Override
+    public ResponseMemory responseMemory() {
+        return memory;
     }
 
     @Override

@@ -43,7 +43,7 @@ public final class KeyWait {
     }
 
     private CompletableFuture<KvValue> read() {
-        return service.getIfSmall(key, SMALL_VALUE_BYTES)
+        return service.getIfSmall(key, true, SMALL_VALUE_BYTES)
                 .thenCompose(small -> small.map(CompletableFuture::completedFuture)
                         .orElseGet(() -> watch.withReservedMemory(() -> service.get(key, true))));
     }

@@ -30,8 +30,11 @@ public interface KvService {
      */
     CompletableFuture<KvValue> get(byte[] key, boolean linearizable);
 
-    /** Reads a key linearizably. The result is empty if it would take more than {@code maxBytes}. */
-    CompletableFuture<Optional<KvValue>> getIfSmall(byte[] key, int maxBytes);
+    /** As {@link #get}, but the result is empty if the value may be longer than {@code maxBytes}. */
+    CompletableFuture<Optional<KvValue>> getIfSmall(byte[] key, boolean linearizable, int maxBytes);
+
+    /** The limit that the servers share for responses with values. */
+    ResponseMemory responseMemory();
 
     /** Stores a value. Completes with the log index of the write when it is durable on a majority and applied by the leader. */
     CompletableFuture<Long> put(byte[] key, byte[] value);

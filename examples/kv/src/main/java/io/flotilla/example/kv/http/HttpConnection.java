@@ -136,9 +136,12 @@ final class HttpConnection extends ClientConnection {
                 new EventStream(ctx, timeouts, guard, watch, !isOld, last -> respondAndClose(ctx, last))
                         .start(response, isHead);
             } else if (isKept && !closesAfterNextResponse()) {
-                respond(ctx, ResponseCodec.encode(response, kept, isHead));
+                respond(ctx, ResponseCodec.encode(response, kept, isHead), response.release());
             } else {
-                respondAndClose(ctx, ResponseCodec.encode(response, ResponseCodec.Connection.CLOSE, isHead));
+                respondAndClose(
+                        ctx,
+                        ResponseCodec.encode(response, ResponseCodec.Connection.CLOSE, isHead),
+                        response.release());
             }
         });
     }

@@ -20,11 +20,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and writes of keys: single ones, batches, transactions, scans and watches. */
 final class KeyRoutes {
     private static final Duration DEFAULT_WAIT = Duration.ofSeconds(30);
+
+    /** The most JSON that one byte of a value can take. */
+    private static final int JSON_ESCAPE_BYTES = 6;
 
     private final KvService service;
 
@@ -49,10 +53,20 @@ final class KeyRoutes {
         boolean raw = parameters.isTrue("raw");
         boolean linearizable = parameters.isTrue("sync");
         boolean waits = parameters.get("afterRevision") != null || parameters.get("wait") != null;
-        return (waits ? awaitChange(request, parameters, key) : service.get(key, linearizable)).thenApply(value -> {
+        Function<KvValue, Response> encode = value -> {
             Response response = valueResponse(value, raw).withRevision(value.revision());
             return value.hasTtl() ? response.withHeader("flotilla-ttl-ms", Long.toString(value.expiresMs())) : response;
-        });
+        };
+        int maxBytes = KvCommand.MAX_VALUE_BYTES * (raw ? 1 : JSON_ESCAPE_BYTES);
+        return waits
+                ? awaitChange(request, parameters, key).thenApply(encode)
+                : service.responseMemory().get(service, key, linearizable, maxBytes, encode);
+    }
+
+    private Response admit(Response response, List<KvBatch.Op> ops) {
+        return ops.stream().anyMatch(KvBatch.Op::isGet)
+                ? service.responseMemory().admit(response, Role.neededFor(ops) != Role.READ)
+                : response;
     }
 
     private CompletableFuture<KvValue> awaitChange(Request request, Parameters parameters, byte[] key)
@@ -81,7 +95,7 @@ final class KeyRoutes {
         }
         KvTxn txn = BatchJson.parseTxn(request.body());
         Router.authorize(request, Role.neededFor(txn.allOps()));
-        return service.transact(txn).thenApply(result -> BatchJson.toResponse(txn, result));
+        return service.transact(txn).thenApply(result -> admit(BatchJson.toResponse(txn, result), txn.allOps()));
     }
 
     private CompletableFuture<Response> put(Request request) throws BadRequestException {
@@ -136,7 +150,7 @@ final class KeyRoutes {
         }
         List<KvBatch.Op> ops = BatchJson.parse(request.body());
         Router.authorize(request, Role.neededFor(ops));
-        return service.batch(ops).thenApply(results -> BatchJson.toResponse(ops, results));
+        return service.batch(ops).thenApply(results -> admit(BatchJson.toResponse(ops, results), ops));
     }
 
     private CompletableFuture<Response> scan(Request request) throws BadRequestException {
@@ -155,7 +169,7 @@ final class KeyRoutes {
                                     .toList());
                     result.put("next", page.more() ? new String(page.lastKey(), UTF_8) : null);
                     result.put("cursor", scanned.cursor());
-                    return Response.ok(result);
+                    return service.responseMemory().admit(Response.ok(result), false);
                 });
     }
 

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.flotilla.Outcome;
 import io.flotilla.example.kv.api.Excerpts;
 import io.flotilla.example.kv.api.Json;
+import io.flotilla.example.kv.api.ResponseMemory;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -15,9 +16,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param retryAfterSeconds the Retry-After header; 0 to omit it
  * @param headers further headers, each preceded by CRLF
+ * @param release frees the reserved memory; the server runs it when the write has ended
  */
 @SuppressWarnings("ArrayRecordComponent") // instances are never compared
-record Response(int status, String contentType, byte[] body, int retryAfterSeconds, String headers) {
+record Response(int status, String contentType, byte[] body, int retryAfterSeconds, String headers, Runnable release)
+        implements ResponseMemory.Sized<Response> {
     static final String JSON = "application/json; charset=utf-8";
     private static final String BYTES = "application/octet-stream";
     private static final int RETRY_AFTER_SECONDS = 1;
@@ -27,6 +30,20 @@ record Response(int status, String contentType, byte[] body, int retryAfterSecon
 
     /** The response to a raw read of an absent key. */
     static final Response ABSENT = error(404, "key not found", Outcome.NOT_APPLIED);
+
+    Response(int status, String contentType, byte[] body, int retryAfterSeconds, String headers) {
+        this(status, contentType, body, retryAfterSeconds, headers, () -> {});
+    }
+
+    @Override
+    public int bodyBytes() {
+        return body.length;
+    }
+
+    @Override
+    public Response withRelease(Runnable task) {
+        return new Response(status, contentType, body, retryAfterSeconds, headers, task);
+    }
 
     /** Success, with {@code result} as JSON. */
     static Response ok(@Nullable Object result) {
@@ -73,7 +90,8 @@ record Response(int status, String contentType, byte[] body, int retryAfterSecon
 
     /** Adds a header. The value must not come from a client. */
     Response withHeader(String name, String value) {
-        return new Response(status, contentType, body, retryAfterSeconds, headers + "\r\n" + name + ": " + value);
+        return new Response(
+                status, contentType, body, retryAfterSeconds, headers + "\r\n" + name + ": " + value, release);
     }
 
     Response withRevision(long revision) {

@@ -10,6 +10,7 @@ import io.flotilla.example.kv.api.Deployment;
 import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.api.MemberChange;
 import io.flotilla.example.kv.api.OpResult;
+import io.flotilla.example.kv.api.ResponseMemory;
 import io.flotilla.example.kv.api.ScanResult;
 import io.flotilla.example.kv.api.Swap;
 import io.flotilla.example.kv.api.TxnResult;
@@ -55,8 +56,13 @@ public final class HostKvService implements KvService {
     }
 
     @Override
-    public CompletableFuture<Optional<KvValue>> getIfSmall(byte[] key, int maxBytes) {
-        return parts.reads.getIfSmall(key, maxBytes);
+    public CompletableFuture<Optional<KvValue>> getIfSmall(byte[] key, boolean linearizable, int maxBytes) {
+        return parts.reads.getIfSmall(key, linearizable, maxBytes);
+    }
+
+    @Override
+    public ResponseMemory responseMemory() {
+        return parts.responseMemory;
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.example.kv.api.KeyGroups;
 import io.flotilla.example.kv.api.KvService;
+import io.flotilla.example.kv.api.ResponseMemory;
 import io.flotilla.example.kv.cluster.BackupViews;
 import io.flotilla.example.kv.cluster.ClusterAdmin;
 import io.flotilla.example.kv.cluster.ClusterChanges;
@@ -53,6 +54,7 @@ public final class NodeParts implements AutoCloseable {
     final KeyReads reads;
     final KeyWrites writes;
     final KeyScans scans;
+    final ResponseMemory responseMemory;
     final String deploymentName;
     final KeyGroups keyGroups;
     final UpgradeGate gate;
@@ -86,10 +88,12 @@ public final class NodeParts implements AutoCloseable {
         members = new MemberChanges(host, config.hostId(), config.groups(), book, adminPool);
         cluster = new ClusterConfig(config, host, members, writer, adminPool);
         placed = new PlacedMembers(host, cluster, book, adminPool);
-        reads = new KeyReads(config, host, store::lookupMayBlock, readers);
+        gate = new UpgradeGate(host, config.clients().timeout());
+        reads = new KeyReads(config, host, gate, store::lookupMayBlock, readers);
         deploymentName = config.deployment();
         keyGroups = config.keyGroups();
-        gate = new UpgradeGate(host, config.clients().timeout());
+        responseMemory = new ResponseMemory(
+                Runtime.getRuntime().maxMemory(), config.clients().timeout(), readers);
         writes = new KeyWrites(writer, reads, keyGroups, gate);
         ClusterId clusterId = new ClusterId(reads, writer);
         scans = new KeyScans(keyGroups, reads, clusterId, gate);

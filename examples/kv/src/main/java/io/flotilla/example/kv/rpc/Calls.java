@@ -12,6 +12,7 @@ import io.flotilla.example.kv.api.Caller;
 import io.flotilla.example.kv.api.Failure;
 import io.flotilla.example.kv.api.KeyWait;
 import io.flotilla.example.kv.api.KvService;
+import io.flotilla.example.kv.api.OpResult;
 import io.flotilla.example.kv.api.RequestLimits;
 import io.flotilla.example.kv.api.Role;
 import io.flotilla.example.kv.api.Swap;
@@ -19,7 +20,10 @@ import io.flotilla.example.kv.api.Watch;
 import io.flotilla.example.kv.api.WatchCursor;
 import io.flotilla.example.kv.security.AccessControl;
 import io.flotilla.example.kv.store.KvBatch;
+import io.flotilla.example.kv.store.KvCommand;
+import io.flotilla.example.kv.store.KvPage;
 import io.flotilla.example.kv.store.KvTxn;
+import io.flotilla.example.kv.store.KvValue;
 import io.flotilla.example.kv.thrift.KeyValue;
 import io.flotilla.example.kv.thrift.KeyValueException;
 import io.flotilla.example.kv.thrift.Leaders;
@@ -141,16 +145,28 @@ final class Calls {
         return startAuthorized(
                         caller,
                         Role.READ,
-                        () -> service.get(
-                                requireKey(arguments.isSetKey(), arguments.getKey()), arguments.isLinearizable()))
-                .handle((found, thrown) -> {
-                    KeyValue.get_result result = new KeyValue.get_result();
-                    if (thrown != null) {
-                        return failed(call, result.setFailure(toThriftException(Failure.ofRead(thrown))));
-                    }
-                    byte[] bytes = found.value();
-                    return Reply.result(call, result.setSuccess(value(found)), bytes == null ? 0 : bytes.length);
-                });
+                        () -> service.responseMemory()
+                                .<Reply>get(
+                                        service,
+                                        requireKey(arguments.isSetKey(), arguments.getKey()),
+                                        arguments.isLinearizable(),
+                                        KvCommand.MAX_VALUE_BYTES,
+                                        found -> Reply.result(
+                                                call,
+                                                new KeyValue.get_result().setSuccess(value(found)),
+                                                length(found))))
+                .exceptionally(thrown ->
+                        failed(call, new KeyValue.get_result().setFailure(toThriftException(Failure.ofRead(thrown)))));
+    }
+
+    private static int length(KvValue found) {
+        byte[] bytes = found.value();
+        return bytes == null ? 0 : bytes.length;
+    }
+
+    private Reply admit(TMessage call, TBase<?, ?> body, List<OpResult> results, Role role) {
+        int bytes = results.stream().mapToInt(result -> length(result.value())).sum();
+        return service.responseMemory().admit(Reply.result(call, body, bytes), role != Role.READ);
     }
 
     private CompletableFuture<Reply> put(TMessage call, KeyValue.put_args arguments, Caller caller) {
@@ -225,20 +241,21 @@ final class Calls {
 
     private CompletableFuture<Reply> batch(TMessage call, KeyValue.batch_args arguments, Caller caller) {
         List<Op> ops = requireNonNullElse(arguments.getOps(), List.of());
+        Role role = ops.stream().allMatch(op -> op.getKind() == OpKind.GET) ? Role.READ : Role.WRITE;
         KeyValue.batch_result result = new KeyValue.batch_result();
         return startAuthorized(
                         caller,
-                        ops.stream().allMatch(op -> op.getKind() == OpKind.GET) ? Role.READ : Role.WRITE,
+                        role,
                         () -> service.batch(RequestLimits.checkedBatch(
                                 ops.stream().map(ThriftValues::toBatchOp).toList())))
-                .handle((results, thrown) -> Reply.result(
+                .thenApply(results -> admit(
                         call,
-                        thrown != null
-                                ? result.setFailure(toThriftException(Failure.ofWrite(thrown)))
-                                : result.setSuccess(results.stream()
-                                        .map(ThriftValues::toOpReply)
-                                        .toList()),
-                        0));
+                        result.setSuccess(
+                                results.stream().map(ThriftValues::toOpReply).toList()),
+                        results,
+                        role))
+                .exceptionally(thrown -> failed(
+                        call, new KeyValue.batch_result().setFailure(toThriftException(Failure.ofWrite(thrown)))));
     }
 
     private CompletableFuture<Reply> scan(TMessage call, KeyValue.scan_args arguments, Caller caller) {
@@ -253,12 +270,15 @@ final class Calls {
                                         requireNonNullElse(arguments.getAfter(), none),
                                         arguments.getLimit() == 0 ? RequestLimits.DEFAULT_PAGE : arguments.getLimit()),
                                 arguments.isLinearizable()))
-                .handle((page, thrown) -> Reply.result(
-                        call,
-                        thrown != null
-                                ? result.setFailure(toThriftException(Failure.ofRead(thrown)))
-                                : result.setSuccess(toThriftPage(page)),
-                        0));
+                .thenApply(scanned -> {
+                    int bytes = scanned.page().items().stream()
+                            .mapToInt(KvPage.Item::bytes)
+                            .sum();
+                    return service.responseMemory()
+                            .admit(Reply.result(call, result.setSuccess(toThriftPage(scanned)), bytes), false);
+                })
+                .exceptionally(thrown ->
+                        failed(call, new KeyValue.scan_result().setFailure(toThriftException(Failure.ofRead(thrown)))));
     }
 
     private CompletableFuture<Reply> putWithTtl(TMessage call, KeyValue.putWithTtl_args arguments, Caller caller) {
@@ -285,11 +305,13 @@ final class Calls {
         KeyValue.txn_result result = new KeyValue.txn_result();
         return startAuthorized(caller, Role.READ, () -> {
                     KvTxn txn = ThriftValues.toTxn(arguments);
-                    return startAuthorized(caller, Role.neededFor(txn.allOps()), () -> service.transact(txn));
+                    Role role = Role.neededFor(txn.allOps());
+                    return startAuthorized(caller, role, () -> service.transact(txn))
+                            .thenApply(done -> admit(
+                                    call, result.setSuccess(ThriftValues.toTxnReply(done)), done.results(), role));
                 })
-                .handle((done, thrown) -> thrown != null
-                        ? failed(call, result.setFailure(toThriftException(Failure.ofWrite(thrown))))
-                        : Reply.result(call, result.setSuccess(ThriftValues.toTxnReply(done)), 0));
+                .exceptionally(thrown ->
+                        failed(call, new KeyValue.txn_result().setFailure(toThriftException(Failure.ofWrite(thrown)))));
     }
 
     private CompletableFuture<Reply> awaitChange(

@@ -94,6 +94,7 @@ final class PipelinedConnection extends ChannelInboundHandlerAdapter {
         }
         ctx.write(reply.encodeFramed()).addListener(done -> {
             release.run();
+            reply.release().run();
             open--;
             if (--writing > 0) {
                 watch.markWriting();

@@ -1,5 +1,6 @@
 package io.flotilla.example.kv.rpc;
 
+import io.flotilla.example.kv.api.ResponseMemory;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import org.apache.thrift.TApplicationException;
@@ -17,13 +18,15 @@ import org.apache.thrift.transport.TMemoryBuffer;
  * @param body a result or a {@link TApplicationException}
  * @param bodyBytes estimated size of the body
  * @param last whether to close the connection afterwards, because the start of the next call is unknown
+ * @param release frees the reserved memory; the server runs it when the write has ended
  */
-record Reply(TMessage head, TSerializable body, int bodyBytes, boolean last) {
+record Reply(TMessage head, TSerializable body, int bodyBytes, boolean last, Runnable release)
+        implements ResponseMemory.Sized<Reply> {
     private static final int LENGTH_BYTES = 4;
     private static final int HEAD_BYTES = 128;
 
     static Reply result(TMessage call, TSerializable result, int bytes) {
-        return new Reply(new TMessage(call.name, TMessageType.REPLY, call.seqid), result, bytes, false);
+        return new Reply(new TMessage(call.name, TMessageType.REPLY, call.seqid), result, bytes, false, () -> {});
     }
 
     /** An error for a call that was not started. */
@@ -38,7 +41,12 @@ record Reply(TMessage head, TSerializable body, int bodyBytes, boolean last) {
 
     private static Reply error(TMessage call, int type, String message, boolean last) {
         TMessage head = new TMessage(call.name, TMessageType.EXCEPTION, call.seqid);
-        return new Reply(head, new TApplicationException(type, message), message.length(), last);
+        return new Reply(head, new TApplicationException(type, message), message.length(), last, () -> {});
+    }
+
+    @Override
+    public Reply withRelease(Runnable task) {
+        return new Reply(head, body, bodyBytes, last, task);
     }
 
     /** Encodes the reply as a frame. */

@@ -51,11 +51,11 @@ final class ThriftConnection extends ClientConnection {
         }
         serve(ctx, result, reply -> {
             if (reply.last() || closesAfterNextResponse()) {
-                respondAndClose(ctx, reply.encodeFramed());
+                respondAndClose(ctx, reply.encodeFramed(), reply.release());
             } else if (reply.body() instanceof KeyValue.pipeline_result) {
                 ctx.pipeline().replace(this, null, new PipelinedConnection(calls, watch, reply));
             } else {
-                respond(ctx, reply.encodeFramed());
+                respond(ctx, reply.encodeFramed(), reply.release());
             }
         });
     }

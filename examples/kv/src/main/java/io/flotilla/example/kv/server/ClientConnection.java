@@ -135,10 +135,11 @@ public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
         return watch.closesAfterNextResponse();
     }
 
-    /** Writes a response, and then reads the next request. */
-    protected final void respond(ChannelHandlerContext ctx, Object response) {
+    /** Writes a response, and then reads the next request. Runs {@code release} when the write has ended. */
+    protected final void respond(ChannelHandlerContext ctx, Object response, Runnable release) {
         watch.markWriting();
         ctx.writeAndFlush(response).addListener(done -> {
+            release.run();
             if (done.isSuccess()) {
                 startNextRequest(ctx);
             } else {
@@ -156,9 +157,15 @@ public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
 
     /** Writes the final response, shuts down the output, and closes the connection after {@link #LINGER_MS}. */
     protected final void respondAndClose(ChannelHandlerContext ctx, Object response) {
+        respondAndClose(ctx, response, () -> {});
+    }
+
+    /** Also runs {@code release} when the write has ended. */
+    protected final void respondAndClose(ChannelHandlerContext ctx, Object response, Runnable release) {
         ending = true;
         watch.markWriting();
         ctx.writeAndFlush(response).addListener(done -> {
+            release.run();
             if (!done.isSuccess() || !(ctx.channel() instanceof DuplexChannel channel)) {
                 ctx.close();
                 return;

@@ -3,6 +3,7 @@ package io.flotilla.example.kv.store;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** A query for a {@link KvStateMachine}. */
 public sealed interface KvQuery {
@@ -16,6 +17,24 @@ public sealed interface KvQuery {
         /** Encodes the query for another node, which responds with an encoded {@link KvPage} of one item. */
         public byte[] encode() {
             return ByteBuffer.allocate(1 + key.length).put((byte) 'G').put(key).array();
+        }
+    }
+
+    /** As {@link Get}, but the result is an {@link Optional}, which is empty if the value is longer than {@code maxBytes}. */
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
+    record SmallGet(int maxBytes, byte[] key) implements KvQuery {
+        /** Another node responds with a {@link KvPage} of at most one item. Release 0.3 fails the lookup. */
+        public byte[] encode() {
+            return ByteBuffer.allocate(1 + Integer.BYTES + key.length)
+                    .put((byte) 'g')
+                    .putInt(maxBytes)
+                    .put(key)
+                    .array();
+        }
+
+        public boolean accepts(KvValue found) {
+            byte[] value = found.value();
+            return value == null || value.length <= maxBytes;
         }
     }
 
@@ -83,6 +102,7 @@ public sealed interface KvQuery {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         return switch (in.get()) {
             case 'G' -> new Get(KvPage.readBytes(in, in.remaining()));
+            case 'g' -> new SmallGet(in.getInt(), KvPage.readBytes(in, in.remaining()));
             case 'M' -> Gets.decode(in);
             case 'S' ->
                 new Scan(

@@ -11,6 +11,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -107,8 +108,9 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot>, Tim
 
     @Override
     public boolean lookupMayBlock(Object query) {
-        boolean oneKey =
-                query instanceof KvQuery.Get || (query instanceof byte[] bytes && bytes.length > 0 && bytes[0] == 'G');
+        boolean oneKey = query instanceof KvQuery.Get
+                || query instanceof KvQuery.SmallGet
+                || (query instanceof byte[] bytes && bytes.length > 0 && (bytes[0] == 'G' || bytes[0] == 'g'));
         return oneKey ? store.lookupMayBlock() : !(query instanceof KvQuery.Applied);
     }
 
@@ -131,6 +133,12 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot>, Tim
             if (decoded instanceof KvQuery.Applied) {
                 return new KvPage(List.of(), false, position()).encode();
             }
+            if (decoded instanceof KvQuery.SmallGet small) {
+                KvValue found = get(small.key());
+                return new KvPage(
+                                small.accepts(found) ? List.of(new KvPage.Item(new byte[0], found)) : List.of(), false)
+                        .encode();
+            }
             return decoded instanceof KvQuery.Get get
                     ? new KvPage(List.of(new KvPage.Item(new byte[0], get(get.key()))), false).encode()
                     : lookup(decoded);
@@ -140,6 +148,9 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot>, Tim
         }
         if (known instanceof KvQuery.Get get) {
             return get(get.key());
+        }
+        if (known instanceof KvQuery.SmallGet small) {
+            return Optional.of(get(small.key())).filter(small::accepts);
         }
         if (known instanceof KvQuery.Gets gets) {
             return read(gets).encode();
