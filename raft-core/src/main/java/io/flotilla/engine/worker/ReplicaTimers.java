@@ -183,7 +183,7 @@ final class ReplicaTimers {
     /** Fires due timers, and returns their number. If the number is not 0, more may be due. */
     int run(Timers.Tasks worker) {
         // Collect the due timers first, because handling one timer arms and cancels others.
-        if (fired.isEmpty()) {
+        if (fired.size() < TIMERS_PER_ITERATION) {
             wheel.expire(timers.nowNs(), owner -> {
                 disarm((Replica) owner);
                 fired.add((Replica) owner);
