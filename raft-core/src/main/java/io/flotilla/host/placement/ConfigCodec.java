@@ -84,14 +84,14 @@ final class ConfigCodec {
             int replicas = in.readInt();
             SortedMap<String, PlacementConfig.Host> hosts = new TreeMap<>();
             for (int left = in.readInt(); left > 0; left--) {
-                hosts.put(in.readUTF(), new PlacementConfig.Host(in.readUTF(), in.readUTF(), in.readBoolean()));
+                hosts.put(readString(in), new PlacementConfig.Host(readString(in), readString(in), in.readBoolean()));
             }
             SortedMap<Long, List<String>> pins = new TreeMap<>();
             for (int left = in.readInt(); left > 0; left--) {
                 List<String> pinned = new ArrayList<>();
                 pins.put(in.readLong(), pinned);
                 for (int count = in.readByte(); count > 0; count--) {
-                    pinned.add(in.readUTF());
+                    pinned.add(readString(in));
                 }
             }
             return new PlacementConfig(
@@ -107,6 +107,17 @@ final class ConfigCodec {
         } catch (IOException e) {
             throw new FlotillaException.InvalidRequest("the placement configuration cannot be read: " + e, e);
         }
+    }
+
+    /** Checks the length first, because {@code readUTF} allocates six times that many bytes. */
+    private static String readString(DataInputStream in) throws IOException {
+        in.mark(Short.BYTES);
+        int length = in.readUnsignedShort();
+        if (length > in.available()) {
+            throw new IOException("a string of " + length + " bytes exceeds the remaining " + in.available());
+        }
+        in.reset();
+        return in.readUTF();
     }
 
     /** The version of an encoded configuration; 0 for none. */
