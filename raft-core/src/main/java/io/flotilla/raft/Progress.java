@@ -341,7 +341,7 @@ final class Progress {
     /** Probes again from {@code from}, without a pause. */
     void becomeProbe(long from) {
         state = State.PROBE;
-        next = Math.max(from, match + 1);
+        next = from;
         paused = false;
         idleRounds = 0;
         inflights.clear();

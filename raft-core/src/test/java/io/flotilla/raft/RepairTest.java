@@ -11,6 +11,8 @@ class RepairTest {
         assertThat(first).isEqualTo(1_002_000_000L);
         long second = Repair.nextTerm(first + 5, 2);
         assertThat(second).isEqualTo(2_002_000_000L);
+        assertThat(Repair.count(17)).isZero();
+        assertThat(Repair.count(second)).isEqualTo(2);
         assertThat(Repair.separatesTerms(17, first)).isTrue();
         assertThat(Repair.separatesTerms(first + 5, second)).isTrue();
         assertThat(Repair.separatesTerms(1, 5_000_000)).isFalse();

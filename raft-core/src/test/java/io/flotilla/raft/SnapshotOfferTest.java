@@ -3,6 +3,7 @@ package io.flotilla.raft;
 import static io.flotilla.raft.Solo.GROUP;
 import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.chaos.DurableImage;
 import io.flotilla.chaos.ProtocolCluster;
@@ -49,6 +50,8 @@ class SnapshotOfferTest {
     @Test
     void oneThatEndsBehindTheLogIsWanted() {
         assertThat(offer(2, 9, 2).snapshotOffer).isNotNull();
+        assertThat(follower.lacks(9, 2)).isTrue();
+        assertThat(follower.leaderId()).isEqualTo(2);
     }
 
     @Test
@@ -90,6 +93,9 @@ class SnapshotOfferTest {
             assertThat(compacted.lacks(index, 1)).isFalse();
         }
         assertThat(compacted.lastIndex()).isEqualTo(9);
+        assertThatThrownBy(() -> compacted.step(Solo.replicate(2, 2, 5, 2, 0), 0))
+                .as("the term of the last compacted entry is still checked")
+                .isInstanceOf(ProtocolError.class);
     }
 
     /** It takes entries and votes, and has no state machine to serve with. */

@@ -22,10 +22,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Full replicas 1 and 2, and witness 3. The leader, 1, stops being a voter, and its handover is lost. */
+/** Full replicas 1 and 2, and witness 3. */
 class WitnessChangeTest {
     /** Too large to share a message with a membership entry. */
     private static final String LARGE_COMMAND = "x".repeat(70_000);
@@ -49,6 +50,7 @@ class WitnessChangeTest {
         }
     }
 
+    /** The leader, 1, stops being a voter, and its handover is lost. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void remainingFullVoterCanWinAfterTheLeaderLeaves(boolean staysAsLearner) {
@@ -74,6 +76,21 @@ class WitnessChangeTest {
 
         assertThat(cluster.node(2).raft().role()).isEqualTo(RoleKind.LEADER);
         assertThat(cluster.node(2).raft().hasCommittedInTerm()).isTrue();
+    }
+
+    @Test
+    void witnessWaitsForTheSecondCopyUntilThatReplicaFallsBehind() {
+        cluster.campaign(1);
+        cluster.run(2 * ELECTION_TIMEOUT_NS);
+        cluster.isolate(2);
+        cluster.propose(1, "x");
+        long index = cluster.node(1).raft().lastIndex();
+        cluster.run(ELECTION_TIMEOUT_NS / 2);
+        assertThat(cluster.node(3).raft().lastIndex()).isLessThan(index);
+
+        cluster.run(ELECTION_TIMEOUT_NS);
+        assertThat(cluster.node(1).raft().commitIndex()).isEqualTo(index);
+        assertThat(cluster.node(3).disk().blockAt(index).kind()).isEqualTo(EntryKind.EMPTY);
     }
 
     private static boolean hasCommands(Message message) {
