@@ -338,7 +338,7 @@ final class Progress {
         };
     }
 
-    /** Probes again from {@code from}, without a pause. */
+    /** Probes again from {@code from}, which must be above the match index, without a pause. */
     void becomeProbe(long from) {
         state = State.PROBE;
         next = from;
