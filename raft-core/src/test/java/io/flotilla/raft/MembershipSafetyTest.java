@@ -62,6 +62,7 @@ class MembershipSafetyTest {
         acknowledge(2);
         assertThat(raft.isRemoved(3)).isTrue();
         assertThat(raft.isRemoved(2)).isFalse();
+        assertThat(raft.membershipAt(raft.membershipIndex())).isEqualTo(raft.committedMembership());
         raft.notifyIfRemoved(3, 0);
         assertThat(raft.update().messages).singleElement().isInstanceOf(Message.Removed.class);
     }
