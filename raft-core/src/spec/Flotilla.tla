@@ -9,11 +9,17 @@
 (* may act on any such message at any time, again, or never. That covers   *)
 (* delay, reordering, duplication and loss.                                *)
 (*                                                                         *)
-(* Rules that only hold a replica back are left out, so the model allows   *)
-(* more than the code: pre-vote, CheckQuorum, flow control, waiting for    *)
-(* learners to catch up, and the second copy before a witness is fed.      *)
-(* Followers persist in the same step, because they answer only afterwards.*)
-(* Not modelled: snapshots, wiped disks, reassigned ids and clock drift.   *)
+(* Rules that only hold a replica back are left out: pre-vote,             *)
+(* CheckQuorum, flow control, waiting for learners to catch up, and the    *)
+(* second copy before a witness is fed. Followers persist in the same      *)
+(* step, because they answer only afterwards.                              *)
+(*                                                                         *)
+(* The code also takes steps that the model lacks. It adopts a term from   *)
+(* a heartbeat or a response, sends TimeoutNow to several replicas in one  *)
+(* term, and changes the members and the lease in one entry.               *)
+(* Not modelled: snapshots, wiped disks, reassigned ids, clock drift, a    *)
+(* follower's commit index, and the ids that match a response to its read  *)
+(* or lease renewal.                                                       *)
 (***************************************************************************)
 EXTENDS Naturals, Sequences, FiniteSets
 
@@ -276,7 +282,7 @@ Tick ==
                                     THEN [round[s] EXCEPT !.age = @ + 1] ELSE NoRound]
     /\ UNCHANGED <<term, role, voteVars, logVars, read>>
 
-\* LeaderLease.tryUse
+\* LeaderLease.tryUse. The code counts the quorum only once, which is the same because a membership entry revokes the lease.
 HoldsLease(s) ==
     /\ round[s].active /\ IsQuorum(round[s].answered, Membership(s))
     /\ timeoutNow[term[s]] = 0 \/ "transferLease" \in Faults
@@ -318,13 +324,14 @@ Next ==
         \/ \E ticks \in Leases : SetLease(s, ticks)
 
 \* TLC treats states as equal if they differ only in messages to a candidate or leader that is one no longer.
+\* The acknowledgements of a removed leader still count, because Crash reads its durable index from them.
 View ==
     LET IsCandidate(s, t) == role[s] = "candidate" /\ term[s] = t IN
     <<term, role, log, leaseVars, timeoutNow, sent, fed, commit, read, requestCount,
       {r \in requests : \E s \in Replicas : term[s] < r.term \/ IsCandidate(r.from, r.term)},
       {v \in votes : IsCandidate(v.to, v.term)},
       {v.from : v \in {w \in votes : term[w.from] = w.term}},
-      [t \in Terms |-> IF \E s \in Replicas : term[s] = t /\ Leads(s) THEN acked[t] ELSE <<>>]>>
+      [t \in Terms |-> IF \E s \in Replicas : term[s] = t /\ role[s] = "leader" THEN acked[t] ELSE <<>>]>>
 
 -----------------------------------------------------------------------------
 (* Properties                                                              *)
