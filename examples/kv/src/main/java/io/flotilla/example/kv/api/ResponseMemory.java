@@ -4,9 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.example.kv.store.KvValue;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -14,6 +12,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the memory of a node's large responses until they are written. Small ones are not counted, because the limit on
@@ -26,6 +25,7 @@ public final class ResponseMemory {
     private final Executor executor;
     private final Set<Permit> queue = new LinkedHashSet<>();
     private long heldBytes;
+    private boolean granting;
 
     /**
      * @param timeout how long a read waits for memory
@@ -110,18 +110,29 @@ public final class ResponseMemory {
         return permit;
     }
 
-    /** Reads that can wait leave half of the memory to the responses that cannot. */
+    /** Only one call grants at a time. A read that fails at once calls this again, which could overflow the stack. */
     private void grant() {
-        List<Permit> granted = new ArrayList<>();
         synchronized (this) {
-            while (!queue.isEmpty() && heldBytes < limitBytes / 2) {
-                Permit first = queue.iterator().next();
-                queue.remove(first);
-                heldBytes += first.bytes;
-                granted.add(first);
+            if (granting) {
+                return;
             }
+            granting = true;
         }
-        granted.forEach(permit -> permit.granted.complete(true));
+        for (Permit permit = takeNext(); permit != null; permit = takeNext()) {
+            permit.granted.complete(true);
+        }
+    }
+
+    /** Reads that can wait leave half of the memory to the responses that cannot. */
+    private synchronized @Nullable Permit takeNext() {
+        if (queue.isEmpty() || heldBytes >= limitBytes / 2) {
+            granting = false;
+            return null;
+        }
+        Permit first = queue.iterator().next();
+        queue.remove(first);
+        heldBytes += first.bytes;
+        return first;
     }
 
     /** Its bytes count as held unless it is queued. */

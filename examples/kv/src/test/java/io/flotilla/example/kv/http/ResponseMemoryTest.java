@@ -13,7 +13,9 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ResponseMemoryTest {
@@ -36,6 +38,29 @@ class ResponseMemoryTest {
             await().atMost(TIMEOUT).until(() -> status(server, "large") == 200);
             assertThat(status(server, "large")).isEqualTo(200);
         }
+    }
+
+    @Test
+    void allWaitingGetsAreAnsweredIfTheExecutorRejectsThem() {
+        service.memory = new ResponseMemory(1 << 20, TIMEOUT, task -> {
+            throw new FlotillaException.Busy("the queue is full");
+        });
+        service.values.put("a", new KvValue(new byte[1000], 1));
+        Response large = Response.raw(new byte[1 << 20]);
+        Response held = service.memory.admit(large, false);
+        Router router = new Router(service);
+        List<CompletableFuture<Response>> gets = Stream.generate(
+                        () -> router.handle(Request.of("GET", "/raft/key?key=a", "", new byte[0])))
+                .limit(2048)
+                .toList();
+
+        held.release().run();
+
+        assertThat(gets.stream()
+                        .map(get -> get.isDone() ? get.join().status() : 0)
+                        .distinct())
+                .containsExactly(429);
+        assertThat(service.memory.admit(large, false).status()).isEqualTo(200);
     }
 
     private static int status(HttpServer server, String key) throws IOException {
