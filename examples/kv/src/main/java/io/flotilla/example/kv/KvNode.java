@@ -157,7 +157,6 @@ public final class KvNode implements AutoCloseable {
     }
 
     static int run(List<String> arguments) {
-
         if (Cli.isCommand(arguments)) {
             if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
                 root.setLevel(ch.qos.logback.classic.Level.OFF); // standard output is for results

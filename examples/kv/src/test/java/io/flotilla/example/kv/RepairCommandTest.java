@@ -53,6 +53,11 @@ class RepairCommandTest {
                 .contains("group 2: last entry has term")
                 .contains("current members [n1, n2, n3], after repair [n1]; the repair loses")
                 .contains("Nothing was changed");
+        assertThat(repair(0, "--data.dir='" + directory.resolve("n1") + "'", "--groups=1\r", "--discard=\"true\""))
+                .contains("group 1: delete")
+                .doesNotContain("group 0");
+        assertThat(repair(0, "--groups=", "--apply=", "--data.dir=" + directory.resolve("n1")))
+                .contains("Nothing was changed");
         Path file = Files.writeString(
                 directory.resolve("repair.properties"), "apply=true\ndata.dir=" + directory.resolve("n1"));
         assertThat(repair(0, file.toString(), "--apply=false", "--groups=")).contains("Nothing was changed");

@@ -18,10 +18,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.Stack;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.IParameterPreprocessor;
+import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -33,6 +36,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "repair",
+        preprocessor = RepairCommand.UnquoteValues.class,
         sortOptions = false,
         synopsisHeading = "usage: ",
         description = {
@@ -78,6 +82,21 @@ final class RepairCommand implements Callable<Integer> {
             usageHelp = true,
             description = "Show this help.")
     boolean help;
+
+    /** Accepts quotes and spaces around a value, as a node's flags do. */
+    static final class UnquoteValues implements IParameterPreprocessor {
+        @Override
+        public boolean preprocess(
+                Stack<String> arguments, CommandSpec command, ArgSpec none, Map<String, Object> info) {
+            arguments.replaceAll(argument -> {
+                int start = argument.indexOf('=') + 1;
+                return argument.startsWith("--") && start > 0
+                        ? argument.substring(0, start) + Settings.unquote(argument.substring(start))
+                        : argument;
+            });
+            return false;
+        }
+    }
 
     /** Ignores the environment, so that a variable cannot direct a repair at another node's directory. */
     private void readDefaultsFromFile(List<String> problems) {
@@ -136,7 +155,6 @@ final class RepairCommand implements Callable<Integer> {
     }
 
     private int run(StoppedHost host, List<RepairPlan> plans, Map<Long, String> damage, PrintStream out) {
-
         int left = 0;
         for (RepairPlan plan : plans) {
             boolean possible = discard || (plan.obstacle() == null && !damage.containsKey(plan.groupId()));

@@ -188,7 +188,7 @@ public final class Settings {
     }
 
     /** Strips surrounding quotes and spaces, including non-breaking ones. */
-    private static String unquote(String value) {
+    public static String unquote(String value) {
         String text = value.replace('\u00a0', ' ').strip();
         int last = text.length() - 1;
         boolean isQuoted = last > 0 && text.charAt(0) == text.charAt(last) && "\"'".indexOf(text.charAt(0)) >= 0;
