@@ -78,7 +78,7 @@ public sealed interface HostMessage {
      *
      * @param replicaId the sender
      * @param worker the sender's step worker
-     * @param epoch the epoch of that worker's pulses; the step counts only if no notice is missing
+     * @param epoch the epoch of that worker's pulses; a receiver that has missed a notice ignores offers and acceptances
      */
     record Support(Step step, long groupId, long groupUid, long replicaId, long term, int worker, long epoch)
             implements HostMessage {

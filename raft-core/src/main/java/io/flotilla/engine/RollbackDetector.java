@@ -162,9 +162,9 @@ final class RollbackDetector implements LogWriter.Companion {
      * Checks each side's store position against what the other has seen. A peer that connects after a rollback still
      * gets a handshake, so that it detects the rollback itself; its messages are not trusted.
      *
-     * @param wasCalled whether this host opened the connection
+     * @param outbound whether this host opened the connection
      */
-    void validateHandshake(Handshake remote, boolean wasCalled) throws HandshakeRefusedException {
+    void validateHandshake(Handshake remote, boolean outbound) throws HandshakeRefusedException {
         if (rollbackReason == null && !history.contains(remote.seen())) {
             onRollback(remote.hostId(), remote.seen());
         }
@@ -180,7 +180,7 @@ final class RollbackDetector implements LogWriter.Companion {
             throw new HandshakeRefusedException(Reason.LIMITS, diskFullMessage());
         }
         StorePoint before = seen.lastSeenPosition(remote.hostId());
-        if (wasCalled && remote.store().isKnown() && !remote.store().canFollow(before)) {
+        if (outbound && remote.store().isKnown() && !remote.store().canFollow(before)) {
             throw new HandshakeRefusedException(
                     Reason.STORE_INCARNATION, rollbackMessage(remote.hostId(), hostId, before));
         }

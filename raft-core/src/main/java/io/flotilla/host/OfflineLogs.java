@@ -32,7 +32,7 @@ public final class OfflineLogs {
 
     public void verify(long groupId, long appliedIndex) {
         verify(groupId);
-        String mismatch = storedLog(groupId).startProblem(appliedIndex);
+        String mismatch = storedLog(groupId).reasonCannotStart(appliedIndex);
         if (mismatch != null) {
             throw new FlotillaException.BadDirectory("group " + groupId + ": " + mismatch, null);
         }

@@ -324,9 +324,9 @@ public final class ReplicaLifecycle {
             ReplicaSlot slot = slots.get(key.groupId());
             ReplicaHandle handle = replicas.get(key.groupId());
             if (!closed && slot != null && handle != null && handle.key().equals(key)) {
-                // If the replica never received an entry, wait for another invitation. Either a delayed invitation
-                // started the replica after its addition was cancelled, or the replica is a rejected initial member,
-                // which can only return by joining.
+                // A replica that is removed before its first entry waits for a new invitation. This happens if a late
+                // invitation started it after the membership change was cancelled, or if it was rejected as an
+                // initial member and must join instead.
                 slot.rejoins = resolver == null
                         && !handle.isDestroyed()
                         && slot.state() != State.STOPPING

@@ -47,7 +47,7 @@ public record StoredLog(RecoveredLog log, LogDb store, Map<String, byte[]> recor
      * Returns why the replica could not start if its on-disk state machine were at {@code openedIndex}; null if it
      * could start.
      */
-    public @Nullable String startProblem(long openedIndex) {
+    public @Nullable String reasonCannotStart(long openedIndex) {
         StoredRecord.SnapshotRecord snapshot = snapshot();
         if (snapshot != null && snapshot.installing()) {
             return null;

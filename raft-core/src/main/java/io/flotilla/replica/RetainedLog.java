@@ -10,7 +10,7 @@ final class RetainedLog {
     /** The maximum bytes of log that are kept only for lagging members. */
     static final long MAX_BYTES = 32L << 20;
 
-    /** The limit is tracked in this many segments. */
+    /** The latest {@link #MAX_BYTES} of applied log are tracked as this many equal segments. */
     private static final int SEGMENTS = 4;
 
     private static final long SEGMENT_BYTES = MAX_BYTES / SEGMENTS;

@@ -105,7 +105,7 @@ final class BlockCommands implements CommandBatch, Command {
         return count;
     }
 
-    /** Makes the commands report group time. A command without a timestamp has the time of the one before it. */
+    /** Enables group time for this batch. A command without a timestamp inherits the previous time. */
     void startTimeAt(long lastTimeMs) {
         timeMs = lastTimeMs;
     }

@@ -65,7 +65,7 @@ public final class NewEnvironment {
             try (FileChannel names = FileChannel.open(here, StandardOpenOption.READ)) {
                 names.force(true);
             } catch (AccessDeniedException e) {
-                // Either the directory is another user's, and so not new, or the system syncs directories itself.
+                // No sync is needed: the directory is another user's and so not new, or the OS syncs it itself.
                 return;
             }
             here = here.getParent();

@@ -86,16 +86,16 @@ final class IdleReplicas {
             agreements.askForHeartbeats(replica);
         } else if (hasIdleTimePassed(replica)) {
             groups.process();
-            if (isSettled(replica) && allHostsHibernate(replica)) {
+            if (isAwakeAndQuiescent(replica) && allHostsHibernate(replica)) {
                 groups.suspend(replica, Phase.ASLEEP);
             }
         }
-        return isSettled(replica)
+        return isAwakeAndQuiescent(replica)
                 ? replica.sleep().sinceNs + IDLE_TIMEOUTS * replica.electionTimeoutNs()
                 : timers.protocolNowNs();
     }
 
-    private static boolean isSettled(Replica replica) {
+    private static boolean isAwakeAndQuiescent(Replica replica) {
         return replica.sleep().isAwake()
                 && replica.isIdle()
                 && replica.raft().suspension().isSettled();
@@ -238,7 +238,7 @@ final class IdleReplicas {
         RaftNode raft = replica.raft();
         if (replica.isActive()
                 && agreements.reliesOn(replica, lapse)
-                && isSettled(replica)
+                && isAwakeAndQuiescent(replica)
                 && allHostsHibernate(replica)
                 && (raft.role() != RoleKind.LEADER
                         || (agreements.isPossibleWithAll(replica)

@@ -82,8 +82,8 @@ public final class StoreHistory {
     }
 
     /**
-     * False if a peer has seen this store at a position that is not in its history. Positions of other stores count as
-     * contained.
+     * Whether a position that a peer reports is in this store's history. Also true if that cannot be checked: the position
+     * is unknown, belongs to another store, or predates the oldest retained opening.
      */
     public boolean contains(StorePoint seen) {
         if (!seen.isKnown() || seen.store() != beginning.store()) {

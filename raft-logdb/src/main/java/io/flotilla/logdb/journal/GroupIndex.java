@@ -81,7 +81,7 @@ final class GroupIndex {
     }
 
     /**
-     * Whether the index has a tombstone. A new replica counts as one until its first batch is written. Writer thread
+     * Whether the index has a tombstone. A new replica counts as a tombstone until its first batch is written. Writer thread
      * only.
      */
     boolean hasTombstones() {

@@ -24,7 +24,7 @@ public record KvValue(byte @Nullable [] value, long revision, long expiresMs) {
         return expiresMs != 0;
     }
 
-    /** Counts the expiry from a group time. A key that is overdue but not deleted yet has 1 ms left. */
+    /** Converts the expiry to the time remaining at {@code nowMs}. A key that is overdue but not deleted yet has 1 ms left. */
     KvValue relativeTo(long nowMs) {
         return hasTtl() ? new KvValue(value, revision, Math.max(1, expiresMs - nowMs)) : this;
     }

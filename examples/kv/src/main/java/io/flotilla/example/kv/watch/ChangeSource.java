@@ -15,8 +15,8 @@ public interface ChangeSource {
     CompletableFuture<Long> confirmedPosition(int group);
 
     /**
-     * Reads changes from any node that has them. The result ends beyond {@code query.after()}, unless the query's wait has
-     * ended. The caller may cancel the future.
+     * Reads changes from any node that has them. The result's {@code through} is greater than {@code query.after()},
+     * unless {@code query.waitMs()} elapsed first. The caller may cancel the future.
      *
      * @return fails with {@link io.flotilla.example.kv.api.HistoryGoneException} if no reachable node has them
      */
