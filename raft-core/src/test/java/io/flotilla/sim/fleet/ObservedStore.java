@@ -54,7 +54,7 @@ final class ObservedStore implements LogDb {
                 .anyMatch(later -> later.key().equals(record.key()) && later.value() == null);
     }
 
-    private void onDeleted(ReplicaKey key) {
+    void onDeleted(ReplicaKey key) {
         GroupModel group = cluster.group(key.groupId());
         Copies.Copy copy = group.copies.on(host.id);
         if (copy == null || copy.replicaId != key.replicaId()) {
@@ -83,8 +83,9 @@ final class ObservedStore implements LogDb {
                 !committed.membership().members().containsKey(key.replicaId()),
                 Invariant.DELETED_SAFELY,
                 () -> host + " deletes " + key + ", which is a member of " + committed);
+        // A former member may return after a forced destruction, when no voter is left.
         cluster.require(
-                copy.witness || group.copies.anyLost() || group.copies.anyRestoredVoter(),
+                group.destroyed || copy.witness || group.copies.anyLost() || group.copies.anyRestoredVoter(),
                 Invariant.DELETED_SAFELY,
                 () -> host + " deletes " + key + " before any voter has restored its state machine");
     }
