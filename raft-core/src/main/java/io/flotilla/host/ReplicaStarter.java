@@ -423,6 +423,7 @@ public final class ReplicaStarter {
             ReplicaCatalog.Entry entry, ReplicaHandle handle, InitialState state, @Nullable LogWrite firstWrite) {
         long groupId = entry.group.groupId();
         handle.restoreRetainedLog(entry.retainedLog);
+        handle.restoreTerm(state.hardState().term());
         List<RecordWrite> records = new ArrayList<>();
         if (firstWrite != null) {
             records.add(new RecordWrite(RecordKeys.groupKey(groupId), RecordCodec.encode(entry.group)));

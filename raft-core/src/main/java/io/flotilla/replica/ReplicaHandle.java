@@ -277,6 +277,11 @@ public final class ReplicaHandle {
         retainedLog = record;
     }
 
+    /** Publishes the stored term, so that the repair count is right before the first step. Call before the replica starts. */
+    public void restoreTerm(long term) {
+        status = status.withLeader(new LeaderInfo(config.groupId(), 0, "", term));
+    }
+
     /** Continues from a stored record, unless it belongs to another replica. Call before the replica starts. */
     public void restoreRetainedLog(@Nullable RetainedLogRecord record) {
         if (record == null || record.replicaId() != config.replicaId() || record.groupUid() != groupUid) {

@@ -113,6 +113,13 @@ class RepairTest {
     }
 
     @Test
+    void repairCountIsKnownAsSoonAsTheReplicaIsStarted() {
+        stopped();
+        repair("h1");
+        assertThat(restart(1).leader(2).repairCount()).isEqualTo(1);
+    }
+
+    @Test
     void aChangeThatWasUnderWayIsGivenUp() {
         sim.startAll();
         sim.awaitReady();
