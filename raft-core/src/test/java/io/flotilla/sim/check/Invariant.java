@@ -73,6 +73,8 @@ public enum Invariant {
     ELECTABLE("after any membership change, a full voter with a restored state machine can win an election"),
     CREATED_ONCE("a group id is bootstrapped at most once, and the registry agrees with the replicas"),
     DELETED_SAFELY("a replica is deleted, and a host is dropped, only when the group no longer needs it"),
+    REPAIR_COUNT("a replica with applied entries reports how often its group was repaired"),
+    KNOWN_FEATURES("a host learns which peers lack a feature, also from other peers, and remembers it across restarts"),
     CONVERGES("after faults end, replicas and placement converge without any request"),
     FAULT_CONTAINED("one faulty host or stuck move does not stop groups that have a healthy quorum"),
     HONEST_HEALTH("health reports a host that cannot serve, and a move that cannot proceed, with the reason");

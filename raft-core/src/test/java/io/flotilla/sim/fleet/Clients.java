@@ -9,8 +9,10 @@ import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.sim.check.Invariant;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -20,13 +22,14 @@ final class Clients {
     static final byte[] QUERY = {};
 
     /** A session, which is valid as long as the process that opened it. */
-    private record OpenSession(FleetHost host, long process, Session session) {}
+    private record OpenSession(FleetHost host, long process, Session session, long openedMs) {}
 
     final Subscribers subscribers;
 
     private final Cluster cluster;
     private final Calls calls;
     private final Map<Long, List<OpenSession>> sessions = new TreeMap<>();
+    private final Set<Session> lostInRepair = new HashSet<>();
     private final boolean usesSessions;
     private long nextCommand = 1;
 
@@ -47,10 +50,20 @@ final class Clients {
         });
     }
 
+    /** Subscribers start over, as the manual requires. Lost sessions stay in use, because their ids may be assigned again. */
+    void onRepair(GroupModel group, long lostSinceMs) {
+        subscribers.cancelAll();
+        sessions.getOrDefault(group.id, List.of()).stream()
+                .filter(each -> each.openedMs >= lostSinceMs)
+                .map(OpenSession::session)
+                .forEach(lostInRepair::add);
+    }
+
     private void request(GroupModel group) {
         FleetHost host = cluster.pick(cluster.hosts);
         long timeoutMs = cluster.numbers.pick(200, 2000, 5000);
         subscribers.maybeSubscribe(group, host);
+        host.checkRepairCount(group);
         long dice = cluster.numbers.below(100);
         if (dice < 15 && usesSessions) {
             useSession(group, host, timeoutMs);
@@ -165,7 +178,7 @@ final class Clients {
                     "openSession",
                     timeoutMs,
                     (node, timeout) -> node.openSession(group.id, timeout),
-                    session -> open.add(new OpenSession(host, process, session)),
+                    session -> open.add(new OpenSession(host, process, session, cluster.nowMs())),
                     failure -> {});
             return;
         }
@@ -186,7 +199,8 @@ final class Clients {
                             cluster.reach("result unavailable");
                         } else if (failure instanceof FlotillaException.SessionExpired) {
                             cluster.require(
-                                    cluster.settings.limits().maxSessions() < Limits.MAX_SESSIONS,
+                                    cluster.settings.limits().maxSessions() < Limits.MAX_SESSIONS
+                                            || lostInRepair.contains(chosen.session),
                                     Invariant.CALLS_END,
                                     () -> through + " reports a live session as expired: " + failure.getMessage());
                             cluster.reach("session evicted");

@@ -41,6 +41,7 @@ final class Cluster {
     final World world;
     final SeededNumbers numbers;
     final List<FleetHost> hosts = new ArrayList<>();
+    final Upgrades upgrades = new Upgrades(this);
     /** Includes destroyed groups and the metadata group. */
     final SortedMap<Long, GroupModel> groups = new TreeMap<>();
 

@@ -108,6 +108,17 @@ final class Copies {
         return all.stream().anyMatch(copy -> copy.lost && !copy.present && !copy.wiped && copy.replicaId == replicaId);
     }
 
+    /** The repaired group starts afresh with one replica, and its indexes may be lower than before. */
+    void onRepair(String survivorId) {
+        all.stream()
+                .filter(copy -> !copy.present || !copy.hostId.equals(survivorId))
+                .forEach(copy -> {
+                    copy.lost = false;
+                    copy.memberships = List.of();
+                });
+        committed = null;
+    }
+
     void onLost(String hostId) {
         Copy copy = on(hostId);
         if (copy != null) {

@@ -55,7 +55,14 @@ final class Faults {
     }
 
     private void reopenLater(FleetHost host) {
-        cluster.after(drawMs(), () -> host.open(cluster.numbers.chance(50) ? 0 : drawMs() / 3));
+        long process = host.process;
+        cluster.after(drawMs(), () -> {
+            long startDelayMs = cluster.numbers.chance(50) ? 0 : drawMs() / 3;
+            // If the host has run and stopped again, it is down for another fault.
+            if (host.process == process) {
+                host.open(startDelayMs);
+            }
+        });
     }
 
     void drain(FleetHost host) {

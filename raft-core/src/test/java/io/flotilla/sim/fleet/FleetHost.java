@@ -89,23 +89,42 @@ final class FleetHost {
     /** Opens the host unless it is open, and starts its replicas after the delay. */
     void open(long startDelayMs) {
         if (node == null) {
-            boolean older = cluster.numbers.chance(cluster.settings.olderPercent());
-            cluster.log("open " + id + (older ? " without support" : "") + ", replicas start after " + startDelayMs
-                    + " ms");
-            cluster.stage.setOlderLiveness(id, older);
-            node = cluster.stage.start(id);
-            maintainAfter(startDelayMs, process);
+            open(startDelayMs, cluster.numbers.chance(cluster.settings.olderPercent()));
         }
+    }
+
+    /** Opens a host that is down, with the older release or the current one. */
+    void open(long startDelayMs, boolean older) {
+        cluster.log(
+                "open " + id + (older ? " without support" : "") + ", replicas start after " + startDelayMs + " ms");
+        cluster.stage.setOlderLiveness(id, older);
+        cluster.upgrades.onOpen(this, older);
+        node = cluster.stage.start(id);
+        cluster.upgrades.check(this);
+        maintainAfter(startDelayMs, process);
     }
 
     private void maintainAfter(long delayMs, long expectedProcess) {
         cluster.after(delayMs, () -> {
             if (process == expectedProcess) {
                 memory.check();
+                cluster.upgrades.check(this);
                 startReplicas();
+                cluster.groups.values().forEach(this::checkRepairCount);
                 maintainAfter(MAINTENANCE_MS, expectedProcess);
             }
         });
+    }
+
+    /** A new replica knows no term at first, but has no index to compare either. */
+    void checkRepairCount(GroupModel group) {
+        GroupInfo info = info(group.id);
+        if (info != null && info.appliedIndex() > 0 && info.replicaRole() != ReplicaRole.REMOVED) {
+            cluster.require(
+                    info.leader().repairCount() == group.repairCount,
+                    Invariant.REPAIR_COUNT,
+                    () -> group + " was repaired " + group.repairCount + " times, but " + id + " reports " + info);
+        }
     }
 
     /** Starts recorded replicas and new initial members. Those that fail are tried again in the next round. */
@@ -183,6 +202,7 @@ final class FleetHost {
         cluster.stage.wipe(id);
         application.disk.clear();
         wasWiped = true;
+        cluster.upgrades.onWiped(this);
         isKnownToPeers = false;
         cluster.groups.values().forEach(group -> group.copies.onLost(id));
     }

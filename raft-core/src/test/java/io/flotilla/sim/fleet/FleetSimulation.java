@@ -16,7 +16,7 @@ import org.agrona.IoUtil;
 
 /**
  * Runs one seed of the fleet simulation: operations and faults under load, a recovery, then one lasting fault or an
- * outage and a second recovery. At the end all hosts close.
+ * outage and a second recovery. Some runs then repair a group and inject faults again, or change a host's release. At the end all hosts close.
  */
 public final class FleetSimulation {
     private static final int TRACE_LINES = Integer.getInteger("sim.trace", 150);
@@ -68,10 +68,20 @@ public final class FleetSimulation {
         generator.run(
                 theme == Theme.LEASES || theme == Theme.IDLE ? 60_000 : cluster.numbers.pick(10_000, 30_000, 60_000));
         Recovery recovery = new Recovery(cluster, calls, clients);
-        if (!recovery.run()) {
-            cluster.reach("unrecoverable group");
-        } else if (cluster.settings.groups() > 2) {
+        boolean recovered = recovery.run();
+        if (recovered && cluster.settings.groups() > 2) {
             runLastingFault();
+            recovered = recovery.run();
+        }
+        QuorumRepair repair = new QuorumRepair(cluster, calls, clients);
+        while (recovered && cluster.numbers.chance(25) && repair.run(cluster.pick(cluster.liveGroups()))) {
+            generator.run(10_000);
+            recovered = recovery.run();
+        }
+        if (!recovered) {
+            cluster.reach("unrecoverable group");
+        } else if (cluster.settings.olderPercent() > 0) {
+            cluster.upgrades.changeReleaseUnseen();
             recovery.run();
         }
         cluster.hosts.forEach(FleetHost::close);

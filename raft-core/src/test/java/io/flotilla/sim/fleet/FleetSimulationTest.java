@@ -44,6 +44,8 @@ class FleetSimulationTest {
                 "fenced proposal applied",
                 "forceDestroy succeeded",
                 "frames lost",
+                "group repaired",
+                "group repaired again",
                 "group restored",
                 "host dropped",
                 "host wiped",
@@ -56,6 +58,7 @@ class FleetSimulationTest {
                 "proposal during a restore",
                 "read at an index",
                 "reconfigure succeeded",
+                "release learned from a peer",
                 "restore failed",
                 "result unavailable",
                 "session evicted",
@@ -70,7 +73,8 @@ class FleetSimulationTest {
                 "subscriber got LogCompacted",
                 "subscriber got SESSION_COMMAND",
                 "time recorded",
-                "timer fired"));
+                "timer fired",
+                "writes lost in a repair"));
         try (Quiet quiet = new Quiet()) {
             for (long seed = 1; seed <= 300 && !missing.isEmpty(); seed++) {
                 FleetSimulation simulation = new FleetSimulation(seed);

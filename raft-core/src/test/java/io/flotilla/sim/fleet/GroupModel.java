@@ -20,6 +20,8 @@ final class GroupModel {
     /** The longest lease that was requested, in milliseconds. */
     long longestLeaseMs;
 
+    int repairCount;
+
     private GroupModel(Cluster cluster, long id, List<FleetHost> members, StateMachineKind kind, ChainState initial) {
         this.id = id;
         this.kind = kind;
@@ -36,6 +38,14 @@ final class GroupModel {
         cluster.groups.put(id, group);
         cluster.log("create " + group + " on " + members + ", " + kind + ", from " + initial);
         return group;
+    }
+
+    /** Forgets what happened after the survivor's last log entry. */
+    void onRepair(FleetHost survivor, long lastIndex) {
+        repairCount++;
+        history.truncateAfter(lastIndex);
+        leaderships.truncateAfter(history.latest().count());
+        copies.onRepair(survivor.id);
     }
 
     boolean isMetadata() {

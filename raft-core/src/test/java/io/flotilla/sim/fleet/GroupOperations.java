@@ -12,6 +12,7 @@ import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
+import io.flotilla.raft.Repair;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.snapshot.FileSnapshotStorage;
 import io.flotilla.snapshot.SnapshotReader;
@@ -98,6 +99,7 @@ final class GroupOperations {
             source.history.onRead("an export", exported.linearizable() ? atLeast : ChainState.EMPTY, state);
             GroupModel group = add(source.kind, state);
             group.creation.snapshot = file;
+            group.repairCount = Repair.count(exported.term());
             return group;
         } catch (FlotillaException e) {
             cluster.log(host + ": export " + source + ": " + e);

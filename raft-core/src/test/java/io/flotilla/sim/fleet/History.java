@@ -85,6 +85,15 @@ final class History {
         }
     }
 
+    /** Drops the commands that a repair loses. */
+    void truncateAfter(long index) {
+        if (states.subList(1, states.size()).removeIf(state -> state.index() > index)) {
+            cluster.reach("writes lost in a repair");
+        }
+        applied.values().removeIf(state -> state.index() > index);
+        commandsByIndex.tailMap(index, false).clear();
+    }
+
     void requireKnown(ChainState state, String what) {
         long position = state.count() - states.get(0).count();
         cluster.require(

@@ -38,6 +38,11 @@ final class Leaderships {
         return byTerm.descendingMap().values().stream().limit(2).toList();
     }
 
+    /** Drops the terms of the commands that a repair loses. */
+    void truncateAfter(long count) {
+        terms.keySet().removeIf(position -> position > count);
+    }
+
     void onFenced(long commandId, long term) {
         expectedTerms.put(commandId, term);
     }

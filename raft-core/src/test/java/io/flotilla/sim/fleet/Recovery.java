@@ -46,6 +46,7 @@ final class Recovery {
             host.runningNode().undrain();
         }
         awaitConvergence();
+        cluster.upgrades.awaitAllKnown();
         clients.subscribers.awaitDeliveryAndCancel();
         awaitIdle();
         for (GroupModel group : cluster.groups.values()) {

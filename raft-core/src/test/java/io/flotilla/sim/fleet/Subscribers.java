@@ -82,6 +82,11 @@ final class Subscribers {
         }
     }
 
+    void cancelAll() {
+        open.forEach(CheckedSubscriber::cancel);
+        open.clear();
+    }
+
     private final class CheckedSubscriber implements Flow.Subscriber<LogEntry> {
         private final GroupModel group;
         private final FleetHost host;
