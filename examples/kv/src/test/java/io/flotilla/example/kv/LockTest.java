@@ -60,6 +60,27 @@ class LockTest extends NodesTestBase {
     }
 
     @Test
+    void blockedTimeoutCallbackDelaysNeitherRenewalNorLoss() throws Exception {
+        CompletableFuture<Boolean> unblock = new CompletableFuture<>();
+        try {
+            KvLock lock;
+            try (KvClient client = nodes.client(1)) {
+                lock = client.lock("l", TTL).join();
+                CompletableFuture<KvLock> waiter = client.lock("l", TTL);
+                var unused = waiter.handle((acquired, failure) -> unblock.join());
+                var unusedTimeout = waiter.orTimeout(1, TimeUnit.MILLISECONDS);
+                assertThatThrownBy(() -> lock.lost().get(TTL.toMillis() + 500, TimeUnit.MILLISECONDS))
+                        .isInstanceOf(TimeoutException.class);
+                assertThat(client.leader("l").join()).isPresent();
+            }
+            assertThat(lock.lost().get(2 * TTL.toMillis(), TimeUnit.MILLISECONDS))
+                    .contains("renewed");
+        } finally {
+            unblock.complete(true);
+        }
+    }
+
+    @Test
     void commandGetsTheTokenAndIsKilledWhenRenewalsFail() throws IOException {
         assertThat(nodes.cli(1, "lock", "l", "--", "sh", "-c", "[ $FLOTILLA_LOCK_TOKEN -gt 0 ] && exit 42")
                         .exitCode())

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -32,6 +33,10 @@ public final class KvLock implements AutoCloseable {
     /** Runs timers and the application's callbacks, so that a callback that blocks cannot delay a renewal. */
     private static final Executor THREADS =
             Executors.newCachedThreadPool(task -> Connection.daemon("kv-client-lock", task));
+
+    /** The timer of {@link CompletableFuture} is unsuitable: any {@code orTimeout} callback in the JVM can block it. */
+    private static final ScheduledExecutorService TIMER =
+            Executors.newSingleThreadScheduledExecutor(task -> Connection.daemon("kv-client-lock-timer", task));
 
     private final LockStore store;
     private final String name;
@@ -253,7 +258,6 @@ public final class KvLock implements AutoCloseable {
     }
 
     private static void after(long delayNs, Runnable task) {
-        CompletableFuture.delayedExecutor(delayNs, TimeUnit.NANOSECONDS, THREADS)
-                .execute(task);
+        var unused = TIMER.schedule(() -> THREADS.execute(task), delayNs, TimeUnit.NANOSECONDS);
     }
 }
