@@ -6,14 +6,18 @@ import io.flotilla.example.kv.client.KvLock;
 import io.flotilla.example.kv.thrift.KeyValueException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Stack;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.IParameterConsumer;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -29,10 +33,13 @@ final class LockCommand extends ClusterAction {
     private static final long POLL_MS = 10;
     private static final Duration MAX_GRACE = Duration.ofSeconds(10);
 
+    /** A signal to the process group can end the command before the shutdown hook runs. This is the time allowed for the hook. */
+    private static final long SIGNAL_DELAY_NS = 500_000_000L;
+
     @Parameters(index = "0", paramLabel = "NAME", description = "The lock's key.")
     String name = "";
 
-    @Parameters(index = "1..*", arity = "1..*", paramLabel = "COMMAND")
+    @Parameters(index = "1..*", arity = "1..*", paramLabel = "COMMAND", parameterConsumer = RemainingArguments.class)
     List<String> command = List.of();
 
     @Option(
@@ -98,10 +105,16 @@ final class LockCommand extends ClusterAction {
         ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
         builder.environment().put("FLOTILLA_LOCK_TOKEN", Long.toString(lock.token()));
         Process process = builder.start();
+        ProcessTree tree = new ProcessTree(process.toHandle());
+        boolean completed = false;
         try {
+            long runningNs = System.nanoTime();
             while (!stopping) {
-                boolean exited = process.waitFor(POLL_MS, TimeUnit.MILLISECONDS);
-                if (exited && lock.isHeld()) {
+                if (process.isAlive()) {
+                    tree.refreshIfDue();
+                    runningNs = System.nanoTime();
+                } else if (lock.isHeld() && (!tree.isAlive() || System.nanoTime() - runningNs > SIGNAL_DELAY_NS)) {
+                    completed = true;
                     return process.exitValue();
                 }
                 if (lock.remaining().compareTo(grace) <= 0) {
@@ -110,37 +123,39 @@ final class LockCommand extends ClusterAction {
                             "the lock " + name + " was lost while the command ran: "
                                     + lock.lost().getNow("it could not be renewed in time"));
                 }
+                Thread.sleep(POLL_MS);
             }
             return CommandFailure.FAILED;
         } finally {
-            stop(process, lock, grace);
+            if (!completed) {
+                stop(tree, lock, grace);
+                process.waitFor();
+            }
         }
     }
 
-    private static void stop(Process process, KvLock lock, Duration grace) throws InterruptedException {
-        if (!process.isAlive()) {
-            return;
-        }
-        List<ProcessHandle> tree = withDescendants(process.toHandle()).toList();
-        tree.forEach(ProcessHandle::destroy);
+    private static void stop(ProcessTree tree, KvLock lock, Duration grace) throws InterruptedException {
+        tree.terminate();
         long deadlineNs = System.nanoTime() + grace.toNanos();
         try {
-            while (lock.isHeld()
-                    && System.nanoTime() - deadlineNs < 0
-                    && tree.stream().anyMatch(ProcessHandle::isAlive)) {
+            while (lock.isHeld() && System.nanoTime() - deadlineNs < 0 && tree.isAlive()) {
+                tree.refreshIfDue();
                 Thread.sleep(POLL_MS);
             }
         } finally {
-            tree.stream()
-                    .filter(ProcessHandle::isAlive)
-                    .flatMap(LockCommand::withDescendants)
-                    .toList()
-                    .forEach(ProcessHandle::destroyForcibly);
+            tree.kill();
         }
-        process.waitFor();
     }
 
-    private static Stream<ProcessHandle> withDescendants(ProcessHandle process) {
-        return Stream.concat(Stream.of(process), process.descendants());
+    /** Gives the program all arguments after its name, even without "--". Otherwise its -h would print help and exit with 0. */
+    static final class RemainingArguments implements IParameterConsumer {
+        @Override
+        public void consumeParameters(Stack<String> arguments, ArgSpec parameter, CommandSpec spec) {
+            List<String> remaining = new ArrayList<>();
+            while (!arguments.isEmpty()) {
+                remaining.add(arguments.pop());
+            }
+            parameter.setValue(remaining);
+        }
     }
 }
