@@ -127,6 +127,36 @@ class MonitoringTest extends NodesTestBase {
     }
 
     @Test
+    void keyBrowserIsNotLiveAfterAnErrorEventOrDuringAStalledScan() throws Exception {
+        require("node");
+        String stubs = """
+            const elements = {}, timers = new Set();
+            const byId = id => elements[id] ??= {};
+            const document = {}, update = () => {}, setInterval = () => {};
+            const setTimeout = task => (timers.add(task), task), clearTimeout = task => timers.delete(task);
+            let call = async () => ({ items: [], next: null, cursor: 'c' }), request;
+            """;
+        String browser = Files.readString(Path.of("src/main/resources/io/flotilla/example/kv/ui/keys.js"))
+                .replaceFirst("(?m)^import .*", "");
+        String steps = """
+            for (const chunks of [['event:', ' error\\n'], [], ['event: put\\ndata: "event: error"\\n']]) {
+              const read = async () => ({ done: !chunks.length, value: chunks.shift() });
+              request = async () => ({ body: { pipeThrough: () => ({ getReader: () => ({ read }) }) } });
+              await listKeys();
+              console.log(byId('live').textContent);
+            }
+            call = () => new Promise(() => {});
+            listKeys();
+            timers.forEach(task => task());
+            console.log(byId('live').textContent);
+            """;
+
+        assertThat(run(stubs + browser + steps, "node", "--input-type=module").lines())
+                .containsExactly(
+                        "not live: reconnecting", "not live: reconnecting", "live", "not live: waiting for the node");
+    }
+
+    @Test
     void consoleShowsTheClusterAndStoredMarkupAsText() throws Exception {
         require("chromium");
         nodes.start(nodes.members(1) + " --groups=25", 1);

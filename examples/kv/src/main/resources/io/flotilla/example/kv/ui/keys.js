@@ -6,6 +6,7 @@ const PAGE = 10;
 const PREVIEW = 60;
 const PAUSE_MS = 500;
 const RETRY_MS = 3000;
+const SLOW_SCAN_MS = 2000;
 const SILENCE_MS = 7000; // a node sends a heartbeat every 2 s
 let nextPage;
 let listing;
@@ -37,6 +38,10 @@ function showPage({ items, next }) {
   byId('more').disabled = next === null;
 }
 
+function showNotLive(connection, reason) {
+  if (connection === listing) byId('live').textContent = `not live: ${reason}`;
+}
+
 /** Returns at the first event. It uses fetch, because EventSource cannot send a token. */
 async function awaitChange(prefix, cursor, connection) {
   const giveUp = () => connection.abort(new Error('the node does not answer'));
@@ -45,10 +50,10 @@ async function awaitChange(prefix, cursor, connection) {
     const response = await request('GET', '/raft/watch', { prefix, cursor }, connection.signal);
     const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
     byId('live').textContent = 'live';
-    for (let text = ''; !text.includes('event:') && !document.hidden;) {
+    for (let text = ''; !/event: (put|delete)\n/.test(text) && !document.hidden;) {
       const { value, done } = await reader.read();
-      if (done) return;
-      text = text.slice(-'event:'.length) + value;
+      text = text.slice(-'event: delete'.length) + (value ?? '');
+      if (done || text.includes('event: error\n')) return showNotLive(connection, 'reconnecting');
       clearTimeout(timer);
       timer = setTimeout(giveUp, SILENCE_MS);
     }
@@ -65,7 +70,8 @@ export async function listKeys(prefix = '', after = '') {
   try {
     // A hidden tab must not hold one of the browser's few connections to the node.
     if (!document.hidden) {
-      const page = await call('GET', '/raft/keys', { prefix, after, limit: PAGE });
+      const slow = setTimeout(() => showNotLive(own, 'waiting for the node'), SLOW_SCAN_MS);
+      const page = await call('GET', '/raft/keys', { prefix, after, limit: PAGE }).finally(() => clearTimeout(slow));
       if (own !== listing) return;
       showPage(page);
       nextPage = [prefix, page.next];
@@ -73,7 +79,7 @@ export async function listKeys(prefix = '', after = '') {
       await awaitChange(prefix, page.cursor, own);
     }
   } catch (error) {
-    if (own === listing) byId('live').textContent = `not live: ${error.message}`;
+    showNotLive(own, error.message);
     pauseMs = RETRY_MS;
   }
   setTimeout(() => own === listing && listKeys(prefix, after), pauseMs);
