@@ -10,6 +10,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -97,10 +99,14 @@ class LockCommandTest extends NodesTestBase {
         return holder;
     }
 
-    private boolean workerRuns() throws IOException, InterruptedException {
+    private boolean workerRuns() throws IOException {
         long before = Files.size(output());
-        Thread.sleep(500);
-        return Files.size(output()) > before;
+        try {
+            Awaitility.await().atMost(Duration.ofSeconds(1)).until(() -> Files.size(output()) > before);
+            return true;
+        } catch (ConditionTimeoutException e) {
+            return false;
+        }
     }
 
     private Path output() {
