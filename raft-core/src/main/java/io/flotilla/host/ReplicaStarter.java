@@ -271,6 +271,7 @@ public final class ReplicaStarter {
             LOG.error("{} is quarantined: {}", entry.key(), quarantine);
             ReplicaHandle handle = createHandle(
                     entry.settings, entry.group, new ReplicaMachine(new NoMachine(factory.kind(), quarantine), 0));
+            handle.restoreTerm(state.hardState().term());
             return new Prepared(entry, new Control.Start(handle, state, null, List.of(), List.of(), quarantine));
         }
         ReplicaMachine machine = open(entry, state.terms(), factory, stop);

@@ -120,6 +120,38 @@ class RepairTest {
     }
 
     @Test
+    void quarantinedReplicaKeepsItsRepairCountAcrossARestart() {
+        stopped();
+        repair("h1");
+        NodeHost first = restart(1);
+        stage.start("h4").startReplica(GroupConfig.joining(1), CounterMachine.factory());
+        sim.await(first.addMember(1, "h4", "", TIMEOUT));
+        stage.runFor(1_000);
+        List.of("h1", "h4").forEach(stage::crash);
+        repair("h4");
+        stage.start("h4").startReplica(GroupConfig.joining(1), CounterMachine.factory());
+        for (int run = 1; run <= 2; run++) {
+            NodeHost former = restart(1);
+            stage.runFor(10_000);
+            assertThat(former.info(1).role()).isEqualTo("quarantined");
+            assertThat(former.leader(1).repairCount()).as("run %d", run).isEqualTo(1);
+            stage.crash("h1");
+        }
+    }
+
+    @Test
+    void hostWithoutAReplicaGetsTheRepairCountFromTheLeader() {
+        stopped();
+        repair("h1");
+        restart(1);
+        NodeHost other = stage.start("h4");
+        stage.runFor(1_000);
+        assertThatExceptionOfType(FlotillaException.UnknownGroup.class).isThrownBy(() -> other.leader(1));
+        assertThat(sim.await(other.groups().findLeader(1, TIMEOUT)).repairCount())
+                .isEqualTo(1);
+    }
+
+    @Test
     void aChangeThatWasUnderWayIsGivenUp() {
         sim.startAll();
         sim.awaitReady();
