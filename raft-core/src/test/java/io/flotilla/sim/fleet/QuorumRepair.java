@@ -42,8 +42,7 @@ final class QuorumRepair {
         try (StoppedHost stopped = cluster.stage.stopped(survivor.id)) {
             RepairPlan plan = stopped.plan(group.id);
             cluster.log(survivor + ": repair " + plan);
-            group.onRepair(survivor, plan.lastIndex());
-
+            group.onRepair(survivor, requireNonNull(group.copies.on(survivor.id)).lastIndex);
             stopped.repair(plan);
         }
         cluster.reach(group.repairCount == 1 ? "group repaired" : "group repaired again");

@@ -57,7 +57,7 @@ final class Upgrades {
         cluster.hosts.forEach(host -> informed.add(host.id));
     }
 
-    /** A host changes its release and stops while another is down. That one must learn of it from its peers. Blocks. */
+    /** A host changes its release and stops while another is down. That one must learn of it from its peers, and remember it. Blocks. */
     void changeReleaseUnseen() {
         List<FleetHost> pair = cluster.sample(cluster.hosts, 2);
         FleetHost absent = pair.get(0);
@@ -70,6 +70,13 @@ final class Upgrades {
         cluster.hosts.forEach(peer -> cluster.link(peer, absent).lose(30, cluster.deadlineNs(3000)));
         awaitKnown(changed);
         cluster.reach("release learned from a peer");
+        cluster.stage.runFor(1000); // for the report to become durable
+        absent.crash();
+        absent.open(0);
+        cluster.require(
+                lacksFeature(absent, changed) == isOlder(changed),
+                Invariant.KNOWN_FEATURES,
+                () -> "after a restart, " + describe(absent, changed));
     }
 
     private void awaitKnown(FleetHost peer) {
