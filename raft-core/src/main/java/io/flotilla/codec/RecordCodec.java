@@ -50,6 +50,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  *          14 Sessions   i64 index, i64 commandIndex, session table to the end
  *          15 RetainedLog i64 replicaId, i64 groupUid, i64 skippedFrom, i64 appliedIndex,
  *                      i32 count, count × (i64 first, i64 last), i32 count, count × (i64 lastIndex, i64 bytes)
+ *          16 FeatureReport name hostId, i64 storeIncarnation, i64 opening, i64 feature bits
  * </pre>
  */
 public final class RecordCodec {
@@ -75,6 +76,7 @@ public final class RecordCodec {
     private static final int FEATURES = 13;
     private static final int SESSIONS = 14;
     private static final int RETAINED_LOG = 15;
+    private static final int FEATURE_REPORT = 16;
 
     private RecordCodec() {}
 
@@ -142,6 +144,12 @@ public final class RecordCodec {
             body.appendString(peer.hostId(), Limits.MAX_NAME_BYTES);
             body.appendLong(peer.features());
             return FEATURES;
+        } else if (value instanceof StoredRecord.FeatureReportRecord stored) {
+            body.appendString(stored.report().hostId(), Limits.MAX_NAME_BYTES);
+            body.appendLong(stored.report().store());
+            body.appendLong(stored.report().opening());
+            body.appendLong(stored.report().features());
+            return FEATURE_REPORT;
         }
         return putReplicaRecord(body, value);
     }
@@ -377,6 +385,7 @@ public final class RecordCodec {
                 body.requireEnd();
                 yield peer;
             }
+            case FEATURE_REPORT -> readFeatureReport(body);
             case SESSIONS ->
                 new StoredRecord.SessionsRecord(body.readLong(), body.readLong(), body.readBytes(body.remaining()));
             case SETTINGS -> readSettings(body);
@@ -395,6 +404,12 @@ public final class RecordCodec {
             }
             default -> throw new BadFrameException("record type " + type + " is not known");
         };
+    }
+
+    private static StoredRecord readFeatureReport(PayloadReader body) throws BadFrameException {
+        var report = new HostMessage.PeerFeatures(readName(body), body.readLong(), body.readLong(), body.readLong());
+        body.requireEnd();
+        return new StoredRecord.FeatureReportRecord(report);
     }
 
     private static String readName(PayloadReader body) throws BadFrameException {

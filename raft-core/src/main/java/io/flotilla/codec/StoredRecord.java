@@ -58,6 +58,9 @@ public sealed interface StoredRecord {
     /** The feature bits of another host's last handshake. They stay valid while that host is down. */
     record FeaturesRecord(String hostId, long features) implements StoredRecord {}
 
+    /** A peer's report of the feature bits of a third host. */
+    record FeatureReportRecord(HostMessage.PeerFeatures report) implements StoredRecord {}
+
     /**
      * A checkpoint of the session table of a replica with an on-disk state machine.
      *

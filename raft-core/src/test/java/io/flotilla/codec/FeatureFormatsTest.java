@@ -134,6 +134,10 @@ class FeatureFormatsTest {
                         new StoredRecord.SettingsRecord(new GroupConfig(GROUP, 2, null, 1500, 1 << 24, 5000, 1 << 26)),
                         0),
                 stored("Features", new StoredRecord.FeaturesRecord("b", 0xf35), 0),
+                stored(
+                        "FeatureReport",
+                        new StoredRecord.FeatureReportRecord(new HostMessage.PeerFeatures("b", UID, 3, 0xf35)),
+                        0),
                 stored("Sessions", new StoredRecord.SessionsRecord(9, 8, TAIL), TAIL.length),
                 stored(
                         "RetainedLog",

@@ -134,6 +134,7 @@ class StoredProperties {
                 new QuarantineRecord(number, -number, name(random)),
                 new PinRecord(name(random), number),
                 new StoredRecord.FeaturesRecord(name(random), number),
+                new StoredRecord.FeatureReportRecord(new HostMessage.PeerFeatures(name(random), number, 3, -number)),
                 new PinnedByRecord(name(random), number),
                 new OpeningRecord(new StorePoint(number, -number, 1, 2)),
                 new SeenRecord(name(random), new StorePoint(number, 1, -number, 2)),

@@ -3,7 +3,7 @@ package io.flotilla.engine.identity;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostMessage.PeerFeatures;
 import io.flotilla.codec.RecordCodec;
-import io.flotilla.codec.StoredRecord.FeaturesRecord;
+import io.flotilla.codec.StoredRecord.FeatureReportRecord;
 import io.flotilla.model.StorePoint;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import java.util.List;
@@ -22,23 +22,25 @@ import org.jspecify.annotations.Nullable;
  * that this host has seen.
  */
 public final class FeatureReports {
-    private static final String PREFIX = "reported-features/";
+    private static final String PREFIX = "feature-report/";
 
     private final Map<String, PeerFeatures> byHost = new TreeMap<>();
     /** The hosts whose features come from a peer's report. Each has a separate metadata record. */
     private final Set<String> reported = new TreeSet<>();
 
-    /** Loads the persisted reports, which are newer than the persisted handshakes. */
+    /** Loads the persisted handshakes, and the persisted reports that are newer. */
     synchronized void restore(Map<String, byte[]> records, Map<String, Long> handshakes, SeenStores seen) {
-        Map<String, Long> features = new TreeMap<>(handshakes);
+        handshakes.forEach((host, bits) -> put(host, seen.lastSeenPosition(host), bits));
         records.forEach((key, bytes) -> {
             if (key.startsWith(PREFIX)) {
-                FeaturesRecord report = HostIdentity.decode(key, bytes, FeaturesRecord.class);
-                features.put(report.hostId(), report.features());
+                PeerFeatures report = HostIdentity.decode(key, bytes, FeatureReportRecord.class)
+                        .report();
                 reported.add(report.hostId());
+                if (isNewer(report)) {
+                    byHost.put(report.hostId(), report);
+                }
             }
         });
-        features.forEach((host, bits) -> put(host, seen.lastSeenPosition(host), bits));
     }
 
     /**
@@ -50,21 +52,21 @@ public final class FeatureReports {
         return reported.remove(remote.hostId()) ? new RecordWrite(PREFIX + remote.hostId(), null) : null;
     }
 
-    /** Records a peer's report if it is newer. Returns the write that persists it; null if no bit has changed. */
+    /** Records a peer's report. Returns the write that persists it; null if the report is not newer. */
     public synchronized @Nullable RecordWrite onReport(PeerFeatures report) {
-        PeerFeatures known = byHost.get(report.hostId());
-        boolean newer = known == null
-                || ((known.store() == 0 || known.store() == report.store()) && report.opening() > known.opening());
-        if (!newer) {
+        if (!isNewer(report)) {
             return null;
         }
         byHost.put(report.hostId(), report);
-        if (known != null && known.features() == report.features()) {
-            return null;
-        }
         reported.add(report.hostId());
-        return new RecordWrite(
-                PREFIX + report.hostId(), RecordCodec.encode(new FeaturesRecord(report.hostId(), report.features())));
+        // Persist unchanged bits too: after a restart, the opening is needed to reject older reports.
+        return new RecordWrite(PREFIX + report.hostId(), RecordCodec.encode(new FeatureReportRecord(report)));
+    }
+
+    private boolean isNewer(PeerFeatures report) {
+        PeerFeatures known = byHost.get(report.hostId());
+        return known == null
+                || ((known.store() == 0 || known.store() == report.store()) && report.opening() > known.opening());
     }
 
     /** The feature bits of a host; 0 if nothing is known about it. */
