@@ -39,6 +39,7 @@ public interface HostCalls {
     /**
      * Whether a host lacked one of these {@link io.flotilla.model.GroupFeatures} bits when it last connected to this host
      * or to one of its peers, even before a restart. Use it to hold a feature back during an upgrade. False for an unknown host.
+     * After that host was wiped, the answer changes only when it connects to this one.
      */
     default boolean lacksFeature(String hostId, long bits) {
         throw new UnsupportedOperationException();
