@@ -31,12 +31,17 @@ class TokenOptionsTest extends NodesTestBase {
             Map<String, String> environment =
                     Map.of("FLOTILLA_ENDPOINTS", nodes.http(1), variable.getKey(), variable.getValue());
             assertThat(nodes.cli(environment, "put", "a", "b").exitCode()).isZero();
+            assertThat(nodes.cli(environment, "lock", "l", "true", "--token=x").exitCode())
+                    .isZero();
             assertThat(List.of(
                             nodes.cli(environment, "put", "a", "b", "--token=" + READ),
                             nodes.cli(environment, "--token", READ, "put", "a", "b"),
                             nodes.cli(environment, "put", "a", "b", "--token.file=" + read)))
                     .allSatisfy(output -> assertThat(output.err()).contains("has the role read"));
         }
+        Map<String, String> both = Map.of(
+                "FLOTILLA_ENDPOINTS", nodes.http(1), "FLOTILLA_TOKEN_FILE", admin.toString(), "FLOTILLA_TOKEN", READ);
+        assertThat(nodes.cli(both, "put", "a", "b").exitCode()).isZero();
     }
 
     @ParameterizedTest

@@ -10,9 +10,9 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -114,15 +114,13 @@ public final class Cli {
     public static int run(List<String> arguments, Map<String, String> environment, PrintStream out, PrintStream err) {
         List<String> ordered = new ArrayList<>(arguments);
         ordered.add(0, ordered.remove(commandPosition(arguments)));
-        Map<String, String> defaults = defaults(arguments, environment);
         return new CommandLine(new Cli(out, err))
                 .setExpandAtFiles(false)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setOut(new PrintWriter(out, true, UTF_8))
                 .setErr(new PrintWriter(err, true, UTF_8))
-                .setDefaultValueProvider(argument -> argument instanceof CommandLine.Model.OptionSpec option
-                        ? defaults.get(option.longestName())
-                        : null)
+                .setDefaultValueProvider(argument ->
+                        argument instanceof CommandLine.Model.OptionSpec option ? defaultOf(option, environment) : null)
                 .setParameterExceptionHandler((e, given) -> {
                     err.println("flotilla-kv: " + UsageErrors.describe(e, arguments) + "; see: flotilla-kv help "
                             + e.getCommandLine().getCommandName());
@@ -137,22 +135,16 @@ public final class Cli {
                 .execute(ordered.toArray(String[]::new));
     }
 
-    /** Returns the values of the environment variables, by option. */
-    private static Map<String, String> defaults(List<String> arguments, Map<String, String> environment) {
-        Map<String, String> defaults = new HashMap<>();
-        VARIABLES.forEach((option, variable) -> {
-            String value = environment.get(variable);
-            if (value != null) {
-                defaults.put(option, value);
-            }
-        });
+    /** Returns the value of an option's environment variable. Called after the arguments are parsed. */
+    private static @Nullable String defaultOf(CommandLine.Model.OptionSpec option, Map<String, String> environment) {
         // A token file takes precedence over a token, but an environment variable must not override a flag.
-        if (arguments.stream()
-                .takeWhile(argument -> !argument.equals("--"))
-                .anyMatch(argument -> argument.equals("--token") || argument.startsWith("--token="))) {
-            defaults.remove("--token.file");
-        }
-        return defaults;
+        boolean overridden = option.longestName().equals("--token.file")
+                && !option.command()
+                        .findOption("--token")
+                        .originalStringValues()
+                        .isEmpty();
+        String variable = VARIABLES.get(option.longestName());
+        return variable == null || overridden ? null : environment.get(variable);
     }
 
     private static String describe(Exception e) {
