@@ -72,7 +72,45 @@ class LockCommandTest extends NodesTestBase {
         TestNodes.await(() -> assertThat(workerRuns()).isTrue());
     }
 
+    /** The children read the holder's input, so none outlives the test. */
+    @Test
+    void commandThatKeepsStartingChildrenIsKilled() throws Exception {
+        Process holder = start("trap '' TERM; exec 3<&0; for i in $(seq 4000); do read line <&3 & "
+                + "[ $i -lt 500 ] || { echo >> $0; sleep 0.002; }; done; touch $0.finished; wait");
+        TestNodes.await(() -> assertThat(output()).exists());
+        nodes.succeeds(1, "del", "l");
+        assertThat(holder.waitFor()).isEqualTo(7);
+        assertThat(directory.resolve("work.finished")).doesNotExist();
+    }
+
+    @Test
+    void lossAfterTheCommandHasExitedKeepsItsExitCodeAndDaemon() throws Exception {
+        Process holder = hold(WORKER + "read line; exit 42");
+        ProcessHandle command = holder.children().findFirst().orElseThrow();
+        try (KvClient client = nodes.client(1)) {
+            // Renewals are 1 s apart, so the next one finds the key deleted 0.4 s after the exit.
+            long revision = client.get("l").join().getRevision();
+            client.awaitChange("l", revision, TestNodes.TIMEOUT).join();
+            assertThat(holder.waitFor(600, TimeUnit.MILLISECONDS)).isFalse();
+            holder.getOutputStream().close();
+            TestNodes.await(() -> assertThat(command.isAlive()).isFalse());
+            client.remove("l").join();
+        }
+        assertThat(holder.waitFor()).isEqualTo(42);
+        TestNodes.await(() -> assertThat(workerRuns()).isTrue());
+    }
+
     private Process hold(String script) throws IOException {
+        Process holder = start(script);
+        try {
+            TestNodes.await(() -> assertThat(output()).exists());
+        } finally {
+            holder.descendants().forEach(started::add);
+        }
+        return holder;
+    }
+
+    private Process start(String script) throws IOException {
         Process holder = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-cp",
@@ -91,11 +129,6 @@ class LockCommandTest extends NodesTestBase {
                 .redirectOutput(directory.resolve("log").toFile())
                 .start();
         started.add(holder.toHandle());
-        try {
-            TestNodes.await(() -> assertThat(output()).exists());
-        } finally {
-            holder.descendants().forEach(started::add);
-        }
         return holder;
     }
 

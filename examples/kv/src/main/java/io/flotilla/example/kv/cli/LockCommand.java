@@ -108,13 +108,10 @@ final class LockCommand extends ClusterAction {
         ProcessTree tree = new ProcessTree(process.toHandle());
         boolean completed = false;
         try {
-            long runningNs = System.nanoTime();
             while (!stopping) {
-                if (process.isAlive()) {
-                    tree.refreshIfDue();
-                    runningNs = System.nanoTime();
-                } else if (lock.isHeld() && (!tree.isAlive() || System.nanoTime() - runningNs > SIGNAL_DELAY_NS)) {
-                    completed = true;
+                tree.refreshIfDue();
+                if (!process.isAlive() && lock.isHeld()) {
+                    completed = !awaitSignal(tree, lock);
                     return process.exitValue();
                 }
                 if (lock.remaining().compareTo(grace) <= 0) {
@@ -132,6 +129,15 @@ final class LockCommand extends ClusterAction {
                 process.waitFor();
             }
         }
+    }
+
+    /** Returns whether this process got a signal. Waits only while descendants run under the lock. */
+    private boolean awaitSignal(ProcessTree tree, KvLock lock) throws InterruptedException {
+        long startNs = System.nanoTime();
+        while (!stopping && lock.isHeld() && tree.isAlive() && System.nanoTime() - startNs < SIGNAL_DELAY_NS) {
+            Thread.sleep(POLL_MS);
+        }
+        return stopping;
     }
 
     private static void stop(ProcessTree tree, KvLock lock, Duration grace) throws InterruptedException {
