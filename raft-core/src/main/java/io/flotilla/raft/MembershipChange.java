@@ -153,7 +153,7 @@ final class MembershipChange {
             if (member.target() != MemberRole.VOTER && member.target() != MemberRole.WITNESS) {
                 continue;
             }
-            boolean current = entry.getKey() == raft.selfId() || replication.isCaughtUp(entry.getKey());
+            boolean current = isCurrent(entry.getKey());
             if (member.role() == MemberRole.LEARNER && (!current || member.storeIncarnation() == 0)) {
                 return false;
             }
@@ -163,6 +163,19 @@ final class MembershipChange {
         }
         // Witnesses alone could commit the joint entry, but never elect a leader.
         return present >= Quorum.majority(voters) && anyFullReplica;
+    }
+
+    /**
+     * Whether a member is caught up and has stored the entry that began the change. That entry can commit without it, even
+     * if it is the leader, so its disk may have stalled.
+     */
+    private boolean isCurrent(long id) {
+        long begun = raft.log().memberships().currentIndex();
+        if (id == raft.selfId()) {
+            return raft.log().durableIndex() >= begun;
+        }
+        Progress progress = replication.progress(id);
+        return progress != null && progress.match() >= begun && replication.isCaughtUp(id);
     }
 
     static EntryBlock entry(Membership membership, long index, long term, long groupUid) {
