@@ -58,7 +58,7 @@ public sealed interface StoredRecord {
     /** The feature bits of another host's last handshake. They stay valid while that host is down. */
     record FeaturesRecord(String hostId, long features) implements StoredRecord {}
 
-    /** A peer's report of the feature bits of a third host. */
+    /** The feature bits of another host and the opening that announced them, from its handshake or a peer's report. */
     record FeatureReportRecord(HostMessage.PeerFeatures report) implements StoredRecord {}
 
     /**

@@ -22,7 +22,7 @@ record PeerRecords(
         if (incarnations.featuresOf(hostId) != remote.features()) {
             save(RecordKeys.featuresKey(hostId), new StoredRecord.FeaturesRecord(hostId, remote.features()), () -> {});
         }
-        saveIfAny(incarnations.reports().onHandshake(remote));
+        saveFeatures(hostId, incarnations.reports().onHandshake(remote));
         incarnations.onHandshake(hostId, remote.storeIncarnation(), remote.features());
         pin(hostId, remote.storeIncarnation());
         if (addresses.onHandshake(remote)) {
@@ -57,8 +57,10 @@ record PeerRecords(
 
     /** Called when a peer reports the features of a third host. */
     void onFeatures(HostMessage.PeerFeatures report) {
-        if (!incarnations.isOwn(report.hostId())) {
-            saveIfAny(incarnations.reports().onReport(report));
+        String hostId = report.hostId();
+        if (!incarnations.isOwn(hostId)
+                && (incarnations.reports().hasCapacityFor(hostId) || addresses.contains(hostId))) {
+            saveFeatures(hostId, incarnations.reports().onReport(report));
         }
     }
 
@@ -66,9 +68,10 @@ record PeerRecords(
         workers.saveRecord(new WriteBatch.RecordWrite(key, RecordCodec.encode(record)), whenDurable);
     }
 
-    private void saveIfAny(WriteBatch.@Nullable RecordWrite write) {
+    private void saveFeatures(String hostId, WriteBatch.@Nullable RecordWrite write) {
         if (write != null) {
-            workers.saveRecord(write, () -> {});
+            workers.saveRecord(
+                    write, () -> saveFeatures(hostId, incarnations.reports().onSaved(hostId)));
         }
     }
 }

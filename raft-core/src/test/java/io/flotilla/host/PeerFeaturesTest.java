@@ -2,13 +2,24 @@ package io.flotilla.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.HostCalls;
 import io.flotilla.codec.Handshake;
+import io.flotilla.codec.HostMessage.PeerFeatures;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.sim.Stage;
+import io.flotilla.spi.LogDb;
+import io.flotilla.spi.LogDbFactory;
+import io.flotilla.spi.TransportException;
+import io.flotilla.spi.WriteBatch;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Host h4 changes its release, and h1 learns of it from h2 and h3. */
 class PeerFeaturesTest {
@@ -33,6 +44,82 @@ class PeerFeaturesTest {
         assertThat(restartedH1KnowsH4AsOlder()).isTrue();
         runH4With("h1", false);
         assertThat(restartedH1KnowsH4AsOlder()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void staleReportIsIgnoredIfTheConnectionEndedAfterItsHandshake(boolean olderAtFirst) {
+        runH4With("h1", olderAtFirst);
+        runH4With("h2", false);
+        runTogether("h1", "h2");
+        stage.setOlderLiveness("h4", true);
+        HostCalls calls = stage.start("h1").calls();
+        stage.start("h4");
+        assertThat(stage.runUntil(() -> calls.lacksFeature("h4", Handshake.SUBSCRIPTIONS), 3_000))
+                .isTrue();
+        stage.partition(List.of("h1"), List.of("h4"));
+        stage.runFor(3_000);
+        List.of("h1", "h4").forEach(stage::crash);
+        assertThat(restartedH1KnowsH4AsOlder()).isTrue();
+        runTogether("h1", "h2");
+        assertThat(restartedH1KnowsH4AsOlder()).as("after the stale report").isTrue();
+    }
+
+    @Test
+    void reportsOfUnknownHostsAreLimited() throws TransportException {
+        stage.start("h1");
+        ScriptedPeer peer = new ScriptedPeer(stage, "h2");
+        List<PeerFeatures> reports = IntStream.range(0, 3_000)
+                .mapToObj(i -> new PeerFeatures("x" + i, 7, 1, 0))
+                .toList();
+        peer.send("h1", reports);
+        peer.send("h1", List.of(new PeerFeatures("h4", 7, 1, 0)));
+        stage.crash("h1");
+        HostCalls calls = stage.start("h1").calls();
+        assertThat(reports.stream()
+                        .filter(report -> calls.lacksFeature(report.hostId(), 1))
+                        .count())
+                .isBetween(1L, 1_024L);
+        assertThat(calls.lacksFeature("h4", 1)).as("a configured host").isTrue();
+    }
+
+    @Test
+    void reportsDoNotQueueOnAFullDisk() throws TransportException {
+        AtomicInteger writes = new AtomicInteger();
+        stage.wrapStores((host, factory) -> countingReportWrites(factory, writes));
+        stage.start("h1");
+        ScriptedPeer peer = new ScriptedPeer(stage, "h2");
+        stage.disk("h1").setNoReserve(true);
+        stage.disk("h1").setFull(true);
+        peer.send(
+                "h1",
+                IntStream.range(1, 3_000)
+                        .mapToObj(i -> new PeerFeatures("h4", 7, i, -1))
+                        .toList());
+        peer.send("h1", List.of(new PeerFeatures("h4", 7, 3_000, 0)));
+        stage.disk("h1").setFull(false);
+        stage.runFor(5_000);
+        stage.crash("h1");
+        assertThat(writes).hasValue(2);
+        assertThat(restartedH1KnowsH4AsOlder()).isTrue();
+    }
+
+    private static LogDbFactory countingReportWrites(LogDbFactory factory, AtomicInteger writes) {
+        return directory -> {
+            LogDb store = factory.open(directory);
+            InvocationHandler handler = (proxy, method, arguments) -> {
+                if (!method.getName().equals("save")) {
+                    return method.invoke(store, arguments);
+                }
+                WriteBatch batch = (WriteBatch) arguments[0];
+                store.save(batch);
+                batch.records().stream()
+                        .filter(write -> write.key().equals("feature-report/h4"))
+                        .forEach(write -> writes.incrementAndGet());
+                return null;
+            };
+            return (LogDb) Proxy.newProxyInstance(LogDb.class.getClassLoader(), new Class<?>[] {LogDb.class}, handler);
+        };
     }
 
     private void runH4With(String peer, boolean older) {

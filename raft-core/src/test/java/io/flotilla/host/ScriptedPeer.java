@@ -6,6 +6,7 @@ import io.flotilla.codec.FrameType;
 import io.flotilla.codec.FrameWriter;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HandshakeCodec;
+import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.Lane;
 import io.flotilla.config.Limits;
@@ -15,6 +16,7 @@ import io.flotilla.spi.FrameParts;
 import io.flotilla.spi.Transport;
 import io.flotilla.spi.TransportException;
 import io.flotilla.spi.TransportListener;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.agrona.DirectBuffer;
@@ -39,9 +41,20 @@ public final class ScriptedPeer implements TransportListener {
 
     void send(String host, HostRequest request) {
         FrameWriter writer = new FrameWriter();
-        FrameParts parts = new FrameParts();
         writer.begin(FrameType.REQUEST);
         writer.add(request);
+        sendFrame(host, writer);
+    }
+
+    void send(String host, List<? extends HostMessage> messages) {
+        FrameWriter writer = new FrameWriter();
+        writer.begin(FrameType.HOST);
+        messages.forEach(writer::add);
+        sendFrame(host, writer);
+    }
+
+    private void sendFrame(String host, FrameWriter writer) {
+        FrameParts parts = new FrameParts();
         writer.finish(parts);
         assertThat(transport.send(host, parts)).isTrue();
         transport.flush();

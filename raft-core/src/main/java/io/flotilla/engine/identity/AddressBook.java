@@ -105,6 +105,11 @@ public final class AddressBook {
         return AdvertisedAddress.problem(address) == null ? address : "";
     }
 
+    /** Whether a host is configured, is a member of a local group, or is in the placement configuration. */
+    public synchronized boolean contains(String hostId) {
+        return configured.containsKey(hostId) || members.containsKey(hostId) || placed.containsKey(hostId);
+    }
+
     /** The first address of each known host, including this one if it advertises an address. */
     public synchronized SortedMap<String, String> addresses() {
         SortedMap<String, String> first = new TreeMap<>();

@@ -8,9 +8,7 @@ import io.flotilla.model.StorePoint;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,8 +23,11 @@ public final class FeatureReports {
     private static final String PREFIX = "feature-report/";
 
     private final Map<String, PeerFeatures> byHost = new TreeMap<>();
-    /** The hosts whose features come from a peer's report. Each has a separate metadata record. */
-    private final Set<String> reported = new TreeSet<>();
+    /**
+     * The write in flight for each host. There is at most one, so that threads cannot reorder a host's writes, and
+     * reports do not queue on a full disk.
+     */
+    private final Map<String, PeerFeatures> writing = new TreeMap<>();
 
     /** Loads the persisted handshakes, and the persisted reports that are newer. */
     synchronized void restore(Map<String, byte[]> records, Map<String, Long> handshakes, SeenStores seen) {
@@ -35,7 +36,6 @@ public final class FeatureReports {
             if (key.startsWith(PREFIX)) {
                 PeerFeatures report = HostIdentity.decode(key, bytes, FeatureReportRecord.class)
                         .report();
-                reported.add(report.hostId());
                 if (isNewer(report)) {
                     byHost.put(report.hostId(), report);
                 }
@@ -44,23 +44,40 @@ public final class FeatureReports {
     }
 
     /**
-     * Records the features in a host's own handshake. Returns the write that deletes an earlier report; null if there
-     * is none.
+     * Records the features in a host's own handshake. They are persisted like a report, because {@link SeenStores}
+     * records the opening only after a further message. Returns the write to submit, if any; see {@link #onSaved}.
      */
     public synchronized @Nullable RecordWrite onHandshake(Handshake remote) {
-        put(remote.hostId(), remote.store(), remote.features());
-        return reported.remove(remote.hostId()) ? new RecordWrite(PREFIX + remote.hostId(), null) : null;
+        StorePoint point = remote.store();
+        return update(new PeerFeatures(remote.hostId(), point.store(), point.opening(), remote.features()));
     }
 
-    /** Records a peer's report. Returns the write that persists it; null if the report is not newer. */
+    /** Records a peer's report if it is newer. Returns the write to submit, if any; see {@link #onSaved}. */
     public synchronized @Nullable RecordWrite onReport(PeerFeatures report) {
-        if (!isNewer(report)) {
-            return null;
-        }
-        byHost.put(report.hostId(), report);
-        reported.add(report.hostId());
+        return isNewer(report) ? update(report) : null;
+    }
+
+    /** Call when a host's write is durable. Returns the next write to submit; null if nothing has changed meanwhile. */
+    public synchronized @Nullable RecordWrite onSaved(String hostId) {
+        PeerFeatures saved = writing.remove(hostId);
+        PeerFeatures known = byHost.get(hostId);
+        return known == null || known.equals(saved) ? null : beginWrite(known);
+    }
+
+    /** Whether to accept a report of a host that is not in the address book. A peer can report any name. */
+    public synchronized boolean hasCapacityFor(String hostId) {
+        return byHost.size() < AddressBook.MAX_UNKNOWN_HOSTS || byHost.containsKey(hostId);
+    }
+
+    private @Nullable RecordWrite update(PeerFeatures features) {
         // Persist unchanged bits too: after a restart, the opening is needed to reject older reports.
-        return new RecordWrite(PREFIX + report.hostId(), RecordCodec.encode(new FeatureReportRecord(report)));
+        PeerFeatures before = byHost.put(features.hostId(), features);
+        return features.equals(before) || writing.containsKey(features.hostId()) ? null : beginWrite(features);
+    }
+
+    private RecordWrite beginWrite(PeerFeatures features) {
+        writing.put(features.hostId(), features);
+        return new RecordWrite(PREFIX + features.hostId(), RecordCodec.encode(new FeatureReportRecord(features)));
     }
 
     private boolean isNewer(PeerFeatures report) {
