@@ -11,6 +11,7 @@ import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
 import io.flotilla.model.Update.ChangeRefused;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -39,9 +40,16 @@ final class MembershipChange {
 
     private long handedOverNs;
 
+    /**
+     * The entry that the new voters must store before the joint entry. It advances only when the target voters change or
+     * a store is recorded. Otherwise frequent membership entries would keep it ahead of a slow member.
+     */
+    private long requiredIndex;
+
     MembershipChange(Raft raft, Replication replication) {
         this.raft = raft;
         this.replication = replication;
+        requiredIndex = raft.log().memberships().currentIndex();
     }
 
     /** Returns the first entry of a requested change, or null if the request is refused or changes nothing. */
@@ -55,7 +63,22 @@ final class MembershipChange {
         }
         Membership base = input.features() == null ? now : now.withFeatures(input.features());
         Membership next = Reconfiguration.begin(base, input.target(), input.stores());
+        if (!targetVoters(next).equals(targetVoters(now))) {
+            requiredIndex = raft.log().lastIndex() + 1;
+        }
         return next.equals(now) ? null : next;
+    }
+
+    /** The ids of the voters and witnesses after the change, in ascending order. */
+    private static List<Long> targetVoters(Membership membership) {
+        return membership.members().entrySet().stream()
+                .filter(entry -> willVote(entry.getValue()))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    private static boolean willVote(Member member) {
+        return member.target() == MemberRole.VOTER || member.target() == MemberRole.WITNESS;
     }
 
     private ChangeRefused.@Nullable Reason refusal(LocalInput.Reconfigure input, Membership now) {
@@ -77,7 +100,11 @@ final class MembershipChange {
             return null;
         }
         Membership next = Reconfiguration.withStores(now, known);
-        return next.equals(now) ? null : next;
+        if (next.equals(now)) {
+            return null;
+        }
+        requiredIndex = raft.log().lastIndex() + 1;
+        return next;
     }
 
     /** Returns the entry that sets the group's features, or null if it cannot be appended now or changes nothing. */
@@ -150,7 +177,7 @@ final class MembershipChange {
         boolean anyFullReplica = false;
         for (Map.Entry<Long, Member> entry : now.members().entrySet()) {
             Member member = entry.getValue();
-            if (member.target() != MemberRole.VOTER && member.target() != MemberRole.WITNESS) {
+            if (!willVote(member)) {
                 continue;
             }
             boolean current = isCurrent(entry.getKey());
@@ -170,12 +197,11 @@ final class MembershipChange {
      * if it is the leader, so its disk may have stalled.
      */
     private boolean isCurrent(long id) {
-        long begun = raft.log().memberships().currentIndex();
         if (id == raft.selfId()) {
-            return raft.log().durableIndex() >= begun;
+            return raft.log().durableIndex() >= requiredIndex;
         }
         Progress progress = replication.progress(id);
-        return progress != null && progress.match() >= begun && replication.isCaughtUp(id);
+        return progress != null && progress.match() >= requiredIndex && replication.isCaughtUp(id);
     }
 
     static EntryBlock entry(Membership membership, long index, long term, long groupUid) {
