@@ -46,7 +46,6 @@ final class Recovery {
             host.runningNode().undrain();
         }
         awaitConvergence();
-        cluster.upgrades.awaitAllKnown();
         clients.subscribers.awaitDeliveryAndCancel();
         awaitIdle();
         for (GroupModel group : cluster.groups.values()) {
@@ -57,6 +56,7 @@ final class Recovery {
         if (cluster.hasRegistry && convergence.isRecoverable()) {
             requireRegistryListsLiveGroups();
         }
+        cluster.upgrades.awaitAllKnown();
         return convergence.isRecoverable();
     }
 
