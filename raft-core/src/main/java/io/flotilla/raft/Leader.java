@@ -82,8 +82,8 @@ final class Leader extends Role {
     }
 
     /**
-     * Appends the term's no-op entry. Entries of earlier terms commit only with one of this term (thesis §3.6.2,
-     * Figure 3.7).
+     * Appends a no-op entry. Every term begins with one, because entries of earlier terms commit only with one of this
+     * term (thesis §3.6.2, Figure 3.7).
      */
     void appendEmpty() {
         append(EntryBlockBuilder.single(
@@ -379,6 +379,9 @@ final class Leader extends Role {
      * stepped down.
      */
     private boolean advanceMembershipChange() {
+        if (change.renewRequiredEntry()) {
+            appendEmpty();
+        }
         append(change.next());
         if (change.isLeaderRemoved()) {
             notifyRemovedMembers();

@@ -41,15 +41,28 @@ final class MembershipChange {
     private long handedOverNs;
 
     /**
-     * The entry that the new voters must store before the joint entry. It advances only when the target voters change or
-     * a store is recorded. Otherwise frequent membership entries would keep it ahead of a slow member.
+     * The entry that the new voters must store before the joint entry, to show that their disks work. It does not follow
+     * every membership entry, because frequent entries would keep it ahead of a slow member.
      */
     private long requiredIndex;
 
+    /** When the required entry was appended. */
+    private long requiredAtNs;
+
+    /** The age up to which the required entry permits the joint entry. */
+    private long maxAgeNs;
+
+    /** Must be called just before the leader appends the first entry of its term. */
     MembershipChange(Raft raft, Replication replication) {
         this.raft = raft;
         this.replication = replication;
-        requiredIndex = raft.log().memberships().currentIndex();
+        requireNextEntry(raft.config().electionTimeoutNs());
+    }
+
+    private void requireNextEntry(long maxAgeNs) {
+        requiredIndex = raft.log().lastIndex() + 1;
+        requiredAtNs = raft.nowNs();
+        this.maxAgeNs = maxAgeNs;
     }
 
     /** Returns the first entry of a requested change, or null if the request is refused or changes nothing. */
@@ -64,7 +77,7 @@ final class MembershipChange {
         Membership base = input.features() == null ? now : now.withFeatures(input.features());
         Membership next = Reconfiguration.begin(base, input.target(), input.stores());
         if (!targetVoters(next).equals(targetVoters(now))) {
-            requiredIndex = raft.log().lastIndex() + 1;
+            requireNextEntry(raft.config().electionTimeoutNs());
         }
         return next.equals(now) ? null : next;
     }
@@ -103,7 +116,7 @@ final class MembershipChange {
         if (next.equals(now)) {
             return null;
         }
-        requiredIndex = raft.log().lastIndex() + 1;
+        requireNextEntry(raft.config().electionTimeoutNs());
         return next;
     }
 
@@ -115,11 +128,32 @@ final class MembershipChange {
         return possible && !features.equals(now.features()) ? now.withFeatures(features) : null;
     }
 
-    /** Returns the next entry of the change in progress, or null if there is none or it has to wait. */
+    /**
+     * Returns true if the leader must now append an empty entry, which becomes the required one. That is the case when the
+     * joint entry is due, but a disk may have stalled since it stored the required entry: an idle group would not notice.
+     * Each renewal doubles the permitted age, so that slow members succeed in the end. This only delays the joint entry.
+     */
+    boolean renewRequiredEntry() {
+        Membership now = raft.membership();
+        boolean due = raft.nowNs() - requiredAtNs > maxAgeNs && canAdvance(now) && !now.isJoint() && canEnterJoint(now);
+        if (due) {
+            requireNextEntry(2 * maxAgeNs);
+        }
+        return due;
+    }
+
+    private boolean canAdvance(Membership now) {
+        return now.isChanging() && isSettled() && raft.transferTarget() == 0;
+    }
+
+    /**
+     * Returns the next entry of the change in progress, or null if there is none or it has to wait. Call {@link
+     * #renewRequiredEntry} first.
+     */
     @Nullable
     Membership next() {
         Membership now = raft.membership();
-        if (!now.isChanging() || !isSettled() || raft.transferTarget() != 0) {
+        if (!canAdvance(now)) {
             return null;
         }
         if (!now.isJoint()) {
@@ -193,7 +227,7 @@ final class MembershipChange {
     }
 
     /**
-     * Whether a member is caught up and has stored the entry that began the change. That entry can commit without it, even
+     * Whether a member is caught up and has stored the required entry. That entry can commit without it, even
      * if it is the leader, so its disk may have stalled.
      */
     private boolean isCurrent(long id) {

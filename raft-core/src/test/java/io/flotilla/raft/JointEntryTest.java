@@ -28,4 +28,54 @@ class JointEntryTest {
         leader.step(Solo.ack(3, TERM, before + 1));
         assertThat(leader.raft().membership().isJoint()).isTrue();
     }
+
+    @Test
+    void oldEntryIsFollowedByOneEmptyEntryThatTheNewVotersMustStore() {
+        long first = beginChange();
+        waitAndAcknowledge(2 * Solo.TIMEOUT, 3);
+        assertThat(leader.raft().lastIndex()).isEqualTo(first + 1);
+
+        leader.step(Solo.ack(3, TERM, first + 1));
+        assertThat(leader.raft().membership().isJoint()).isFalse();
+        leader.sync();
+        assertThat(leader.raft().membership().isJoint()).isTrue();
+    }
+
+    @Test
+    void logDoesNotGrowWhileANewVoterIsStalled() {
+        long first = beginChange();
+        for (int i = 0; i < 20; i++) {
+            waitAndAcknowledge(2 * Solo.TIMEOUT, 2);
+            leader.step(Solo.ack(3, TERM, first));
+        }
+        assertThat(leader.raft().lastIndex()).isEqualTo(first + 1);
+        assertThat(leader.raft().membership().isJoint()).isFalse();
+    }
+
+    @Test
+    void voterWhoseWritesTakeSeveralElectionTimeoutsIsAccepted() {
+        beginChange();
+        for (int i = 0; i < 3; i++) {
+            assertThat(leader.raft().membership().isJoint()).isFalse();
+            waitAndAcknowledge(3 * Solo.TIMEOUT, 3);
+        }
+        assertThat(leader.raft().membership().isJoint()).isTrue();
+    }
+
+    /** Commits the first entry of a change to the voters 1 and 3 without replica 3, and returns its index. */
+    private long beginChange() {
+        waitAndAcknowledge(0, 2);
+        leader.step(new LocalInput.Reconfigure(voters(1, 3), stores(1, 2, 3)));
+        waitAndAcknowledge(0, 2);
+        return leader.raft().lastIndex();
+    }
+
+    private void waitAndAcknowledge(long ns, long replicaId) {
+        long index = leader.raft().lastIndex();
+        while (!leader.writes().isEmpty()) {
+            leader.sync();
+        }
+        leader.advanceTo(leader.nowNs() + ns);
+        leader.step(Solo.ack(replicaId, TERM, index));
+    }
 }

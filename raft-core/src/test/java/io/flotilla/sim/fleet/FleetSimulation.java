@@ -16,7 +16,8 @@ import org.agrona.IoUtil;
 
 /**
  * Runs one seed of the fleet simulation: operations and faults under load, a recovery, then one lasting fault or an
- * outage and a second recovery. Some runs then repair a group and inject faults again, or change a host's release. At the end all hosts close.
+ * outage and a second recovery. Some runs then stall a disk during a membership change, repair a group and inject
+ * faults again, or change a host's release. At the end all hosts close.
  */
 public final class FleetSimulation {
     private static final int TRACE_LINES = Integer.getInteger("sim.trace", 150);
@@ -71,6 +72,9 @@ public final class FleetSimulation {
         boolean recovered = recovery.run();
         if (recovered && cluster.settings.groups() > 2) {
             runLastingFault();
+            recovered = recovery.run();
+        }
+        if (recovered && cluster.numbers.chance(30) && new StalledChange(cluster, calls, clients).run()) {
             recovered = recovery.run();
         }
         QuorumRepair repair = new QuorumRepair(cluster, calls, clients);

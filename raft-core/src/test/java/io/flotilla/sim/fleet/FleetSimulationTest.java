@@ -68,6 +68,7 @@ class FleetSimulationTest {
                 "single fault STALLED_DISK",
                 "slow restore",
                 "snapshot imported",
+                "stall during a pending change",
                 "step worker hung",
                 "subscriber caught up",
                 "subscriber got LogCompacted",
