@@ -78,7 +78,14 @@ public final class FleetSimulation {
             recovered = recovery.run();
         }
         QuorumRepair repair = new QuorumRepair(cluster, calls, clients);
-        while (recovered && cluster.numbers.chance(25) && repair.run(cluster.pick(cluster.liveGroups()))) {
+        GroupModel repaired = null;
+        while (recovered && cluster.numbers.chance(25)) {
+            if (repaired == null || !cluster.liveGroups().contains(repaired) || cluster.numbers.chance(20)) {
+                repaired = cluster.pick(cluster.liveGroups());
+            }
+            if (!repair.run(repaired)) {
+                break;
+            }
             generator.run(10_000);
             recovered = recovery.run();
         }
