@@ -379,6 +379,7 @@ final class Leader extends Role {
      * stepped down.
      */
     private boolean advanceMembershipChange() {
+        change.advanceCatchUpRound();
         if (change.renewRequiredEntry()) {
             appendEmpty();
         }

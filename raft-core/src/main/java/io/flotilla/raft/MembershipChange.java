@@ -52,10 +52,16 @@ final class MembershipChange {
     /** The age up to which the required entry permits the joint entry. */
     private long maxAgeNs;
 
+    /** The last index when the current catch-up round began. A round lasts one election timeout (thesis §4.2.1). */
+    private long roundIndex = Long.MAX_VALUE;
+
+    private long roundStartNs;
+
     /** Must be called just before the leader appends the first entry of its term. */
     MembershipChange(Raft raft, Replication replication) {
         this.raft = raft;
         this.replication = replication;
+        roundStartNs = raft.nowNs();
         requireNextEntry(raft.config().electionTimeoutNs());
     }
 
@@ -126,6 +132,14 @@ final class MembershipChange {
         Membership now = raft.membership();
         boolean possible = isSettled() && !now.isJoint() && raft.transferTarget() == 0;
         return possible && !features.equals(now.features()) ? now.withFeatures(features) : null;
+    }
+
+    /** Begins a new catch-up round if the current one has ended. Call it before {@link #renewRequiredEntry}. */
+    void advanceCatchUpRound() {
+        if (raft.nowNs() - roundStartNs > raft.config().electionTimeoutNs()) {
+            roundIndex = raft.log().lastIndex();
+            roundStartNs = raft.nowNs();
+        }
     }
 
     /**
@@ -235,7 +249,17 @@ final class MembershipChange {
             return raft.log().durableIndex() >= requiredIndex;
         }
         Progress progress = replication.progress(id);
-        return progress != null && progress.match() >= requiredIndex && replication.isCaughtUp(id);
+        return progress != null
+                && progress.match() >= requiredIndex
+                && (replication.isCaughtUp(id) || hasFinishedRound(progress));
+    }
+
+    /**
+     * Whether a member has responded in this catch-up round and has its entries. In a busy group, a member whose
+     * acknowledgements take longer than a heartbeat interval never satisfies {@link Replication#isCaughtUp}.
+     */
+    private boolean hasFinishedRound(Progress progress) {
+        return !progress.isRestoring() && progress.match() >= roundIndex && progress.heardAtNs() - roundStartNs > 0;
     }
 
     static EntryBlock entry(Membership membership, long index, long term, long groupUid) {

@@ -10,8 +10,10 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** A new member on a slow link becomes a voter even if it never has the newest membership entry. */
+/** A membership change completes even if a member on a slow link never has the newest entry. */
 class SlowMemberTest {
     private final Fleet fleet = new Fleet(ON_DISK).create(1, 3);
     private final NodeHost leader = fleet.host(1);
@@ -29,10 +31,45 @@ class SlowMemberTest {
                 : leader.removeMember(1, "h5", TIMEOUT));
     }
 
-    private void assertJoinsDuring(IntFunction<CompletableFuture<?>> call) {
+    @ParameterizedTest
+    @ValueSource(ints = {60, 300, 450})
+    void joinsABusyGroup(int oneWayMs) {
+        delayLinkTo("h4", oneWayMs);
+        assertThat(writeDuring(leader.addMember(1, "h4", "", TIMEOUT))).isCompleted();
+    }
+
+    @Test
+    void busyGroupOnSlowLinksRemovesAVoter() {
+        fleet.stage.setDelays(150);
+        writeDuring(leader.propose(1, Fleet.COMMAND, TIMEOUT)).join();
+        assertThat(writeDuring(leader.removeMember(1, "h3", TIMEOUT))).isCompleted();
+    }
+
+    @Test
+    void staysALearnerWhileItLagsByMoreThanAnElectionTimeout() {
+        delayLinkTo("h4", 600);
+        assertThat(writeDuring(leader.addMember(1, "h4", "", Duration.ofSeconds(30))))
+                .isCompletedExceptionally();
+        assertThat(leader.info(1).membership().learners()).containsValue("h4");
+        fleet.until(() -> leader.info(1).membership().voters().containsValue("h4"));
+    }
+
+    private CompletableFuture<?> writeDuring(CompletableFuture<?> call) {
+        while (!call.isDone()) {
+            var unused = leader.propose(1, Fleet.COMMAND, TIMEOUT);
+            fleet.stage.runFor(10);
+        }
+        return call;
+    }
+
+    private void delayLinkTo(String host, int oneWayMs) {
         fleet.stage.runFor(2_000);
-        fleet.stage.setDelay("h1", "h4", 30);
-        fleet.stage.setDelay("h4", "h1", 30);
+        fleet.stage.setDelay("h1", host, oneWayMs);
+        fleet.stage.setDelay(host, "h1", oneWayMs);
+    }
+
+    private void assertJoinsDuring(IntFunction<CompletableFuture<?>> call) {
+        delayLinkTo("h4", 30);
         CompletableFuture<?> added = leader.addMember(1, "h4", "", Duration.ofSeconds(3));
         for (int i = 0; !added.isDone(); i++) {
             fleet.await(call.apply(i));
