@@ -24,7 +24,7 @@ public record LogEntry(long index, long term, Type type, byte[] command, long se
         SESSION_COMMAND,
         /** A step of a membership change, or a change of the group's features. */
         MEMBERSHIP,
-        /** A new leader's empty entry, a timer, or the opening or closing of a session. */
+        /** A leader's empty entry, a timer, or the opening or closing of a session. */
         INTERNAL
     }
 }

@@ -2,7 +2,7 @@ package io.flotilla.model;
 
 /** The kinds of log entry, as the byte that is stored. */
 public final class EntryKind {
-    /** The no-op entry that a new leader appends at the start of its term (Raft thesis §6.4). */
+    /** The no-op entry that starts a term (Raft thesis §6.4), or tests the disks before joint consensus. */
     public static final byte EMPTY = 0;
     /** A user's command. */
     public static final byte COMMAND = 1;
