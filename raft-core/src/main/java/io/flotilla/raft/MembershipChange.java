@@ -33,6 +33,9 @@ final class MembershipChange {
      */
     private static final int HANDOVER_PERIOD_TIMEOUTS = 5;
 
+    /** The limit up to which {@link #maxAgeNs} grows. A host considers its own disk stalled after this time. */
+    private static final long AGE_LIMIT_NS = 5_000_000_000L;
+
     private final Raft raft;
     private final Replication replication;
     /** Whether this departing leader has tried a leadership transfer. If that failed, it finishes the change itself. */
@@ -145,13 +148,13 @@ final class MembershipChange {
     /**
      * Returns true if the leader must now append an empty entry, which becomes the required one. That is the case when the
      * joint entry is due, but a disk may have stalled since it stored the required entry: an idle group would not notice.
-     * Each renewal doubles the permitted age, so that slow members succeed in the end. This only delays the joint entry.
+     * Each renewal doubles the permitted age up to a limit, so that slow members can join. This only delays the joint entry.
      */
     boolean renewRequiredEntry() {
         Membership now = raft.membership();
         boolean due = raft.nowNs() - requiredAtNs > maxAgeNs && canAdvance(now) && !now.isJoint() && canEnterJoint(now);
         if (due) {
-            requireNextEntry(2 * maxAgeNs);
+            requireNextEntry(Math.max(maxAgeNs, Math.min(2 * maxAgeNs, AGE_LIMIT_NS)));
         }
         return due;
     }
