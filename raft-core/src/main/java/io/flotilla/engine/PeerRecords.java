@@ -19,15 +19,26 @@ record PeerRecords(
     /** Called when a peer's handshake was accepted. */
     void onHandshake(Handshake remote) {
         String hostId = remote.hostId();
+        recordFeatures(remote);
+        pin(hostId, remote.storeIncarnation());
+        if (addresses.onHandshake(remote)) {
+            save(AddressBook.key(hostId), new StoredRecord.AddressRecord(remote.address()), () -> {});
+        }
+    }
+
+    /** Synchronized, because handshakes of one peer can arrive on several threads. */
+    private synchronized void recordFeatures(Handshake remote) {
+        String hostId = remote.hostId();
+        if (!remote.store().canFollow(rollbackDetector.lastSeenPosition(hostId))) {
+            // The handshake was delayed, or its store was rolled back. After a restart, its bits would count as those
+            // of the last seen opening, and no report of that opening could correct them.
+            return;
+        }
         if (incarnations.featuresOf(hostId) != remote.features()) {
             save(RecordKeys.featuresKey(hostId), new StoredRecord.FeaturesRecord(hostId, remote.features()), () -> {});
         }
         saveFeatures(hostId, incarnations.reports().onHandshake(remote));
         incarnations.onHandshake(hostId, remote.storeIncarnation(), remote.features());
-        pin(hostId, remote.storeIncarnation());
-        if (addresses.onHandshake(remote)) {
-            save(AddressBook.key(hostId), new StoredRecord.AddressRecord(remote.address()), () -> {});
-        }
     }
 
     /** Persists a peer's store incarnation. The peer is notified once that is durable. */

@@ -11,9 +11,11 @@ import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbFactory;
 import io.flotilla.spi.TransportException;
 import io.flotilla.spi.WriteBatch;
+import io.flotilla.testkit.InMemoryDisk;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -63,6 +65,27 @@ class PeerFeaturesTest {
         assertThat(restartedH1KnowsH4AsOlder()).isTrue();
         runTogether("h1", "h2");
         assertThat(restartedH1KnowsH4AsOlder()).as("after the stale report").isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void handshakeOfAnEarlierOpeningIsIgnored(boolean older) {
+        runH4With("h1", !older);
+        InMemoryDisk backup = stage.disk("h4").copy();
+        runH4With("h1", older);
+        runH4With("h1", older);
+        stage.restore("h4", backup);
+        stage.setOlderLiveness("h4", !older);
+        stage.tell("h1", Map.of("h2", "h2:1")); // so that h4 dials first
+        HostCalls calls = stage.start("h1").calls();
+        stage.start("h4");
+        stage.runFor(3_000);
+        boolean beforeRestart = calls.lacksFeature("h4", Handshake.SUBSCRIPTIONS);
+        List.of("h1", "h4").forEach(stage::crash);
+        runTogether("h1", "h2");
+        boolean passedOn = stage.start("h2").calls().lacksFeature("h4", Handshake.SUBSCRIPTIONS);
+        assertThat(List.of(beforeRestart, restartedH1KnowsH4AsOlder(), passedOn))
+                .containsOnly(older);
     }
 
     @Test
