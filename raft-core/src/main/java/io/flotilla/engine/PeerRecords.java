@@ -57,7 +57,7 @@ record PeerRecords(
      */
     void onPinnedBy(String hostId, long incarnation) {
         incarnations.onKnownBy(hostId, incarnation);
-        if (incarnations.isNewlyPinnedBy(hostId, incarnation)) {
+        if (incarnations.beginPinnedBy(hostId, incarnation)) {
             save(RecordKeys.pinnedByKey(hostId), new StoredRecord.PinnedByRecord(hostId, incarnation), () -> {
                 incarnations.onPinnedByDurable(hostId, incarnation);
                 rollbackDetector.checkForSplitBrain();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.HostCalls;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostMessage.PeerFeatures;
+import io.flotilla.codec.HostMessage.Pinned;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.sim.Stage;
 import io.flotilla.spi.LogDb;
@@ -14,6 +15,7 @@ import io.flotilla.spi.WriteBatch;
 import io.flotilla.testkit.InMemoryDisk;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -109,7 +111,7 @@ class PeerFeaturesTest {
     @Test
     void reportsDoNotQueueOnAFullDisk() throws TransportException {
         AtomicInteger writes = new AtomicInteger();
-        stage.wrapStores((host, factory) -> countingReportWrites(factory, writes));
+        stage.wrapStores((host, factory) -> countingWrites(factory, "feature-report/h4", writes));
         stage.start("h1");
         ScriptedPeer peer = new ScriptedPeer(stage, "h2");
         stage.disk("h1").setNoReserve(true);
@@ -127,7 +129,20 @@ class PeerFeaturesTest {
         assertThat(restartedH1KnowsH4AsOlder()).isTrue();
     }
 
-    private static LogDbFactory countingReportWrites(LogDbFactory factory, AtomicInteger writes) {
+    @Test
+    void repeatedPinsDoNotQueueOnAStalledDisk() throws TransportException {
+        AtomicInteger writes = new AtomicInteger();
+        stage.wrapStores((host, factory) -> countingWrites(factory, "pinned-by/h2", writes));
+        long store = stage.start("h1").info().storeIncarnation();
+        ScriptedPeer peer = new ScriptedPeer(stage, "h2");
+        stage.hangStore("h1", true);
+        peer.send("h1", Collections.nCopies(3_000, new Pinned(store)));
+        stage.hangStore("h1", false);
+        stage.runFor(5_000);
+        assertThat(writes).hasValue(1);
+    }
+
+    private static LogDbFactory countingWrites(LogDbFactory factory, String key, AtomicInteger writes) {
         return directory -> {
             LogDb store = factory.open(directory);
             InvocationHandler handler = (proxy, method, arguments) -> {
@@ -137,7 +152,7 @@ class PeerFeaturesTest {
                 WriteBatch batch = (WriteBatch) arguments[0];
                 store.save(batch);
                 batch.records().stream()
-                        .filter(write -> write.key().equals("feature-report/h4"))
+                        .filter(write -> write.key().equals(key))
                         .forEach(write -> writes.incrementAndGet());
                 return null;
             };

@@ -29,6 +29,8 @@ public final class PeerIncarnations {
     private final Map<String, Long> pending = new TreeMap<>();
     /** The peers that have persisted this host's current store incarnation. */
     private final Map<String, Long> pinnedBy = new TreeMap<>();
+    /** The peers whose entry in {@link #pinnedBy} is being persisted. */
+    private final Set<String> pendingPinnedBy = new TreeSet<>();
 
     /** The store incarnation in each peer's latest handshake. */
     private final Map<String, Long> latest = new TreeMap<>();
@@ -279,9 +281,12 @@ public final class PeerIncarnations {
         return pinned.get(hostId);
     }
 
-    /** Whether this is a peer's first report that it has persisted this host's current store incarnation. */
-    public synchronized boolean isNewlyPinnedBy(String hostId, long incarnation) {
-        return incarnation == ownIncarnation && pinnedBy.get(hostId) == null;
+    /**
+     * Begins to record that a peer has persisted this host's store incarnation. Returns false if the incarnation is not
+     * the current one, or if the record is already persisted or being persisted.
+     */
+    public synchronized boolean beginPinnedBy(String hostId, long incarnation) {
+        return incarnation == ownIncarnation && !pinnedBy.containsKey(hostId) && pendingPinnedBy.add(hostId);
     }
 
     /** Records that a peer has persisted some store incarnation of this host. */
@@ -311,6 +316,7 @@ public final class PeerIncarnations {
     /** Called once this host has durably recorded that the peer has persisted this host's store incarnation. */
     public synchronized void onPinnedByDurable(String hostId, long incarnation) {
         if (incarnation == ownIncarnation) {
+            pendingPinnedBy.remove(hostId);
             pinnedBy.put(hostId, incarnation);
         }
     }

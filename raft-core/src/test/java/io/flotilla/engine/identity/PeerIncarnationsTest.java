@@ -24,15 +24,15 @@ class PeerIncarnationsTest {
 
     @Test
     void whoHasPinnedOurPresentStoreIsNotMissing() {
-        assertThat(pins.isNewlyPinnedBy("h2", 6))
+        assertThat(pins.beginPinnedBy("h2", 6))
                 .as("another incarnation of ours")
                 .isFalse();
         pins.onPinnedByDurable("h2", 6);
         assertThat(pins.hostsYetToPin(List.of("h2", "h3"))).containsExactly("h2", "h3");
-        assertThat(pins.isNewlyPinnedBy("h2", 7)).isTrue();
+        assertThat(pins.beginPinnedBy("h2", 7)).isTrue();
         assertThat(pins.hostsYetToPin(List.of("h2"))).as("not durable yet").containsExactly("h2");
         pins.onPinnedByDurable("h2", 7);
-        assertThat(pins.isNewlyPinnedBy("h2", 7)).as("no news").isFalse();
+        assertThat(pins.beginPinnedBy("h2", 7)).as("no news").isFalse();
         assertThat(pins.hostsYetToPin(List.of("h2", "h3"))).containsExactly("h3");
     }
 }
