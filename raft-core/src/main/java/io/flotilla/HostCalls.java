@@ -37,9 +37,12 @@ public interface HostCalls {
     CompletableFuture<byte[]> call(String hostId, String service, byte[] request, Duration timeout);
 
     /**
-     * Whether a host lacked one of these {@link io.flotilla.model.GroupFeatures} bits when it last connected to this host
-     * or to one of its peers, even before a restart. Use it to hold a feature back during an upgrade. False for an unknown host.
-     * After that host was wiped, the answer changes only when it connects to this one.
+     * Whether a host is known to lack one of these {@link io.flotilla.model.GroupFeatures} bits, from its own handshake
+     * or a peer's report. Use it to hold a feature back during an upgrade. False for an unknown host, so false does not
+     * prove support. The bits are persisted in the background, and then survive a restart.
+     *
+     * <p>Reports are not verified. The answer can also be out of date after that host was wiped or downgraded to release
+     * 0.1, or after any host was downgraded to 0.2 and upgraded again.
      */
     default boolean lacksFeature(String hostId, long bits) {
         throw new UnsupportedOperationException();

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Safety: every report originates in a handshake of that host, and names the opening (run) of the log store during
  * that handshake. A report replaces only information from an earlier opening, so an old report cannot hide a downgrade
- * that this host has seen.
+ * that this host has seen. The exception is release 0.1: its handshake names no opening, so any report with one
+ * replaces it. Peers are trusted to report correctly.
  */
 public final class FeatureReports {
     private static final String PREFIX = "feature-report/";
