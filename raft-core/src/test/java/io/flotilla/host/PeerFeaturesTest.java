@@ -90,6 +90,28 @@ class PeerFeaturesTest {
                 .containsOnly(older);
     }
 
+    @ParameterizedTest
+    @CsvSource({"false, true", "true, false", "true, true", "false, false"})
+    void staleReportIsIgnoredAfterAHandshakeFromAFullDisk(boolean olderAtFirst, boolean olderAtLast) {
+        runH4With("h2", !olderAtLast);
+        runH4With("h1", olderAtFirst);
+        stage.disk("h4").setNoReserve(true);
+        stage.disk("h4").setFull(true);
+        stage.setOlderLiveness("h4", olderAtLast);
+        HostCalls calls = stage.start("h1").calls();
+        stage.start("h4");
+        stage.runFor(3_000);
+        stage.crash("h4");
+        assertThat(calls.lacksFeature("h4", Handshake.SUBSCRIPTIONS)).isEqualTo(olderAtLast);
+        stage.start("h2");
+        stage.runFor(3_000);
+        assertThat(calls.lacksFeature("h4", Handshake.SUBSCRIPTIONS))
+                .as("after the stale report")
+                .isEqualTo(olderAtLast);
+        stage.crash("h1");
+        assertThat(restartedH1KnowsH4AsOlder()).isEqualTo(olderAtLast);
+    }
+
     @Test
     void reportsOfUnknownHostsAreLimited() throws TransportException {
         stage.start("h1");

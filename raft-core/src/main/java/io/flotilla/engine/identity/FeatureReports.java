@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Safety: every report originates in a handshake of that host, and names the opening (run) of the log store during
  * that handshake. A report replaces only information from an earlier opening, so an old report cannot hide a downgrade
- * that this host has seen. The exception is release 0.1: its handshake names no opening, so any report with one
- * replaces it. Peers are trusted to report correctly.
+ * that this host has seen. The exception is a handshake that names no opening, from release 0.1 or from a host that
+ * started on a full disk. It counts as the last opening known here, so a report of any later one replaces it.
+ * Peers are trusted to report correctly.
  */
 public final class FeatureReports {
     private static final String PREFIX = "feature-report/";
@@ -50,6 +51,11 @@ public final class FeatureReports {
      */
     public synchronized @Nullable RecordWrite onHandshake(Handshake remote) {
         StorePoint point = remote.store();
+        PeerFeatures known = byHost.get(remote.hostId());
+        if (!point.isKnown() && known != null && known.store() == remote.storeIncarnation()) {
+            // Without the known opening, any old report would replace these bits.
+            return update(new PeerFeatures(remote.hostId(), known.store(), known.opening(), remote.features()));
+        }
         return update(new PeerFeatures(remote.hostId(), point.store(), point.opening(), remote.features()));
     }
 
