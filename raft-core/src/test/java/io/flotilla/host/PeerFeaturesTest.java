@@ -5,15 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.HostCalls;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostMessage.PeerFeatures;
+import io.flotilla.codec.HostMessage.Pinned;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.sim.Stage;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbFactory;
 import io.flotilla.spi.TransportException;
 import io.flotilla.spi.WriteBatch;
+import io.flotilla.testkit.InMemoryDisk;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -65,6 +69,49 @@ class PeerFeaturesTest {
         assertThat(restartedH1KnowsH4AsOlder()).as("after the stale report").isTrue();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void handshakeOfAnEarlierOpeningIsIgnored(boolean older) {
+        runH4With("h1", !older);
+        InMemoryDisk backup = stage.disk("h4").copy();
+        runH4With("h1", older);
+        runH4With("h1", older);
+        stage.restore("h4", backup);
+        stage.setOlderLiveness("h4", !older);
+        stage.tell("h1", Map.of("h2", "h2:1")); // so that h4 dials first
+        HostCalls calls = stage.start("h1").calls();
+        stage.start("h4");
+        stage.runFor(3_000);
+        boolean beforeRestart = calls.lacksFeature("h4", Handshake.SUBSCRIPTIONS);
+        List.of("h1", "h4").forEach(stage::crash);
+        runTogether("h1", "h2");
+        boolean passedOn = stage.start("h2").calls().lacksFeature("h4", Handshake.SUBSCRIPTIONS);
+        assertThat(List.of(beforeRestart, restartedH1KnowsH4AsOlder(), passedOn))
+                .containsOnly(older);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, true", "true, false", "true, true", "false, false"})
+    void staleReportIsIgnoredAfterAHandshakeFromAFullDisk(boolean olderAtFirst, boolean olderAtLast) {
+        runH4With("h2", !olderAtLast);
+        runH4With("h1", olderAtFirst);
+        stage.disk("h4").setNoReserve(true);
+        stage.disk("h4").setFull(true);
+        stage.setOlderLiveness("h4", olderAtLast);
+        HostCalls calls = stage.start("h1").calls();
+        stage.start("h4");
+        stage.runFor(3_000);
+        stage.crash("h4");
+        assertThat(calls.lacksFeature("h4", Handshake.SUBSCRIPTIONS)).isEqualTo(olderAtLast);
+        stage.start("h2");
+        stage.runFor(3_000);
+        assertThat(calls.lacksFeature("h4", Handshake.SUBSCRIPTIONS))
+                .as("after the stale report")
+                .isEqualTo(olderAtLast);
+        stage.crash("h1");
+        assertThat(restartedH1KnowsH4AsOlder()).isEqualTo(olderAtLast);
+    }
+
     @Test
     void reportsOfUnknownHostsAreLimited() throws TransportException {
         stage.start("h1");
@@ -86,7 +133,7 @@ class PeerFeaturesTest {
     @Test
     void reportsDoNotQueueOnAFullDisk() throws TransportException {
         AtomicInteger writes = new AtomicInteger();
-        stage.wrapStores((host, factory) -> countingReportWrites(factory, writes));
+        stage.wrapStores((host, factory) -> countingWrites(factory, "feature-report/h4", writes));
         stage.start("h1");
         ScriptedPeer peer = new ScriptedPeer(stage, "h2");
         stage.disk("h1").setNoReserve(true);
@@ -104,7 +151,20 @@ class PeerFeaturesTest {
         assertThat(restartedH1KnowsH4AsOlder()).isTrue();
     }
 
-    private static LogDbFactory countingReportWrites(LogDbFactory factory, AtomicInteger writes) {
+    @Test
+    void repeatedPinsDoNotQueueOnAStalledDisk() throws TransportException {
+        AtomicInteger writes = new AtomicInteger();
+        stage.wrapStores((host, factory) -> countingWrites(factory, "pinned-by/h2", writes));
+        long store = stage.start("h1").info().storeIncarnation();
+        ScriptedPeer peer = new ScriptedPeer(stage, "h2");
+        stage.hangStore("h1", true);
+        peer.send("h1", Collections.nCopies(3_000, new Pinned(store)));
+        stage.hangStore("h1", false);
+        stage.runFor(5_000);
+        assertThat(writes).hasValue(1);
+    }
+
+    private static LogDbFactory countingWrites(LogDbFactory factory, String key, AtomicInteger writes) {
         return directory -> {
             LogDb store = factory.open(directory);
             InvocationHandler handler = (proxy, method, arguments) -> {
@@ -114,7 +174,7 @@ class PeerFeaturesTest {
                 WriteBatch batch = (WriteBatch) arguments[0];
                 store.save(batch);
                 batch.records().stream()
-                        .filter(write -> write.key().equals("feature-report/h4"))
+                        .filter(write -> write.key().equals(key))
                         .forEach(write -> writes.incrementAndGet());
                 return null;
             };
