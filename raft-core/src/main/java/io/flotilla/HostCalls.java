@@ -41,8 +41,9 @@ public interface HostCalls {
      * or a peer's report. Use it to hold a feature back during an upgrade. False for an unknown host, so false does not
      * prove support. The bits are persisted in the background, and then survive a restart.
      *
-     * <p>Reports are not verified. The answer can also be out of date after that host was wiped, started on a full
-     * disk or downgraded to release 0.1, or after any host was downgraded to 0.2 and upgraded again.
+     * <p>Reports are not verified. The answer can also be out of date after that host was wiped, rolled back, started
+     * on a full disk or downgraded to release 0.1, after its handshakes arrived out of order, or after any host was
+     * downgraded to 0.2 and upgraded again.
      */
     default boolean lacksFeature(String hostId, long bits) {
         throw new UnsupportedOperationException();
