@@ -379,7 +379,6 @@ final class Leader extends Role {
      * stepped down.
      */
     private boolean advanceMembershipChange() {
-        change.advanceCatchUpRound();
         if (change.renewRequiredEntry()) {
             appendEmpty();
         }
@@ -431,6 +430,7 @@ final class Leader extends Role {
     private void append(EntryBlock block) {
         Supporters.markActiveByPulses(replication, log.lastIndex(), raft().nowNs());
         log.append(block);
+        change.onAppended();
         raft().followMembership();
         work = true;
     }

@@ -55,7 +55,7 @@ final class MembershipChange {
     /** The age up to which the required entry permits the joint entry. */
     private long maxAgeNs;
 
-    /** The last index when the current catch-up round began. A round lasts one election timeout (thesis §4.2.1). */
+    /** The entry whose append began the latest catch-up round. A round lasts one election timeout (thesis §4.2.1). */
     private long roundIndex = Long.MAX_VALUE;
 
     private long roundStartNs;
@@ -137,12 +137,16 @@ final class MembershipChange {
         return possible && !features.equals(now.features()) ? now.withFeatures(features) : null;
     }
 
-    /** Begins a new catch-up round if the current one has ended. Call it before {@link #renewRequiredEntry}. */
-    void advanceCatchUpRound() {
-        if (raft.nowNs() - roundStartNs > raft.config().electionTimeoutNs()) {
+    /** Begins a new catch-up round if the latest one has ended. Call it after each append. */
+    void onAppended() {
+        if (hasRoundEnded()) {
             roundIndex = raft.log().lastIndex();
             roundStartNs = raft.nowNs();
         }
+    }
+
+    private boolean hasRoundEnded() {
+        return raft.nowNs() - roundStartNs > raft.config().electionTimeoutNs();
     }
 
     /**
@@ -258,11 +262,11 @@ final class MembershipChange {
     }
 
     /**
-     * Whether a member has responded in this catch-up round and has its entries. In a busy group, a member whose
+     * Whether a member has stored an entry within an election timeout of its append. In a busy group, a member whose
      * acknowledgements take longer than a heartbeat interval never satisfies {@link Replication#isCaughtUp}.
      */
     private boolean hasFinishedRound(Progress progress) {
-        return !progress.isRestoring() && progress.match() >= roundIndex && progress.heardAtNs() - roundStartNs > 0;
+        return !progress.isRestoring() && progress.match() >= roundIndex && !hasRoundEnded();
     }
 
     static EntryBlock entry(Membership membership, long index, long term, long groupUid) {

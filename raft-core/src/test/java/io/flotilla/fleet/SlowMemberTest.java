@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.NodeHost;
 import io.flotilla.model.MemberSpec;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
@@ -52,6 +53,23 @@ class SlowMemberTest {
                 .isCompletedExceptionally();
         assertThat(leader.info(1).membership().learners()).containsValue("h4");
         fleet.until(() -> leader.info(1).membership().voters().containsValue("h4"));
+    }
+
+    /** No new leader could keep a quorum that includes h4. */
+    @ParameterizedTest
+    @ValueSource(ints = {300, 700})
+    void gapsBetweenWritesDoNotHideALagOfMoreThanAnElectionTimeout(int gapMs) {
+        fleet.stage.runFor(2_000);
+        for (int host = 1; host <= 3; host++) {
+            fleet.stage.setDelay("h" + host, "h4", 550);
+            fleet.stage.setDelay("h4", "h" + host, 550);
+        }
+        var unused = leader.reconfigure(1, Map.of("h2", MemberSpec.voter(""), "h4", MemberSpec.voter("")), TIMEOUT);
+        for (int i = 0; i < 100; i++) {
+            fleet.write(2);
+            fleet.stage.runFor(gapMs);
+        }
+        assertThat(leader.info(1).membership().learners()).containsValue("h4");
     }
 
     private CompletableFuture<?> writeDuring(CompletableFuture<?> call) {
