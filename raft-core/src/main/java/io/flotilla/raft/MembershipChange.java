@@ -33,8 +33,8 @@ final class MembershipChange {
      */
     private static final int HANDOVER_PERIOD_TIMEOUTS = 5;
 
-    /** The limit up to which {@link #maxAgeNs} grows. A host considers its own disk stalled after this time. */
-    private static final long AGE_LIMIT_NS = 5_000_000_000L;
+    /** The lowest value of {@link #ageLimitNs}. A host considers its own disk stalled after this time. */
+    private static final long MIN_AGE_LIMIT_NS = 5_000_000_000L;
 
     private final Raft raft;
     private final Replication replication;
@@ -158,9 +158,14 @@ final class MembershipChange {
         Membership now = raft.membership();
         boolean due = raft.nowNs() - requiredAtNs > maxAgeNs && canAdvance(now) && !now.isJoint() && canEnterJoint(now);
         if (due) {
-            requireNextEntry(Math.max(maxAgeNs, Math.min(2 * maxAgeNs, AGE_LIMIT_NS)));
+            requireNextEntry(Math.min(2 * maxAgeNs, ageLimitNs()));
         }
         return due;
+    }
+
+    /** The limit up to which {@link #maxAgeNs} grows. A witness needs two round trips; see {@link WitnessFeed}. */
+    private long ageLimitNs() {
+        return Math.max(MIN_AGE_LIMIT_NS, 2 * raft.config().electionTimeoutNs());
     }
 
     private boolean canAdvance(Membership now) {

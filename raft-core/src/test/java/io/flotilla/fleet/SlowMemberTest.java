@@ -72,6 +72,17 @@ class SlowMemberTest {
         assertThat(leader.info(1).membership().learners()).containsValue("h4");
     }
 
+    @Test
+    void witnessJoinsOverSlowLinksWithALongElectionTimeout() {
+        Fleet slow = new Fleet(ON_DISK);
+        slow.groupSettings = config -> config.withElectionTimeoutMs(5_000);
+        slow.create(1, 2);
+        slow.stage.setDelays(1_500);
+        var added = slow.host(1).groups().setMember(1, "h4", MemberSpec.witness(""), Duration.ofMinutes(1));
+        slow.stage.runUntil(added::isDone, 60_000);
+        assertThat(added).isCompleted();
+    }
+
     private CompletableFuture<?> writeDuring(CompletableFuture<?> call) {
         while (!call.isDone()) {
             var unused = leader.propose(1, Fleet.COMMAND, TIMEOUT);
