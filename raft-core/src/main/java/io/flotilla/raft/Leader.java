@@ -455,6 +455,11 @@ final class Leader extends Role {
     private void sendTimeoutNowIfReady() {
         Progress target = raft().timeoutNowTerm == raft().term() ? null : replication.progress(raft().transferTarget());
         if (target != null && target.match() == log.lastIndex()) {
+            if (!raft().membership().voters().containsKey(raft().selfId())) {
+                // Restarts the timeout. When it expires, a departing leader appends the last entry of the change, and
+                // voters with that entry reject the target.
+                raft().beginTransfer(target.id());
+            }
             raft().timeoutNowTerm = raft().term();
             lease.disable();
             raft().outbox()

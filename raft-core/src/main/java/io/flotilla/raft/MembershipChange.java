@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class MembershipChange {
     /**
      * The number of election timeouts between leadership transfers. Each attempt blocks proposals for up to one
-     * timeout.
+     * timeout before TimeoutNow is sent, and one after.
      */
     private static final int HANDOVER_PERIOD_TIMEOUTS = 5;
 

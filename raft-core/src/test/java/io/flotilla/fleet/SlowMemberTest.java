@@ -83,6 +83,19 @@ class SlowMemberTest {
         assertThat(added).isCompleted();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {350, 450})
+    void departingLeaderOfABusyGroupHandsOverInOneElection(int oneWayMs) {
+        fleet.stage.runFor(2_000);
+        fleet.stage.setDelays(oneWayMs);
+        long term = leader.info(1).leader().term();
+        var unused = writeDuring(leader.reconfigure(
+                1, Map.of("h2", MemberSpec.voter(""), "h4", MemberSpec.voter("")), Duration.ofSeconds(30)));
+        fleet.write(2);
+        assertThat(fleet.host(2).info(1).membership().all().values()).containsExactly("h2", "h4");
+        assertThat(fleet.host(2).info(1).leader().term()).isEqualTo(term + 1);
+    }
+
     private CompletableFuture<?> writeDuring(CompletableFuture<?> call) {
         while (!call.isDone()) {
             var unused = leader.propose(1, Fleet.COMMAND, TIMEOUT);
