@@ -29,12 +29,12 @@ import org.jspecify.annotations.Nullable;
 final class MembershipChange {
     /**
      * The number of election timeouts between leadership transfers. Each attempt blocks proposals for up to one
-     * timeout.
+     * timeout before TimeoutNow is sent, and one after.
      */
     private static final int HANDOVER_PERIOD_TIMEOUTS = 5;
 
-    /** The limit up to which {@link #maxAgeNs} grows. A host considers its own disk stalled after this time. */
-    private static final long AGE_LIMIT_NS = 5_000_000_000L;
+    /** The lowest value of {@link #ageLimitNs}. A host considers its own disk stalled after this time. */
+    private static final long MIN_AGE_LIMIT_NS = 5_000_000_000L;
 
     private final Raft raft;
     private final Replication replication;
@@ -55,7 +55,7 @@ final class MembershipChange {
     /** The age up to which the required entry permits the joint entry. */
     private long maxAgeNs;
 
-    /** The last index when the current catch-up round began. A round lasts one election timeout (thesis §4.2.1). */
+    /** The entry whose append began the latest catch-up round. A round lasts one election timeout (thesis §4.2.1). */
     private long roundIndex = Long.MAX_VALUE;
 
     private long roundStartNs;
@@ -137,12 +137,16 @@ final class MembershipChange {
         return possible && !features.equals(now.features()) ? now.withFeatures(features) : null;
     }
 
-    /** Begins a new catch-up round if the current one has ended. Call it before {@link #renewRequiredEntry}. */
-    void advanceCatchUpRound() {
-        if (raft.nowNs() - roundStartNs > raft.config().electionTimeoutNs()) {
+    /** Begins a new catch-up round if the latest one has ended. Call it after each append. */
+    void onAppended() {
+        if (hasRoundEnded()) {
             roundIndex = raft.log().lastIndex();
             roundStartNs = raft.nowNs();
         }
+    }
+
+    private boolean hasRoundEnded() {
+        return raft.nowNs() - roundStartNs > raft.config().electionTimeoutNs();
     }
 
     /**
@@ -154,9 +158,14 @@ final class MembershipChange {
         Membership now = raft.membership();
         boolean due = raft.nowNs() - requiredAtNs > maxAgeNs && canAdvance(now) && !now.isJoint() && canEnterJoint(now);
         if (due) {
-            requireNextEntry(Math.max(maxAgeNs, Math.min(2 * maxAgeNs, AGE_LIMIT_NS)));
+            requireNextEntry(Math.min(2 * maxAgeNs, ageLimitNs()));
         }
         return due;
+    }
+
+    /** The limit up to which {@link #maxAgeNs} grows. A witness needs two round trips; see {@link WitnessFeed}. */
+    private long ageLimitNs() {
+        return Math.max(MIN_AGE_LIMIT_NS, 2 * raft.config().electionTimeoutNs());
     }
 
     private boolean canAdvance(Membership now) {
@@ -258,11 +267,11 @@ final class MembershipChange {
     }
 
     /**
-     * Whether a member has responded in this catch-up round and has its entries. In a busy group, a member whose
+     * Whether a member has stored an entry within an election timeout of its append. In a busy group, a member whose
      * acknowledgements take longer than a heartbeat interval never satisfies {@link Replication#isCaughtUp}.
      */
     private boolean hasFinishedRound(Progress progress) {
-        return !progress.isRestoring() && progress.match() >= roundIndex && progress.heardAtNs() - roundStartNs > 0;
+        return !progress.isRestoring() && progress.match() >= roundIndex && !hasRoundEnded();
     }
 
     static EntryBlock entry(Membership membership, long index, long term, long groupUid) {

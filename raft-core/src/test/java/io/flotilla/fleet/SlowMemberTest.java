@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.NodeHost;
 import io.flotilla.model.MemberSpec;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
@@ -52,6 +53,47 @@ class SlowMemberTest {
                 .isCompletedExceptionally();
         assertThat(leader.info(1).membership().learners()).containsValue("h4");
         fleet.until(() -> leader.info(1).membership().voters().containsValue("h4"));
+    }
+
+    /** No new leader could keep a quorum that includes h4. */
+    @ParameterizedTest
+    @ValueSource(ints = {300, 700})
+    void gapsBetweenWritesDoNotHideALagOfMoreThanAnElectionTimeout(int gapMs) {
+        fleet.stage.runFor(2_000);
+        for (int host = 1; host <= 3; host++) {
+            fleet.stage.setDelay("h" + host, "h4", 550);
+            fleet.stage.setDelay("h4", "h" + host, 550);
+        }
+        var unused = leader.reconfigure(1, Map.of("h2", MemberSpec.voter(""), "h4", MemberSpec.voter("")), TIMEOUT);
+        for (int i = 0; i < 100; i++) {
+            fleet.write(2);
+            fleet.stage.runFor(gapMs);
+        }
+        assertThat(leader.info(1).membership().learners()).containsValue("h4");
+    }
+
+    @Test
+    void witnessJoinsOverSlowLinksWithALongElectionTimeout() {
+        Fleet slow = new Fleet(ON_DISK);
+        slow.groupSettings = config -> config.withElectionTimeoutMs(5_000);
+        slow.create(1, 2);
+        slow.stage.setDelays(1_500);
+        var added = slow.host(1).groups().setMember(1, "h4", MemberSpec.witness(""), Duration.ofMinutes(1));
+        slow.stage.runUntil(added::isDone, 60_000);
+        assertThat(added).isCompleted();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {350, 450})
+    void departingLeaderOfABusyGroupHandsOverInOneElection(int oneWayMs) {
+        fleet.stage.runFor(2_000);
+        fleet.stage.setDelays(oneWayMs);
+        long term = leader.info(1).leader().term();
+        var unused = writeDuring(leader.reconfigure(
+                1, Map.of("h2", MemberSpec.voter(""), "h4", MemberSpec.voter("")), Duration.ofSeconds(30)));
+        fleet.write(2);
+        assertThat(fleet.host(2).info(1).membership().all().values()).containsExactly("h2", "h4");
+        assertThat(fleet.host(2).info(1).leader().term()).isEqualTo(term + 1);
     }
 
     private CompletableFuture<?> writeDuring(CompletableFuture<?> call) {
