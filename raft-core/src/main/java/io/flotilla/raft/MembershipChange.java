@@ -263,7 +263,18 @@ final class MembershipChange {
         Progress progress = replication.progress(id);
         return progress != null
                 && progress.match() >= requiredIndex
-                && (replication.isCaughtUp(id) || hasFinishedRound(progress));
+                && (replication.isCaughtUp(id) || hasFinishedRound(progress) || wasWitnessCaughtUp(progress));
+    }
+
+    /**
+     * Whether a witness was caught up when the required entry was appended, and that entry is still recent. Its two round
+     * trips can outlast a round. It then catches up only while writes pause, and they may resume before it stores the entry.
+     */
+    private boolean wasWitnessCaughtUp(Progress progress) {
+        return raft.replicas().isWitness(progress.id())
+                && !progress.isRestoring()
+                && raft.nowNs() - requiredAtNs <= maxAgeNs
+                && progress.isCaughtUpSince(requiredAtNs - raft.config().electionTimeoutNs());
     }
 
     /**

@@ -83,6 +83,23 @@ class SlowMemberTest {
         assertThat(added).isCompleted();
     }
 
+    /** Each pause lets the witness catch up, but ends before it can store another entry. */
+    @ParameterizedTest
+    @ValueSource(ints = {350, 450})
+    void witnessJoinsAfterAShortPauseInTheWrites(int oneWayMs) {
+        fleet.stage.runFor(2_000);
+        fleet.stage.setDelays(oneWayMs);
+        var added = leader.groups().setMember(1, "h4", MemberSpec.witness(""), Duration.ofSeconds(40));
+        while (!added.isDone()) {
+            for (int i = 0; i < 160; i++) {
+                var unused = leader.propose(1, Fleet.COMMAND, TIMEOUT);
+                fleet.stage.runFor(50);
+            }
+            fleet.stage.runFor(2_000);
+        }
+        assertThat(added).isCompleted();
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {350, 450})
     void departingLeaderOfABusyGroupHandsOverInOneElection(int oneWayMs) {
