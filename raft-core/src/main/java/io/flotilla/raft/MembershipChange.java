@@ -55,7 +55,7 @@ final class MembershipChange {
     /** The age up to which the required entry permits the joint entry. */
     private long maxAgeNs;
 
-    /** The entry whose append began the latest catch-up round. A round lasts one election timeout (thesis §4.2.1). */
+    /** The entry whose append began the latest catch-up round. See thesis §4.2.1. */
     private long roundIndex = Long.MAX_VALUE;
 
     private long roundStartNs;
@@ -145,8 +145,9 @@ final class MembershipChange {
         }
     }
 
+    /** A round lasts half an election timeout, because a leadership transfer needs two round trips within one. */
     private boolean hasRoundEnded() {
-        return raft.nowNs() - roundStartNs > raft.config().electionTimeoutNs();
+        return raft.nowNs() - roundStartNs > raft.config().electionTimeoutNs() / 2;
     }
 
     /**
@@ -263,22 +264,21 @@ final class MembershipChange {
         Progress progress = replication.progress(id);
         return progress != null
                 && progress.match() >= requiredIndex
-                && (replication.isCaughtUp(id) || hasFinishedRound(progress) || wasWitnessCaughtUp(progress));
+                && (replication.isCaughtUp(id) || hasFinishedRound(progress) || wasCaughtUpAtRequiredEntry(progress));
     }
 
     /**
-     * Whether a witness was caught up when the required entry was appended, and that entry is still recent. Its two round
-     * trips can outlast a round. It then catches up only while writes pause, and they may resume before it stores the entry.
+     * Whether a member was caught up when the required entry was appended, and that entry is still recent. A member that is
+     * too slow for a round catches up only while writes pause, and they may resume before it stores the entry.
      */
-    private boolean wasWitnessCaughtUp(Progress progress) {
-        return raft.replicas().isWitness(progress.id())
-                && !progress.isRestoring()
+    private boolean wasCaughtUpAtRequiredEntry(Progress progress) {
+        return !progress.isRestoring()
                 && raft.nowNs() - requiredAtNs <= maxAgeNs
                 && progress.isCaughtUpSince(requiredAtNs - raft.config().electionTimeoutNs());
     }
 
     /**
-     * Whether a member has stored an entry within an election timeout of its append. In a busy group, a member whose
+     * Whether a member has stored the current round's entry in time. In a busy group, a member whose
      * acknowledgements take longer than a heartbeat interval never satisfies {@link Replication#isCaughtUp}.
      */
     private boolean hasFinishedRound(Progress progress) {
