@@ -99,5 +99,6 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers) implements Timers.Tasks
     @Override
     public void beat(boolean storeStalled) {
         parts.hibernation.onHeartbeatInterval(storeStalled);
+        parts.hibernation.retryUnstartedMembers(parts.context.transport());
     }
 }

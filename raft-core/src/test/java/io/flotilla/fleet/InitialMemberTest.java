@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Initial members on h1 to h3 whose host was wiped, or that the creator never started. Group 1 runs, and 2 is new. */
@@ -201,6 +202,28 @@ class InitialMemberTest {
         write(1, 2);
         fleet.stage.runFor(30_000);
         fleet.start(3);
+
+        awaitCopy(3, 2, 1);
+    }
+
+    /** The connection stays open and h3's pulses arrive, so the leader's host sees no fault end. */
+    @ParameterizedTest
+    @CsvSource({"20000, false", "20000, true", "200000, false", "200000, true"})
+    void memberThatMissedEveryMessageIsStartedWhileTheGroupSleeps(int lossMs, boolean older) {
+        for (int host = 1; host <= 3; host++) {
+            fleet.stage.setOlderLiveness("h" + host, older);
+            fleet.restart(host);
+        }
+        fleet.stage.runFor(20_000);
+        fleet.stage.setLoss("h1", "h3", 100);
+        fleet.stage.setLoss("h2", "h3", 100);
+        bootstrap(2, 1, 2);
+        write(1, 2);
+        fleet.stage.runFor(lossMs);
+        assertThat(groupsOn(3)).containsExactly(1L);
+        fleet.stage.setLoss("h1", "h3", 0);
+        fleet.stage.setLoss("h2", "h3", 0);
+        fleet.stage.runFor(60_000);
 
         awaitCopy(3, 2, 1);
     }

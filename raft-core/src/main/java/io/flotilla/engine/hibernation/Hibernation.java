@@ -23,6 +23,8 @@ import io.flotilla.replica.SleepState.Phase;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.SnapshotRequest;
+import io.flotilla.spi.Transport;
+import java.util.Map;
 
 /**
  * Wakes the sleeping groups of a step worker for requests, messages and failed hosts; {@link IdleReplicas} puts them to
@@ -33,6 +35,9 @@ import io.flotilla.request.SnapshotRequest;
  * notice. The notified replica then wakes, and stays awake until it agrees with a leader again.
  */
 public final class Hibernation implements SleepPolicy {
+    /** The interval of {@link #retryUnstartedMembers}. */
+    private static final long MEMBER_RETRY_NS = 60_000_000_000L;
+
     private final ActiveReplicas groups;
     private final Timers timers;
     private final PeerIncarnations peers;
@@ -43,6 +48,7 @@ public final class Hibernation implements SleepPolicy {
     private final ElectionScheduler scheduler;
     private final LapseQueue lapses;
     private final IdleReplicas idle;
+    private long membersRetriedNs;
 
     /** @param seed a random number that distinguishes this worker from all others, and from its earlier runs */
     public Hibernation(
@@ -63,6 +69,7 @@ public final class Hibernation implements SleepPolicy {
         this.agreements = new SupportAgreements(
                 config.hibernation() && limits.support(), groups, timers, outbound, peers, pulses);
         this.losses = losses;
+        this.membersRetriedNs = timers.nowNs();
         this.scheduler = new ElectionScheduler(pacer, groups, timers, peers, pulses);
         this.lapses = new LapseQueue(groups, timers, agreements, 2 * limits.manyAwake(), this::applyLapse);
         this.idle = new IdleReplicas(config.hibernation(), seed, scheduler, agreements, losses, outbound);
@@ -290,16 +297,41 @@ public final class Hibernation implements SleepPolicy {
     public void onReachable(String host) {
         boolean forbidsSleep = peers.lacksFeature(host, Handshake.HIBERNATION);
         for (Replica replica : groups.all()) {
-            RaftNode raft = replica.raft();
             if (forbidsSleep && replica.memberOn(host) != 0) {
                 scheduler.queueToWake(replica);
             }
-            if (raft.role() == RoleKind.LEADER
-                    && raft.matchedByAll() == 0
-                    && !raft.isStreamingTo(replica.memberOn(host))) {
+            if (mayHaveUnstartedMember(replica) && !replica.raft().isStreamingTo(replica.memberOn(host))) {
                 queueRecheck(replica, host);
             }
         }
+    }
+
+    /**
+     * Once a minute, wakes the leaders whose member on a connected host may never have been started. Their messages can be
+     * lost while the connection stays open, and then {@link #onReachable} is not called.
+     */
+    public void retryUnstartedMembers(Transport transport) {
+        if (timers.nowNs() - membersRetriedNs < MEMBER_RETRY_NS) {
+            return;
+        }
+        membersRetriedNs = timers.nowNs();
+        Map<String, Transport.ConnectionInfo> connections = transport.connections();
+        for (Replica replica : groups.all()) {
+            if (mayHaveUnstartedMember(replica)) {
+                replica.raft().membership().voters().forEach((id, host) -> {
+                    Transport.ConnectionInfo connection = connections.get(host);
+                    if (connection != null
+                            && connection.connected()
+                            && !replica.raft().isStreamingTo(id)) {
+                        scheduler.queueToWake(replica);
+                    }
+                });
+            }
+        }
+    }
+
+    private static boolean mayHaveUnstartedMember(Replica replica) {
+        return replica.raft().role() == RoleKind.LEADER && replica.raft().matchedByAll() == 0;
     }
 
     /** The time from which {@link #onHeartbeatInterval} has work; {@code Long.MAX_VALUE} for never. */
