@@ -151,9 +151,7 @@ final class Endpoint implements Transport {
         byte[] bytes = TestFrames.bytes(frame);
         lane.sent++;
         scratch.wrap(bytes);
-        if (world.isJudged()) {
-            world.facts().onFrame(host, lane.target, scratch, bytes.length);
-        }
+        world.onFrameSent(host, lane.target, scratch, bytes.length);
         MessageSink observer = network.observer();
         if (observer != null && bytes[FrameCodec.TYPE_OFFSET] == FrameType.MESSAGES.code()) {
             show(bytes.length, observer);
@@ -228,7 +226,7 @@ final class Endpoint implements Transport {
         }
         boolean single = !world.shape().is(Setting.TCP);
         boolean raft = isRaft(bytes);
-        if (single && (raft || !world.isJudged()) && link.losesNow(now, numbers)) {
+        if (single && (raft || world.isScripted()) && link.losesNow(now, numbers)) {
             return;
         }
         boolean torn = link.takeCut();
@@ -347,7 +345,7 @@ final class Endpoint implements Transport {
     }
 
     private void dial(Lane lane, long maxPauseNs) {
-        long pauseNs = world.isJudged() ? 1 + world.numbers().below(maxPauseNs) : maxPauseNs;
+        long pauseNs = world.isScripted() ? maxPauseNs : 1 + world.numbers().below(maxPauseNs);
         world.after(pauseNs, () -> connect(lane));
     }
 
@@ -482,7 +480,7 @@ final class Endpoint implements Transport {
             }
             world.note(scratch.getInt(FrameCodec.CRC_OFFSET));
             other.host.heard(host);
-            boolean early = world.isJudged()
+            boolean early = !world.isScripted()
                     && isRaft(bytes)
                     && other.host.isUp()
                     && !other.host.disk().knowsIncarnationOf(host);

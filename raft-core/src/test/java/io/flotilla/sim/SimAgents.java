@@ -63,7 +63,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
         long untilNs = world.nowNs() + timeoutMs * 1_000_000;
         boolean wasAlive = !dead;
         while (!future.isDone() && world.nowNs() < untilNs && world.step()) {
-            if (wasAlive && dead && !world.isJudged()) {
+            if (wasAlive && dead && world.isScripted()) {
                 throw new FlotillaException.Stopped(Outcome.UNKNOWN, host + " crashed during a blocking call");
             }
         }
@@ -184,7 +184,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
             } catch (Throwable e) { // like a real agent thread
                 stopped = true;
                 onFailure.onFailure(agent, e);
-                if (world.isJudged()) {
+                if (!world.isScripted()) {
                     throw world.violated(Invariant.STAYS_UP, host + " agent " + agent.roleName() + " died", e);
                 }
                 return;

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,9 +72,16 @@ public final class World {
         judged = false;
     }
 
-    /** Whether the built-in checks are on. */
-    boolean isJudged() {
-        return judged;
+    /** Whether a test starts the hosts and injects the faults, through a {@link Stage}. */
+    boolean isScripted() {
+        return !judged;
+    }
+
+    /** Shows the checkers a frame that {@code from} sends to the host with index {@code to}. */
+    void onFrameSent(SimHost from, int to, UnsafeBuffer frame, int length) {
+        if (judged) {
+            facts.onFrame(from, to, frame, length);
+        }
     }
 
     public Scenario scenario() {
