@@ -137,8 +137,9 @@ public final class Engine {
                 store.records(),
                 processIncarnation,
                 clock.nanoTime());
-        this.logWriter = new LogWriter(store, clock, workers::postToAll, rollbackDetector, metrics);
-        this.logReader = new LogReader(store, clock);
+        LogDb log = InternalLimits.Source.of(config.agentRunner()).wrap(store);
+        this.logWriter = new LogWriter(log, clock, workers::postToAll, rollbackDetector, metrics);
+        this.logReader = new LogReader(log, clock);
         EngineConfig engine = config.engine();
         this.memory = new MemoryBudget(engine.maxBytesInMemory());
         this.remoteLimit = new ProposalLimit(MAX_REMOTE_BYTES, memory);

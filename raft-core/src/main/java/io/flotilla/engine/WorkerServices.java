@@ -310,4 +310,9 @@ final class WorkerServices implements ReplicaServices {
     public Measurements metrics() {
         return context.metrics();
     }
+
+    @Override
+    public long laggingLogBytes() {
+        return context.limits().laggingLogBytes();
+    }
 }

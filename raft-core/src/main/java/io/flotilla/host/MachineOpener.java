@@ -3,6 +3,7 @@ package io.flotilla.host;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.MemoryBudget;
 import io.flotilla.model.ReplicaKey;
@@ -39,12 +40,14 @@ public final class MachineOpener {
     /** A directory for the extra files of a snapshot while it is restored. */
     private final Path scratch;
 
+    private final InternalLimits.Source source;
     private final int maxSessions;
     private final MemoryBudget resultMemory;
 
-    MachineOpener(SnapshotStorage snapshots, Path scratch, int maxSessions, MemoryBudget resultMemory) {
+    MachineOpener(SnapshotStorage snapshots, Path scratch, InternalLimits.Source source, MemoryBudget resultMemory) {
         this.resultMemory = resultMemory;
-        this.maxSessions = maxSessions;
+        this.source = source;
+        this.maxSessions = source.internalLimits().maxSessions();
         this.snapshots = snapshots;
         this.scratch = scratch;
     }
@@ -60,7 +63,7 @@ public final class MachineOpener {
             ReplicaKey key, StateMachineFactory factory, @Nullable SnapshotRecord snapshot, StopSignal stop) {
         ManagedStateMachine machine = null;
         try {
-            machine = factory.make(key.groupId(), key.replicaId());
+            machine = source.wrap(factory.make(key.groupId(), key.replicaId()));
             if (snapshot != null && (machine.kind() != StateMachineKind.ON_DISK || snapshot.installing())) {
                 return recover(key, machine, snapshot, stop);
             }

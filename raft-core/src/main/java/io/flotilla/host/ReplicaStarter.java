@@ -77,7 +77,7 @@ public final class ReplicaStarter {
         this.machines = new MachineOpener(
                 engine.snapshots(),
                 config.directory().resolve("recovering"),
-                InternalLimits.of(config.agentRunner()).maxSessions(),
+                InternalLimits.Source.of(config.agentRunner()),
                 new MemoryBudget(MemoryShares.sessionResults(config.engine())));
         if (catalog.anyJoined()) {
             engine.onJoined();

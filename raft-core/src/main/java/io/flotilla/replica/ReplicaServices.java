@@ -148,4 +148,7 @@ public interface ReplicaServices {
      * limit, because the log store indexes each block on the heap.
      */
     long logBlocksPerReplica();
+
+    /** The most log that a group keeps only for lagging members, in bytes. */
+    long laggingLogBytes();
 }

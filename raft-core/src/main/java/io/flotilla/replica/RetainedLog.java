@@ -7,13 +7,9 @@ import org.jspecify.annotations.Nullable;
  * member that lags a little needs no snapshot. Owned by the step worker.
  */
 final class RetainedLog {
-    /** The maximum bytes of log that are kept only for lagging members. */
-    static final long MAX_BYTES = 32L << 20;
 
-    /** The latest {@link #MAX_BYTES} of applied log are tracked as this many equal segments. */
+    /** The log that is kept for lagging members is tracked as this many equal segments. */
     private static final int SEGMENTS = 4;
-
-    private static final long SEGMENT_BYTES = MAX_BYTES / SEGMENTS;
 
     /** A ring with the last index of each of the latest segments; null until the first segment is full. */
     private long @Nullable [] segmentEnds;
@@ -22,10 +18,10 @@ final class RetainedLog {
 
     /**
      * Records that the log is applied up to {@code index}. {@code bytes} is the total applied since the replica
-     * started.
+     * started, and {@code maxBytes} is the most log to keep only for lagging members.
      */
-    void onApplied(long index, long bytes) {
-        while (bytes / SEGMENT_BYTES > segments) {
+    void onApplied(long index, long bytes, long maxBytes) {
+        while (bytes / (maxBytes / SEGMENTS) > segments) {
             if (segmentEnds == null) {
                 segmentEnds = new long[SEGMENTS];
             }

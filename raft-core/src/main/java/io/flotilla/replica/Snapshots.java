@@ -198,7 +198,7 @@ public final class Snapshots {
             // The log store keeps an index entry per block on the heap, so many busy groups cannot all have long logs.
             tooManyBlocks = dueEntries != Long.MAX_VALUE && blocks >= scaled(services.logBlocksPerReplica(), share());
         }
-        retained.onApplied(feed.appliedIndex(), feed.appliedBytes());
+        retained.onApplied(feed.appliedIndex(), feed.appliedBytes(), services.laggingLogBytes());
     }
 
     /**

@@ -29,6 +29,7 @@ class LogMemoryTest {
                     PRODUCTION.manyAwake(),
                     PRODUCTION.logBlocks(),
                     LIMIT_BYTES,
+                    PRODUCTION.laggingLogBytes(),
                     true));
 
     private long mostBytes;

@@ -59,6 +59,7 @@ final class ManyGroups {
                 PRODUCTION.manyAwake(),
                 logBlocks,
                 PRODUCTION.maxLogBytes(),
+                PRODUCTION.laggingLogBytes(),
                 true);
     }
 

@@ -24,6 +24,7 @@ class PulseLapseTest {
                     MANY_AWAKE,
                     PRODUCTION.logBlocks(),
                     PRODUCTION.maxLogBytes(),
+                    PRODUCTION.laggingLogBytes(),
                     true));
 
     private void pauseWorker() {

@@ -26,6 +26,7 @@ class WakeAfterLapseTest {
                         MANY_AWAKE,
                         PRODUCTION.logBlocks(),
                         PRODUCTION.maxLogBytes(),
+                        PRODUCTION.laggingLogBytes(),
                         true),
                 olderHosts);
         groups.assertAllAcceptWrites();

@@ -2,10 +2,13 @@ package io.flotilla.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.engine.runtime.InternalLimits;
 import org.junit.jupiter.api.Test;
 
 /** How much log stays behind a snapshot. */
 class KeptLogTest {
+    private static final long MAX_BYTES = InternalLimits.PRODUCTION.laggingLogBytes();
+
     private final RetainedLog log = new RetainedLog();
 
     @Test
@@ -23,9 +26,7 @@ class KeptLogTest {
         assertThat(log.compactionIndex(1000, 3, true)).as("less than the bound").isEqualTo(3);
         apply(100, 1000);
         long forgotten = log.compactionIndex(1000, 3, true);
-        assertThat((1000 - forgotten) * RetainedLog.MAX_BYTES / 100)
-                .as("bytes behind it")
-                .isBetween(RetainedLog.MAX_BYTES / 2, RetainedLog.MAX_BYTES);
+        assertThat((1000 - forgotten) * MAX_BYTES / 100).as("bytes behind it").isBetween(MAX_BYTES / 2, MAX_BYTES);
         assertThat(log.compactionIndex(900, 990, true)).isEqualTo(900);
         assertThat(log.compactionIndex(1000, 990, true)).as("everybody has it").isEqualTo(990);
     }
@@ -33,7 +34,7 @@ class KeptLogTest {
     /** Each entry has a hundredth of the bound. */
     private void apply(int first, int last) {
         for (int index = first; index <= last; index++) {
-            log.onApplied(index, index * (RetainedLog.MAX_BYTES / 100));
+            log.onApplied(index, index * (MAX_BYTES / 100), MAX_BYTES);
         }
     }
 }

@@ -67,14 +67,14 @@ final class Endpoint implements Transport {
         long last = nowNs;
         for (Lane lane : lanes) {
             if (!network.between(host.index(), lane.target).isCut(nowNs)) {
-                last = Math.max(last, lane.lastArrivalNs);
+                last = Math.max(last, Math.max(nowNs, lane.lastArrivalNs) + lane.queue.backlogNs());
             }
         }
         return last;
     }
 
     /** An outbound connection, established or being dialled. */
-    private static final class Lane {
+    private final class Lane {
         final int target;
 
         @Nullable
@@ -93,8 +93,15 @@ final class Endpoint implements Transport {
 
         String problem = "not dialled yet";
 
+        SendQueue queue;
+
         Lane(int target) {
             this.target = target;
+            this.queue = newQueue();
+        }
+
+        SendQueue newQueue() {
+            return network.newSendQueue(host.index(), target, bytes -> transmit(this, bytes));
         }
     }
 
@@ -148,6 +155,11 @@ final class Endpoint implements Transport {
             lane.dropped++;
             return false;
         }
+        if (!lane.queue.hasCapacity(frame.totalLength(), frame.isControl())) {
+            lane.dropped++;
+            requireListener().onUnreachable(hostId);
+            return false;
+        }
         byte[] bytes = TestFrames.bytes(frame);
         lane.sent++;
         scratch.wrap(bytes);
@@ -160,7 +172,7 @@ final class Endpoint implements Transport {
             forgeResponses(lane, bytes);
         }
         if (frame.isControl() || (lane.held.isEmpty() && !holdsData(lane))) {
-            transmit(lane, bytes);
+            lane.queue.add(bytes, frame.isControl());
         } else {
             lane.held.add(bytes);
             if (lane.held.size() == 1) {
@@ -182,7 +194,7 @@ final class Endpoint implements Transport {
             if (holdsData(lane)) {
                 releaseLater(lane, connection);
             } else {
-                lane.held.forEach(bytes -> transmit(lane, bytes));
+                lane.held.forEach(bytes -> lane.queue.add(bytes, false));
                 lane.held.clear();
             }
         });
@@ -221,6 +233,7 @@ final class Endpoint implements Transport {
         Link link = network.between(host.index(), lane.target);
         long now = world.nowNs();
         SeededNumbers numbers = world.numbers();
+        link.carriedBytes += bytes.length;
         if (link.isBlackHole(now)) {
             return;
         }
@@ -238,18 +251,23 @@ final class Endpoint implements Transport {
         }
         long meanNs = world.shape().get(Setting.NET_US) * 1000;
         long arrivalNs = Math.max(now + meanNs / 2 + numbers.below(meanNs), link.clogUntilNs) + link.extraDelayNs(now);
+        arrivalNs += world.shape().get(Setting.ROUND_TRIP_US) * 1000 / 2;
         if (!single || !raft || !link.isDisordered(now)) {
             arrivalNs = Math.max(arrivalNs, lane.lastArrivalNs);
             lane.lastArrivalNs = arrivalNs;
         } else {
             arrivalNs += numbers.below(meanNs * 10);
         }
-        lane.inFlight++;
-        world.at(arrivalNs, new Delivery(lane, lane.connection, bytes));
+        deliverAt(arrivalNs, lane, bytes);
         if (single && raft && !torn && link.repeatsNow(now, numbers)) {
-            lane.inFlight++;
-            world.at(arrivalNs + numbers.below(meanNs * 20), new Delivery(lane, lane.connection, bytes.clone()));
+            deliverAt(arrivalNs + numbers.below(meanNs * 20), lane, bytes.clone());
         }
+    }
+
+    private void deliverAt(long arrivalNs, Lane lane, byte[] bytes) {
+        lane.inFlight++;
+        lane.queue.onTransmitted(bytes.length);
+        world.at(arrivalNs, new Delivery(lane, lane.connection, bytes));
     }
 
     private static boolean isRaft(byte[] bytes) {
@@ -295,6 +313,9 @@ final class Endpoint implements Transport {
     void vanish() {
         if (!closed) {
             closed = true;
+            for (Lane lane : lanes) {
+                lane.queue.close();
+            }
             network.gone(this);
         }
     }
@@ -333,6 +354,8 @@ final class Endpoint implements Transport {
         lane.connectedTo = null;
         lane.connection++;
         lane.inFlight = 0;
+        lane.queue.close();
+        lane.queue = lane.newQueue();
         lane.held.clear();
         lane.lastArrivalNs = 0;
         lane.problem = problem;
@@ -435,9 +458,9 @@ final class Endpoint implements Transport {
             if (link.isCut(now)) {
                 whileCut(link, now);
             } else if (other.host.pausedUntilNs() > now) {
-                again(other.host.pausedUntilNs());
+                whilePaused(other.host.pausedUntilNs(), now);
             } else {
-                lane.inFlight--;
+                leaveWire();
                 arrive(other);
             }
         }
@@ -448,13 +471,31 @@ final class Endpoint implements Transport {
                 if (bytes.length <= FrameCodec.TYPE_OFFSET || !isRaft(bytes)) {
                     lose(lane.target, "cut"); // other frames are lost only with their connection
                 } else {
-                    lane.inFlight--;
+                    leaveWire();
                 }
                 return;
             }
+            waitOrTimeOut(link.cutUntilNs, now);
+        }
+
+        /** On a limited line, a running sender closes a connection that is not read, as the real transport does. */
+        private void whilePaused(long untilNs, long now) {
+            if (lane.queue.isLimited() && host.pausedUntilNs() <= now) {
+                waitOrTimeOut(untilNs, now);
+            } else {
+                again(untilNs);
+            }
+        }
+
+        private void leaveWire() {
+            lane.inFlight--;
+            lane.queue.onDelivered(bytes.length);
+        }
+
+        private void waitOrTimeOut(long untilNs, long now) {
             long timeoutNs = world.shape().get(Setting.CONNECTION_TIMEOUT_MS) * 1_000_000;
-            if (link.cutUntilNs - now <= timeoutNs) {
-                again(link.cutUntilNs);
+            if (untilNs - now <= timeoutNs) {
+                again(untilNs);
                 return;
             }
             world.after(timeoutNs, () -> {

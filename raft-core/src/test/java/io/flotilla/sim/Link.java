@@ -5,6 +5,7 @@ public final class Link {
     long cutUntilNs;
     long clogUntilNs;
     long blackHoleUntilNs;
+    long carriedBytes;
     private long dataHeldUntilNs;
     private long lossUntilNs;
     private long lossPercent;
@@ -19,6 +20,11 @@ public final class Link {
     private long forgedUntilNs;
     private long narrowUntilNs;
     private long narrowFrames;
+
+    /** The bytes of all frames that were put on this link, also those that it then lost. */
+    public long carriedBytes() {
+        return carriedBytes;
+    }
 
     /** Cuts the link. Frames in flight wait with TCP semantics, and are lost otherwise. */
     public void cut(long untilNs) {

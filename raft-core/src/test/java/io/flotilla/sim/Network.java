@@ -6,14 +6,20 @@ import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.MessageSink;
 import io.flotilla.spi.FrameParts;
+import java.util.Arrays;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The links between all hosts, and their listening endpoints. Frames travel as bytes. */
 public final class Network {
+    private static final long BYTES_PER_KBIT = 125;
+
     private final World world;
     private final Link[][] links;
     private final Endpoint[] endpoints;
+    private final Bandwidth[] uplinks;
+    private final Bandwidth[] downlinks;
     private @Nullable MessageSink observer;
 
     Network(World world) {
@@ -21,11 +27,27 @@ public final class Network {
         int hosts = world.shape().number(Setting.HOSTS);
         links = new Link[hosts][hosts];
         endpoints = new Endpoint[hosts];
+        uplinks = new Bandwidth[hosts];
+        downlinks = new Bandwidth[hosts];
+        long bytesPerSecond = world.shape().get(Setting.LINK_KBIT) * BYTES_PER_KBIT;
+        Arrays.setAll(uplinks, host -> new Bandwidth(bytesPerSecond));
+        Arrays.setAll(downlinks, host -> new Bandwidth(bytesPerSecond));
         for (Link[] row : links) {
             for (int i = 0; i < hosts; i++) {
                 row[i] = new Link();
             }
         }
+    }
+
+    /** Replaces {@link Setting#LINK_KBIT} for one host, numbered from 1. */
+    public void setBandwidth(long host, long kbitPerSecond) {
+        uplinks[(int) host - 1].setRate(kbitPerSecond * BYTES_PER_KBIT);
+        downlinks[(int) host - 1].setRate(kbitPerSecond * BYTES_PER_KBIT);
+    }
+
+    /** The send queue for a new connection between two hosts, numbered from 0. */
+    SendQueue newSendQueue(int from, int to, Consumer<byte[]> wire) {
+        return new SendQueue(world, uplinks[from], downlinks[to], wire);
     }
 
     /** From now on, shows {@code sink} each message that a host sends in a data frame. */

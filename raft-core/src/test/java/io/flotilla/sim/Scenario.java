@@ -37,6 +37,14 @@ public record Scenario(long seed, Shape shape, List<Fault> faults) {
         return drawFaults(seed, Swarm.drawFeatures(numbers, Swarm.draw(numbers)).with(Setting.EVENTS, events), numbers);
     }
 
+    /** As {@link #ofSeed} or {@link #ofSeedWithFeatures}, with {@link FiniteResources finite resources}. */
+    public static Scenario ofSeedWithFiniteResources(long seed, long events) {
+        SeededNumbers numbers = new SeededNumbers(seed ^ 0x0F11_17E5L);
+        Shape shape = Swarm.draw(numbers);
+        shape = numbers.chance(50) ? Swarm.drawFeatures(numbers, shape) : shape;
+        return drawFaults(seed, FiniteResources.draw(numbers, shape).with(Setting.EVENTS, events), numbers);
+    }
+
     private static Scenario drawFaults(long seed, Shape shape, SeededNumbers numbers) {
         long events = shape.get(Setting.EVENTS);
         List<FaultKind> kinds = new ArrayList<>();

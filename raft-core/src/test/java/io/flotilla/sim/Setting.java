@@ -56,7 +56,27 @@ public enum Setting {
     /** The longest leader lease; 0 for no lease reads. Leases are safe with a {@link #CLOCK_PPM} of up to 50,000. */
     LEASE_MS(0, 60_000),
     /** Witnesses per group. Needs {@link #CHANGES}, and for each witness one voter and one spare host. */
-    WITNESSES(0, 2);
+    WITNESSES(0, 2),
+    /** The round trip of every link, in addition to {@link #NET_US} each way. */
+    ROUND_TRIP_US(0, 2_000_000),
+    /** The bandwidth of each host's full-duplex line, which its connections share, in kbit/s; 0 for no limit. */
+    LINK_KBIT(0, 100_000_000),
+    /** On a limited line, the undelivered bytes that a socket holds. Control frames cannot overtake them. */
+    SOCKET_KB(1, 65_536),
+    /** On a limited line, the bytes that wait for a connection's socket. Further frames are dropped. */
+    SEND_QUEUE_KB(1024, 65_536),
+    /** The time for which each commit of the log blocks, in addition to {@link #DISK_US}. */
+    FLUSH_US(0, 1_000_000),
+    /** The bandwidth of the log's disk, which reads and writes share, in kB/s; 0 for no limit. */
+    DISK_KB_PER_S(0, 100_000_000),
+    /** The time that {@code update} takes for each command. */
+    UPDATE_US(0, 1_000_000),
+    /** The time that {@code sync} takes for each command since the previous one. */
+    SYNC_US(0, 1_000_000),
+    /** The rate at which a state machine saves and restores a snapshot, in kB/s; 0 for no limit. */
+    SNAPSHOT_KB_PER_S(0, 100_000_000),
+    /** Requests per second that arrive at a steady rate, whether or not earlier ones have completed. */
+    STEADY_LOAD(0, 100_000);
 
     /** The value of {@link #MACHINE} for on-disk state machines. */
     public static final long ON_DISK = 2;

@@ -46,6 +46,8 @@ public final class Shape {
                 .with(Setting.DISK_US, 500)
                 .with(Setting.NET_US, 200)
                 .with(Setting.CONNECTION_TIMEOUT_MS, 1000)
+                .with(Setting.SOCKET_KB, 5 << 10)
+                .with(Setting.SEND_QUEUE_KB, 64 << 10)
                 .with(Setting.EVENTS, 20_000);
     }
 

@@ -6,8 +6,11 @@ import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.EngineAgent;
+import io.flotilla.spi.LogDb;
+import io.flotilla.statemachine.managed.ManagedStateMachine;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +28,10 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
     private final SimHost host;
     private final List<SimAgent> agents = new ArrayList<>();
     private boolean dead;
+    /** The agent that runs as a coroutine, and the step of the world in which it got its turn. */
+    private @Nullable SimAgent current;
+
+    private long currentAtStep;
     private long lateNs = -1;
     private List<String> hanging = List.of();
 
@@ -46,6 +53,28 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
     @Override
     public InternalLimits internalLimits() {
         return limits;
+    }
+
+    @Override
+    public ManagedStateMachine wrap(ManagedStateMachine machine) {
+        return SlowStateMachine.isNeeded(world.shape())
+                ? new SlowStateMachine(machine, world.shape(), this::block)
+                : machine;
+    }
+
+    @Override
+    public LogDb wrap(LogDb store) {
+        Bandwidth disk = new Bandwidth(world.shape().get(Setting.DISK_KB_PER_S) * 1000);
+        return SlowLogDb.isNeeded(world.shape()) ? new SlowLogDb(store, world, disk, this::block) : store;
+    }
+
+    /** Blocks the calling agent for this long in virtual time. Other callers, such as a test, are not delayed. */
+    private void block(long ns) {
+        SimAgent agent = current;
+        // If an event has run since the agent got its turn, the caller may be that event.
+        if (ns > 0 && agent != null && currentAtStep == world.steps()) {
+            agent.block(ns);
+        }
     }
 
     @Override
@@ -77,6 +106,9 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
             if (agent.pace == Pace.DISK && agent.hasWork) {
                 owed = Math.max(owed, world.nowNs() - agent.hasWorkSinceNs);
             }
+            if (agent.pace == Pace.DISK && agent.blocked) {
+                owed = Math.max(owed, world.nowNs() - agent.blockedSinceNs);
+            }
         }
         return owed;
     }
@@ -106,7 +138,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
     /** Lets the log writer finish its pending writes, although their completion is never reported. */
     void finishWrites() {
         for (SimAgent agent : agents) {
-            if (agent.pace == Pace.DISK && agent.woken) {
+            if (agent.pace == Pace.DISK && agent.woken && !agent.blocked) {
                 agent.runIteration(false);
             }
         }
@@ -142,10 +174,60 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
         private @Nullable Iteration next;
         private int spins;
 
+        /** Whether its calls take virtual time, so that its iterations run as coroutines. */
+        private final boolean mayBlock;
+
+        private Coroutines.@Nullable Coroutine coroutine;
+        private boolean blocked;
+        private long blockedSinceNs;
+
         SimAgent(EngineAgent agent, FailureListener onFailure) {
             this.agent = agent;
             this.onFailure = onFailure;
             this.pace = Pace.of(agent.roleName());
+            this.mayBlock = pace == Pace.DISK
+                    ? SlowLogDb.isNeeded(world.shape())
+                    : SlowStateMachine.isNeeded(world.shape())
+                            && agent.roleName().matches("(apply|snapshot|recovery)-.*");
+        }
+
+        void startIteration(boolean timer) {
+            if (!mayBlock) {
+                runIteration(timer);
+                return;
+            }
+            takeTurn(() -> world.coroutines().start(started -> {
+                coroutine = started;
+                runIteration(timer);
+            }));
+        }
+
+        private void takeTurn(Runnable run) {
+            current = this;
+            currentAtStep = world.steps();
+            try {
+                run.run();
+            } finally {
+                current = null;
+            }
+        }
+
+        void block(long ns) {
+            Coroutines.Coroutine own = Objects.requireNonNull(coroutine);
+            blocked = true;
+            blockedSinceNs = world.nowNs();
+            world.after(ns, () -> unblock(own));
+            own.suspend();
+        }
+
+        /** The call of a crashed process never returns. */
+        private void unblock(Coroutines.Coroutine own) {
+            if (host.pausedUntilNs() > world.nowNs()) {
+                world.after(host.pausedUntilNs() - world.nowNs(), () -> unblock(own));
+            } else if (!dead) {
+                blocked = false;
+                takeTurn(own::resume);
+            }
         }
 
         @Override
@@ -181,6 +263,8 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
             int work;
             try {
                 work = agent.doWork();
+            } catch (Coroutines.WorldEnded e) {
+                return;
             } catch (Throwable e) { // like a real agent thread
                 stopped = true;
                 onFailure.onFailure(agent, e);
@@ -221,6 +305,10 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
         @Override
         public boolean stop(long timeoutMs) {
             stopped = true;
+            long untilNs = world.nowNs() + timeoutMs * 1_000_000;
+            while (blocked && !dead && world.nowNs() < untilNs) {
+                world.step();
+            }
             if (running) {
                 return false;
             }
@@ -257,7 +345,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
                 return;
             }
             agent.next = null;
-            agent.runIteration(timer);
+            agent.startIteration(timer);
         }
     }
 }

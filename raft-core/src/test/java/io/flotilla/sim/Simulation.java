@@ -25,6 +25,15 @@ public final class Simulation {
     /** As {@link #run(Scenario)}, with a custom setup. */
     public static RunReport run(Scenario scenario, Setup setup) {
         World world = new World(scenario, setup);
+        try {
+            return run(world, setup);
+        } finally {
+            world.end();
+        }
+    }
+
+    private static RunReport run(World world, Setup setup) {
+        Scenario scenario = world.scenario();
         Workload workload = setup.workload().get();
         Clients clients = new Clients(world, workload, scenario.seed() ^ 0xC11E_2175L);
         world.onHostLost(clients::onHostLost);

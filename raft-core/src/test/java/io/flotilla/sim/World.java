@@ -33,6 +33,7 @@ public final class World {
 
     private final Scenario scenario;
     private final EventQueue queue = new EventQueue();
+    private final Coroutines coroutines = new Coroutines();
     private final SeededNumbers numbers;
     private final List<SimHost> hosts = new ArrayList<>();
     private final Network network;
@@ -43,6 +44,7 @@ public final class World {
     private final long[] counts = new long[KINDS];
     private long nowNs = FIRST_NS;
     private long events;
+    private long steps;
     private long faults;
     private long hash = 1125899906842597L;
     private @Nullable Violation violation;
@@ -290,6 +292,20 @@ public final class World {
         }
     }
 
+    /** The number of calls of {@link #step} that have begun an event. */
+    long steps() {
+        return steps;
+    }
+
+    Coroutines coroutines() {
+        return coroutines;
+    }
+
+    /** Frees the threads of slow disks and state machines. Call it once the run is over, and not within an event. */
+    public void end() {
+        coroutines.close();
+    }
+
     /** Runs the next event; false if there is none. */
     public boolean step() {
         SimEvent next = queue.poll();
@@ -297,6 +313,7 @@ public final class World {
             return false;
         }
         nowNs = next.atNs;
+        steps++;
         next.happen();
         if (violation != null) {
             throw violation;

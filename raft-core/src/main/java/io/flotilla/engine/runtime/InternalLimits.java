@@ -2,6 +2,8 @@ package io.flotilla.engine.runtime;
 
 import io.flotilla.config.Limits;
 import io.flotilla.spi.AgentRunner;
+import io.flotilla.spi.LogDb;
+import io.flotilla.statemachine.managed.ManagedStateMachine;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param logBlocks how many log blocks the awake in-memory groups of a host may hold in total before they take
  *     snapshots
  * @param maxLogBytes a further limit on {@link MemoryShares#logEntries}
+ * @param laggingLogBytes the most log that a group keeps only for lagging members
  * @param support whether awake groups may rely on pulses; without it, a host behaves like release 0.3
  */
 public record InternalLimits(
@@ -28,22 +31,59 @@ public record InternalLimits(
         int manyAwake,
         long logBlocks,
         long maxLogBytes,
+        long laggingLogBytes,
         boolean support) {
     public static final InternalLimits PRODUCTION = new InternalLimits(
-            Limits.MAX_MESSAGE_BYTES, Limits.MAX_SESSIONS, 256, 1024, 1024, 4 << 20, Long.MAX_VALUE, true);
+            Limits.MAX_MESSAGE_BYTES, Limits.MAX_SESSIONS, 256, 1024, 1024, 4 << 20, Long.MAX_VALUE, 32 << 20, true);
 
     public InternalLimits withSupport(boolean value) {
         return new InternalLimits(
-                maxMessageBytes, maxSessions, pacedRounds, groupsInProgress, manyAwake, logBlocks, maxLogBytes, value);
+                maxMessageBytes,
+                maxSessions,
+                pacedRounds,
+                groupsInProgress,
+                manyAwake,
+                logBlocks,
+                maxLogBytes,
+                laggingLogBytes,
+                value);
+    }
+
+    public InternalLimits withLaggingLogBytes(long bytes) {
+        return new InternalLimits(
+                maxMessageBytes,
+                maxSessions,
+                pacedRounds,
+                groupsInProgress,
+                manyAwake,
+                logBlocks,
+                maxLogBytes,
+                bytes,
+                support);
     }
 
     /** Implemented by the simulator's {@link AgentRunner}. */
     public interface Source {
         InternalLimits internalLimits();
+
+        /** Lets the simulator make the calls of a state machine take virtual time. */
+        default ManagedStateMachine wrap(ManagedStateMachine machine) {
+            return machine;
+        }
+
+        /** Lets the simulator make the calls of the log writer and the log reader take virtual time. */
+        default LogDb wrap(LogDb store) {
+            return store;
+        }
+
+        /** The source for a host that runs on {@code runner}, which is null for the default runner. */
+        static Source of(@Nullable AgentRunner runner) {
+            return runner instanceof Source source ? source : () -> PRODUCTION;
+        }
     }
 
     /** Returns the limits of a host that runs on {@code runner}, which is null for the default runner. */
     public static InternalLimits of(@Nullable AgentRunner runner) {
-        return runner instanceof Source source ? source.internalLimits() : PRODUCTION;
+        return Source.of(runner).internalLimits();
     }
 }

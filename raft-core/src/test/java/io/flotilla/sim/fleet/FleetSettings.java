@@ -67,6 +67,7 @@ record FleetSettings(
                 (int) numbers.pick(1, 1024, 1024),
                 numbers.pick(1, 4 << 20),
                 numbers.pick(1000, Long.MAX_VALUE, Long.MAX_VALUE),
+                InternalLimits.PRODUCTION.laggingLogBytes(),
                 true);
         boolean largeResults = numbers.chance(15);
         EngineConfig engine = drawEngine(numbers, electionMs);

@@ -48,6 +48,7 @@ public final class FleetSimulation {
             try {
                 return run(exports);
             } finally {
+                cluster.world.end();
                 IoUtil.delete(exports.toFile(), true);
             }
         } catch (IOException e) {

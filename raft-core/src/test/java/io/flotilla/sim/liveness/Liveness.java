@@ -338,13 +338,20 @@ public final class Liveness {
      * election timeout.
      */
     boolean isSteady() {
-        long us = world.shape().get(Setting.CPU_US) + 2 * world.shape().get(Setting.NET_US);
+        long us = world.shape().get(Setting.CPU_US)
+                + 2 * world.shape().get(Setting.NET_US)
+                + world.shape().get(Setting.ROUND_TRIP_US);
         return 1000 * world.shape().get(Setting.ELECTION_MS) >= STEADY_PARTS * us;
     }
 
     /** The approximate response time of a request. */
     long responseTimeNs() {
-        return 1000 * (5 * world.shape().get(Setting.NET_US) + 2 * world.shape().get(Setting.DISK_US));
+        long oneWayUs = world.shape().get(Setting.NET_US) + world.shape().get(Setting.ROUND_TRIP_US) / 2;
+        return 1000
+                * (5 * oneWayUs
+                        + 2
+                                * (world.shape().get(Setting.DISK_US)
+                                        + world.shape().get(Setting.FLUSH_US)));
     }
 
     /** Raises the latency above the retry interval of reads. The late responses must still complete them. */

@@ -89,6 +89,21 @@ public final class Clients {
         for (int i = 0; i < world.shape().get(Setting.CLIENTS); i++) {
             think(false);
         }
+        if (world.shape().is(Setting.STEADY_LOAD)) {
+            sendSteadily();
+        }
+    }
+
+    private void sendSteadily() {
+        world.after(1_000_000_000 / world.shape().get(Setting.STEADY_LOAD), () -> {
+            if (!stopped) {
+                sendSteadily();
+                call(
+                        workload.next(world, numbers),
+                        world.host(1 + numbers.below(world.hosts().size())),
+                        () -> {});
+            }
+        });
     }
 
     /** Stops sending new requests. */

@@ -1,0 +1,40 @@
+package io.flotilla.sim;
+
+/** Draws the speed of a world's links, disks and state machines, and its steady load. */
+public final class FiniteResources {
+    /** The election timeout is at least this many times the duration of a vote, as the manual requires. */
+    private static final int VOTES_PER_ELECTION_TIMEOUT = 4;
+
+    private static final int HEARTBEATS_PER_ELECTION_TIMEOUT = 10;
+
+    private FiniteResources() {}
+
+    /**
+     * Returns {@code shape} with a round trip of 0.2 to 250 ms, a flush time of 0.2 to 50 ms, limited bandwidths and slow
+     * state machines. Timeouts are raised if they are too short for that.
+     */
+    public static Shape draw(SeededNumbers numbers, Shape shape) {
+        long roundTripUs = numbers.pick(200, 2_000, 20_000, 80_000, 250_000);
+        long flushUs = numbers.pick(200, 2_000, 10_000, 50_000);
+        long electionMs = Math.max(
+                shape.get(Setting.ELECTION_MS), VOTES_PER_ELECTION_TIMEOUT * (roundTripUs + 4 * flushUs) / 1000);
+        // The largest command must reach all members well within an election timeout, because nothing overtakes a
+        // frame.
+        long leastKbit = shape.get(Setting.PAYLOAD_BYTES) * Byte.SIZE * shape.get(Setting.HOSTS) * 4 / electionMs;
+        return shape.with(Setting.ROUND_TRIP_US, roundTripUs)
+                .with(Setting.FLUSH_US, flushUs)
+                .with(Setting.ELECTION_MS, electionMs)
+                .with(
+                        Setting.HEARTBEAT_MS,
+                        Math.max(shape.get(Setting.HEARTBEAT_MS), electionMs / HEARTBEATS_PER_ELECTION_TIMEOUT))
+                .with(Setting.TIMEOUT_MS, Math.max(shape.get(Setting.TIMEOUT_MS), electionMs))
+                .with(Setting.LINK_KBIT, Math.max(leastKbit, numbers.pick(5_000, 20_000, 100_000, 1_000_000)))
+                .with(Setting.SOCKET_KB, numbers.pick(256, 5 << 10))
+                .with(Setting.SEND_QUEUE_KB, numbers.pick(1 << 10, 64 << 10))
+                .with(Setting.DISK_KB_PER_S, numbers.pick(20_000, 125_000, 1_000_000))
+                .with(Setting.UPDATE_US, numbers.pick(0, 0, 10, 250))
+                .with(Setting.SYNC_US, numbers.pick(0, 0, 100))
+                .with(Setting.SNAPSHOT_KB_PER_S, numbers.pick(0, 0, 10, 1_000))
+                .with(Setting.STEADY_LOAD, numbers.pick(0, 10, 50));
+    }
+}
