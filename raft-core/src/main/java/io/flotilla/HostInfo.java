@@ -2,6 +2,7 @@ package io.flotilla;
 
 import io.flotilla.spi.StoreInfo;
 import io.flotilla.spi.Transport;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -20,6 +21,7 @@ import java.util.SortedMap;
  * @param underWay gauges of pending work, by name: sizes and counts of proposals, reads, unacknowledged messages and so
  *     on. Sampled about once a second, and estimated if thousands of groups are awake. Gauges that are 0 are omitted,
  *     so the map is empty on an idle host
+ * @param peers the links to the peers that have connected, by host id
  */
 public record HostInfo(
         String deployment,
@@ -30,4 +32,29 @@ public record HostInfo(
         Map<String, Transport.ConnectionInfo> connections,
         StoreInfo store,
         SortedMap<String, Long> counters,
-        SortedMap<String, Long> underWay) {}
+        SortedMap<String, Long> underWay,
+        SortedMap<String, PeerInfo> peers) {
+    /** Creates an instance with empty {@code peers}. */
+    public HostInfo(
+            String deployment,
+            String hostId,
+            String address,
+            long storeIncarnation,
+            List<GroupInfo> groups,
+            Map<String, Transport.ConnectionInfo> connections,
+            StoreInfo store,
+            SortedMap<String, Long> counters,
+            SortedMap<String, Long> underWay) {
+        this(
+                deployment,
+                hostId,
+                address,
+                storeIncarnation,
+                groups,
+                connections,
+                store,
+                counters,
+                underWay,
+                Collections.emptySortedMap());
+    }
+}

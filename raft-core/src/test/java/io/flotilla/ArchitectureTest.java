@@ -115,6 +115,7 @@ final class ArchitectureTest {
                     ".routing",
                     ".log",
                     ".worker",
+                    ".flow",
                     ".identity",
                     ".runtime")
             .map(name -> BASE + ".engine" + name)

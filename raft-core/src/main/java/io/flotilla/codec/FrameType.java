@@ -20,7 +20,11 @@ public enum FrameType {
     /** Host-level messages, such as store incarnations and liveness. */
     HOST(7, Limits.MAX_CONTROL_FRAME_BYTES, true),
     /** Reserved, and never sent. Hibernation uses records of HOST and REQUEST frames. */
-    ASLEEP(8, Limits.MAX_CONTROL_FRAME_BYTES, true);
+    ASLEEP(8, Limits.MAX_CONTROL_FRAME_BYTES, true),
+    /** Asks for a receipt for the data frames before it, and so must not overtake them. */
+    RECEIPT_REQUEST(9, Limits.MAX_HANDSHAKE_BYTES, false),
+    /** Confirms that data frames have arrived. */
+    RECEIPT(10, Limits.MAX_HANDSHAKE_BYTES, true);
 
     private static final FrameType[] BY_CODE = values();
 

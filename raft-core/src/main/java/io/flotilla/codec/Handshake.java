@@ -72,6 +72,9 @@ public record Handshake(
     /** Feature: serves the host calls of subscriptions ({@link LogFetch}). */
     public static final long SUBSCRIPTIONS = 1L << 17;
 
+    /** Feature: asks for {@link Receipt receipts} for its data frames, and sends them. */
+    public static final long FLOW_CONTROL = 1L << 20;
+
     /** The only protocol version. */
     public static final int PROTOCOL_VERSION = 1;
 

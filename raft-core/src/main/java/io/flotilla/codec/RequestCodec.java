@@ -307,7 +307,7 @@ public final class RequestCodec {
         return response;
     }
 
-    static int length(HostRequest request) {
+    public static int length(HostRequest request) {
         if (request instanceof Reconfigure reconfigure) {
             return REQUEST_LENGTH + (reconfigure.isConditional() ? Long.BYTES : 0) + targetLength(reconfigure.target());
         } else if (request instanceof SnapshotChunk) {
@@ -333,7 +333,7 @@ public final class RequestCodec {
         return REQUEST_LENGTH + (request instanceof HostRequest.WitnessInvite ? 3 : 1) * Long.BYTES;
     }
 
-    static int length(HostResponse response) {
+    public static int length(HostResponse response) {
         if (response instanceof ProposeOk ok) {
             byte[] data = ok.data();
             return PROPOSE_OK_LENGTH + (data == null ? 0 : data.length);

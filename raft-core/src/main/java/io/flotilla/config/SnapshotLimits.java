@@ -3,8 +3,8 @@ package io.flotilla.config;
 import io.flotilla.FlotillaException;
 
 /**
- * A host's limits on snapshot transfers, which serve members that need compacted entries. Groups take turns. Each
- * transfer uses at most 512 KiB of memory, so the total never exceeds 64 MiB.
+ * A host's limits on snapshot transfers, which serve members that need compacted entries. Groups take turns. The
+ * chunks of incoming transfers take at most half of {@link EngineConfig#maxBytesInMemory}, and at most 64 MiB.
  *
  * @param sent the maximum number of concurrent outgoing transfers, 1 to 64; others queue
  * @param taken the maximum number of concurrent incoming transfers, and of state machines concurrently recovering from

@@ -6,6 +6,7 @@ import io.flotilla.codec.Handshake;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.Limits;
 import io.flotilla.config.NodeHostConfig;
+import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.identity.AddressBook;
 import io.flotilla.engine.identity.DestroyedGroups;
 import io.flotilla.engine.identity.HostIdentity;
@@ -17,6 +18,7 @@ import io.flotilla.engine.log.StoreStall;
 import io.flotilla.engine.runtime.ApplyPool;
 import io.flotilla.engine.runtime.HashThreads;
 import io.flotilla.engine.runtime.InternalLimits;
+import io.flotilla.engine.runtime.MemoryShares;
 import io.flotilla.engine.runtime.SnapshotThreads;
 import io.flotilla.engine.runtime.ThreadRunner;
 import io.flotilla.engine.snapshot.SnapshotTransfers;
@@ -69,6 +71,7 @@ public final class Engine {
     private final EngineContext context;
     private final LogDb store;
     private final Transport transport;
+    private final PeerLinks links;
     private final HostIdentity identity;
     private final PeerIncarnations incarnations;
     private final RollbackDetector rollbackDetector;
@@ -148,9 +151,11 @@ public final class Engine {
         this.readPool = new ApplyPool("read", engine.readWorkers(), stuckNs, clock);
         this.snapshots = FileSnapshotStorage.of(config);
         this.snapshotThreads = new SnapshotThreads(engine.applyWorkers(), clock);
-        this.transfers = new SnapshotTransfers(config.snapshotLimits(), snapshots, clock);
+        this.transfers =
+                new SnapshotTransfers(config.snapshotLimits(), MemoryShares.snapshotChunks(engine), snapshots, clock);
         this.addresses = new AddressBook(
                 config.hostId(), config.advertisedAddress(), transport, config.addresses(), store.records());
+        this.links = new PeerLinks(transport, clock, MemoryShares.inboundFrames(engine), processIncarnation);
         this.context = createContext(config, random, events);
         workers.create(context);
         this.dispatcher = new InboundDispatcher(
@@ -171,6 +176,7 @@ public final class Engine {
                 clock,
                 random,
                 transport,
+                links,
                 logWriter,
                 logReader,
                 applyPool,
@@ -280,6 +286,10 @@ public final class Engine {
         return workers;
     }
 
+    public PeerLinks links() {
+        return links;
+    }
+
     public RefusedHosts refusedHosts() {
         return refused;
     }
@@ -295,14 +305,11 @@ public final class Engine {
                 : 0;
     }
 
-    /** The handshake's feature bits for sessions, which the simulator omits to imitate an older release. */
-    long sessionFeatures() {
-        return context.limits().support() ? Handshake.LONG_SESSION_COMMANDS : 0;
-    }
-
-    /** The handshake's feature bit for subscriptions, which the simulator omits to imitate an older release. */
-    long subscriptionFeatures() {
-        return context.limits().support() ? Handshake.SUBSCRIPTIONS : 0;
+    /** The handshake's feature bits that the simulator omits to imitate an older release. */
+    long recentFeatures() {
+        return context.limits().support()
+                ? Handshake.LONG_SESSION_COMMANDS | Handshake.SUBSCRIPTIONS | Handshake.FLOW_CONTROL
+                : 0;
     }
 
     public Measurements metrics() {
@@ -419,6 +426,7 @@ public final class Engine {
             worker.counters().gauges().published().forEach(all::add);
         }
         all.add("memory_lent_bytes", memory.reservedBytes());
+        all.add("credit_held_bytes", links.heldCreditBytes());
         all.add("user_work", applyPool.queuedCount() + readPool.queuedCount());
         all.publish();
         return all.published();

@@ -1,6 +1,7 @@
 package io.flotilla.engine;
 
 import io.flotilla.config.EngineConfig;
+import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.identity.AddressBook;
 import io.flotilla.engine.identity.DestroyedGroups;
 import io.flotilla.engine.identity.PeerIncarnations;
@@ -12,6 +13,7 @@ import io.flotilla.engine.routing.RoutingContext;
 import io.flotilla.engine.runtime.ApplyPool;
 import io.flotilla.engine.runtime.HashThreads;
 import io.flotilla.engine.runtime.InternalLimits;
+import io.flotilla.engine.runtime.MemoryShares;
 import io.flotilla.engine.runtime.SnapshotThreads;
 import io.flotilla.engine.snapshot.SnapshotTransfers;
 import io.flotilla.engine.worker.GroupEvents;
@@ -40,6 +42,7 @@ record EngineContext(
         Clock clock,
         RandomSource random,
         Transport transport,
+        PeerLinks links,
         LogWriter logWriter,
         LogReader logReader,
         ApplyPool applyPool,
@@ -63,6 +66,13 @@ record EngineContext(
     }
 
     RoutingContext routing() {
-        return new RoutingContext(peers(), destroyed, remoteLimit, events, metrics, limits.pacedRounds());
+        return new RoutingContext(
+                peers(),
+                destroyed,
+                remoteLimit,
+                events,
+                metrics,
+                limits.pacedRounds(),
+                MemoryShares.waitingResponses(config));
     }
 }

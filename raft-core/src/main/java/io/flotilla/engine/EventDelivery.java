@@ -31,7 +31,9 @@ record EventDelivery(WorkerParts parts, PeerEvents peers) {
         } else if (event instanceof WorkerEvent.SnapshotThreadFreed) {
             parts.snapshotScheduler.onThreadFreed();
         } else if (event instanceof WorkerEvent.Range range) {
-            parts.groups.onRange(range);
+            parts.appends.onRead(range);
+        } else if (event instanceof WorkerEvent.ChunkRead read) {
+            parts.snapshotSender.onRead(read);
         } else if (event instanceof WorkerEvent.SendHostMessage tell) {
             parts.outbound.send(tell.hostId(), tell.message());
         } else if (event instanceof WorkerEvent.Response answer) {

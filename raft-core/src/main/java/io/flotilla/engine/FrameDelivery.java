@@ -70,16 +70,22 @@ record FrameDelivery(WorkerParts parts) {
             return;
         }
         if (parts.memberChecks.isAuthentic(replica, message, batch)) {
-            if (!parts.groups.hasMemoryFor(replica, message) || !parts.hibernation.onMessage(replica, message)) {
-                return;
+            Message admitted = parts.refusedAppends.admit(replica, message);
+            if (admitted != null) {
+                receive(replica, admitted);
             }
-            parts.groups.receive(replica, message);
         } else if (replica.isForFormerReplica(message, batch.fromHost)) {
             parts.groups.runGuarded(replica, (r, now) -> r.onMessageForFormerReplica(message, now));
-        } else {
-            return;
+            parts.groups.touch(replica);
         }
-        parts.groups.touch(replica);
+    }
+
+    /** Gives a replica a message whose sender has been checked. */
+    void receive(Replica replica, Message message) {
+        if (parts.hibernation.onMessage(replica, message)) {
+            parts.groups.receive(replica, message);
+            parts.groups.touch(replica);
+        }
     }
 
     private void offerToMissingReplica(Message message, InboundBatch batch) {

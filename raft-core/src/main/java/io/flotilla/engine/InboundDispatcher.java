@@ -70,8 +70,7 @@ final class InboundDispatcher implements TransportListener {
                         | Handshake.HOST_CALLS
                         | Handshake.RESTORING_ACKS
                         | engine.livenessFeatures()
-                        | engine.sessionFeatures()
-                        | engine.subscriptionFeatures()
+                        | engine.recentFeatures()
                         | GroupFeatures.known()
                         | (engine.mayReplacePinnedStore() ? Handshake.JOINS : 0),
                 hostId,
@@ -115,6 +114,7 @@ final class InboundDispatcher implements TransportListener {
         engine.rollbackDetector().validateHandshake(remote, expectedHostId != null);
         engine.refusedHosts().onAccepted(hostId, remote.storeIncarnation());
         records.onHandshake(remote);
+        engine.links().onHandshake(hostId, (remote.features() & engine.recentFeatures() & Handshake.FLOW_CONTROL) != 0);
         if (expectedHostId == null) {
             workers.postToAll(new WorkerEvent.ResponsesLost(hostId));
         }
@@ -171,6 +171,7 @@ final class InboundDispatcher implements TransportListener {
             framesUnknown.incrementAndGet();
             return;
         }
+        engine.links().onFrame(fromHostId, type, buffer, offset, length);
         switch (type) {
             case MESSAGES, CONTROL -> onMessages(fromHostId, buffer, offset, length);
             case REQUEST -> onRequests(fromHostId, buffer, offset, length);
@@ -178,6 +179,7 @@ final class InboundDispatcher implements TransportListener {
             case HOST -> HostCodec.decode(buffer, offset, length, message -> onHostMessage(fromHostId, message));
             case HANDSHAKE, HANDSHAKE_REFUSED ->
                 throw new BadFrameException("unexpected handshake on an established connection");
+            case RECEIPT_REQUEST, RECEIPT -> {}
             case ASLEEP -> framesUnknown.incrementAndGet();
         }
     }
@@ -290,12 +292,14 @@ final class InboundDispatcher implements TransportListener {
 
     @Override
     public void onConnected(String hostId) {
+        engine.links().onConnectionChanged(hostId);
         workers.postToAll(new WorkerEvent.Connected(hostId));
         engine.rollbackDetector().onConnected(hostId);
     }
 
     @Override
     public void onUnreachable(String hostId) {
+        engine.links().onConnectionChanged(hostId);
         workers.postToAll(new WorkerEvent.Unreachable(hostId));
     }
 }

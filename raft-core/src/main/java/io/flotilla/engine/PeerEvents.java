@@ -47,7 +47,8 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
 
     /**
      * Resends two announcements, in case a frame was lost: the store incarnation that this host has persisted for each
-     * peer, and the features of hosts that are down and cannot announce their own. Called about once a second.
+     * peer, and the features of hosts that are down and cannot announce their own. Also measures the round trips.
+     * Called about once a second.
      */
     void repeatAnnouncements() {
         Map<String, Transport.ConnectionInfo> connections =
@@ -55,6 +56,7 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
         connections.forEach((host, connection) -> {
             Long pin = peers.durablePin(host);
             if (pin != null && connection.connected()) {
+                parts.outbound.probe(host);
                 parts.outbound.send(host, new HostMessage.Pinned(pin));
             }
         });
@@ -95,6 +97,7 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
     private void onConnected(String host) {
         parts.groups.leaders().recordStores(peers);
         parts.hibernation.onReachable(host);
+        parts.outbound.probe(host);
         Long pin = peers.durablePin(host);
         if (pin != null && parts.number == 0) {
             parts.outbound.send(host, new HostMessage.Pinned(pin));

@@ -5,11 +5,13 @@ import io.flotilla.engine.worker.Timers;
 import io.flotilla.replica.Replica;
 
 /** The work that {@link Timers} starts on a step worker. Owned by that worker. */
-record PeriodicWork(WorkerParts parts, PeerEvents peers) implements Timers.Tasks {
+record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) implements Timers.Tasks {
     /** When the worker must run again if no input arrives. */
     long nextDeadlineNs() {
         boolean callersWait = !parts.router.isEmpty()
                 || parts.snapshotSender.hasDelayedChunks()
+                || parts.outbound.hasWaiters()
+                || parts.refusedAppends.count() > 0
                 || parts.drainer.hasWaiters()
                 || parts.hibernation.hasBacklog()
                 || parts.admission.waitingCount() > 0;
@@ -24,6 +26,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers) implements Timers.Tasks
         parts.admission.takeExpired().forEach(parts.router::submit);
         parts.router.poll();
         parts.snapshotSender.sendDue();
+        parts.refusedAppends.invite(frames::receive);
         parts.drainer.poll();
         parts.hibernation.wakeQueued();
     }
@@ -40,6 +43,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers) implements Timers.Tasks
             parts.context.periodicHostMessages().accept(parts.outbound);
             peers.repeatAnnouncements();
         }
+        parts.outbound.removeObsoleteWaiters();
         parts.memberStarts.runHousekeeping();
         parts.snapshotScheduler.onThreadFreed();
         parts.snapshotSender.runHousekeeping();
@@ -53,6 +57,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers) implements Timers.Tasks
     private void publishGauges() {
         Gauges load = parts.counters.gauges();
         load.add("inbound_bytes", parts.inbox.frameBytes());
+        load.add("refused_leaders", parts.refusedAppends.count());
         load.add("queued_requests", parts.admission.waitingCount());
         parts.router.reportGauges(load);
         load.add("write_batches", parts.writes.inFlight());

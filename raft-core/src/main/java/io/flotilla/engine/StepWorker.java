@@ -64,7 +64,7 @@ public final class StepWorker implements EngineAgent {
         this.frames = new FrameDelivery(parts);
         PeerEvents peerEvents = new PeerEvents(parts, parts.context.incarnations());
         this.events = new EventDelivery(parts, peerEvents);
-        this.periodic = new PeriodicWork(parts, peerEvents);
+        this.periodic = new PeriodicWork(parts, peerEvents, frames);
     }
 
     // ---- called by any thread ---------------------------------------------------------------------------------------
@@ -130,6 +130,7 @@ public final class StepWorker implements EngineAgent {
         work += drainControls(CONTROLS_PER_ITERATION) + parts.groupTimers.run(nowNs) + drainRequests();
         work += timers.run(periodic, groups);
         groups.process();
+        work += parts.outbound.serveWaiters();
         work += flush();
         timers.endIteration(nowNs);
         return work;

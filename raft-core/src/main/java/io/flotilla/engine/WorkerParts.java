@@ -11,6 +11,7 @@ import io.flotilla.engine.lifecycle.InitialMemberStarts;
 import io.flotilla.engine.lifecycle.Lifecycle;
 import io.flotilla.engine.lifecycle.RemovalProbe;
 import io.flotilla.engine.lifecycle.ReplicaDeletion;
+import io.flotilla.engine.log.AppendFlow;
 import io.flotilla.engine.log.Compaction;
 import io.flotilla.engine.log.PendingWrites;
 import io.flotilla.engine.log.ReadStall;
@@ -29,6 +30,7 @@ import io.flotilla.engine.worker.Counters;
 import io.flotilla.engine.worker.GroupTimers;
 import io.flotilla.engine.worker.Inbox;
 import io.flotilla.engine.worker.Outbound;
+import io.flotilla.engine.worker.RefusedAppends;
 import io.flotilla.engine.worker.StartingReplicas;
 import io.flotilla.engine.worker.Timers;
 
@@ -47,6 +49,8 @@ final class WorkerParts {
     final Admission admission;
     final ActiveReplicas groups;
     final Outbound outbound;
+    final AppendFlow appends;
+    final RefusedAppends refusedAppends;
     final CallbackExecutor userCode;
     final RequestRouter router;
     final PeerRequestServer server;
@@ -72,33 +76,24 @@ final class WorkerParts {
         inbox = new Inbox(MemoryShares.inboundFrames(config));
         timers = new Timers(config, context.clock().nanoTime());
         groupTimers = new GroupTimers(inbox);
-        admission = new Admission(inbox, timers, context.limits().groupsInProgress());
+        admission =
+                new Admission(inbox, timers, context.links(), context.limits().groupsInProgress());
         groups = new ActiveReplicas(timers, admission, config, context.limits());
-        outbound = new Outbound(context.transport());
+        outbound = new Outbound(context.links(), timers::nowNs, inbox::wake);
+        appends = new AppendFlow(groups, outbound, context.logReader(), inbox);
+        refusedAppends = new RefusedAppends(groups, timers);
         userCode = new CallbackExecutor(context.completions(), context.applyPool(), config.applyWithStep());
         RoutingContext routing = context.routing();
         router = new RequestRouter(
                 number, context.random().nextLong(), routing, groups, starting, timers, inbox, outbound, userCode);
         server = new PeerRequestServer(routing, router, groups, timers, inbox, outbound, userCode);
-        snapshotSender = new SnapshotSender(context.transfers(), inbox, timers, groups);
+        snapshotSender = new SnapshotSender(context.transfers(), inbox, timers, groups, outbound);
         snapshotScheduler = new SnapshotScheduler(
                 context.snapshotThreads(), context.snapshotStorage(), inbox, groups, writes, counters);
         deletion = new ReplicaDeletion(
                 writes, snapshotScheduler, outbound, userCode, context.destroyed(), context.events());
         drainer = new Drainer(groups, timers, outbound, context.peers(), server);
-        WorkerServices services = new WorkerServices(
-                inbox,
-                context,
-                timers,
-                groupTimers,
-                groups,
-                writes,
-                outbound,
-                router,
-                userCode,
-                snapshotScheduler,
-                deletion,
-                snapshotSender);
+        WorkerServices services = createServices();
         Lifecycle.Host host = new Lifecycle.Host(
                 config,
                 context.limits(),
@@ -108,8 +103,8 @@ final class WorkerParts {
                 context.events());
         lifecycle =
                 new Lifecycle(host, timers, groups, starting, writes, services, snapshotScheduler, counters, router);
-        snapshotFetcher =
-                new SnapshotFetcher(context.transfers(), inbox, timers, groups, router, lifecycle.installer());
+        snapshotFetcher = new SnapshotFetcher(
+                context.transfers(), inbox, timers, groups, router, context.links(), lifecycle.installer());
         hibernation = new Hibernation(
                 config,
                 context.limits(),
@@ -129,6 +124,23 @@ final class WorkerParts {
         records = new RecordWrites(writes, services);
         compaction = new Compaction(groups, timers, context.incarnations());
         readStall = new ReadStall(context.logReader());
+    }
+
+    private WorkerServices createServices() {
+        return new WorkerServices(
+                inbox,
+                context,
+                timers,
+                groupTimers,
+                groups,
+                writes,
+                outbound,
+                appends,
+                router,
+                userCode,
+                snapshotScheduler,
+                deletion,
+                snapshotSender);
     }
 
     /** Fails the pending work of all parts, because the worker has stopped. */

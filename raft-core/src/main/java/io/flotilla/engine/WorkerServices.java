@@ -6,8 +6,10 @@ import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.codec.StoredRecord.RetainedLogRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.engine.flow.Priority;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.lifecycle.ReplicaDeletion;
+import io.flotilla.engine.log.AppendFlow;
 import io.flotilla.engine.log.PendingWrites;
 import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.engine.runtime.CallbackExecutor;
@@ -62,6 +64,7 @@ final class WorkerServices implements ReplicaServices {
     private final ActiveReplicas groups;
     private final PendingWrites writes;
     private final Outbound outbound;
+    private final AppendFlow appends;
     private final RequestRouter router;
     private final CallbackExecutor userCode;
     private final SnapshotScheduler snapshotScheduler;
@@ -83,6 +86,7 @@ final class WorkerServices implements ReplicaServices {
             ActiveReplicas groups,
             PendingWrites writes,
             Outbound outbound,
+            AppendFlow appends,
             RequestRouter router,
             CallbackExecutor userCode,
             SnapshotScheduler snapshotScheduler,
@@ -95,6 +99,7 @@ final class WorkerServices implements ReplicaServices {
         this.groups = groups;
         this.writes = writes;
         this.outbound = outbound;
+        this.appends = appends;
         this.router = router;
         this.userCode = userCode;
         this.snapshotScheduler = snapshotScheduler;
@@ -106,6 +111,21 @@ final class WorkerServices implements ReplicaServices {
     @Override
     public void send(String hostId, Message message) {
         outbound.send(hostId, message);
+    }
+
+    @Override
+    public boolean tryAcquireCredit(Replica leader, long member, int bytes, boolean lags) {
+        return appends.tryAcquire(leader, member, bytes, lags ? Priority.BULK : Priority.FRESH);
+    }
+
+    @Override
+    public int frameBytes(String hostId) {
+        return outbound.sender(hostId).frameBytes();
+    }
+
+    @Override
+    public void onResent(String hostId, int bytes) {
+        context.links().link(hostId).onResent(bytes);
     }
 
     @Override
@@ -162,7 +182,7 @@ final class WorkerServices implements ReplicaServices {
 
     @Override
     public void readRange(Replica replica, Update.RangeWanted range) {
-        context.logReader().submit(replica, range, inbox, groups.memory());
+        appends.read(replica, range);
     }
 
     @Override

@@ -93,6 +93,12 @@ public sealed interface LocalInput {
     /** Messages to {@code replicaId} were dropped, or the connection to its host broke. */
     record Unreachable(long replicaId) implements LocalInput {}
 
+    /** The member's response is overdue. The leader asks whether its entries have arrived, and resends nothing yet. */
+    record ResponseOverdue(long replicaId) implements LocalInput {}
+
+    /** The link to a member that was refused credit can take a message now. */
+    record CreditAvailable(long replicaId) implements LocalInput {}
+
     /**
      * Answers {@link Update.RangeWanted}: consecutive blocks that begin at or before {@code low}; empty when the store
      * no longer has them.

@@ -103,6 +103,23 @@ public sealed interface Message {
         public MessageKind kind() {
             return MessageKind.REPLICATE;
         }
+
+        /**
+         * The empty append that the leader could send after this one. A follower that gets it instead rejects it, unless it has
+         * the entries already.
+         */
+        public Replicate probeAfter() {
+            if (blocks.isEmpty()) {
+                return this;
+            }
+            EntryBlock last = blocks.get(blocks.size() - 1);
+            return new Replicate(groupId, groupUid, from, to, term, last.lastIndex(), last.term(), commit, List.of());
+        }
+
+        /** The empty append that the leader could have sent before this one. */
+        public Replicate probeBefore() {
+            return new Replicate(groupId, groupUid, from, to, term, previousIndex, previousTerm, commit, List.of());
+        }
     }
 
     /**

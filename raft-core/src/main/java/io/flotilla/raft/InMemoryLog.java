@@ -76,7 +76,16 @@ final class InMemoryLog {
 
     /** Number of blocks that hold an index above {@code index}. */
     int blocksAbove(long index) {
-        return index + 1 >= nextIndex ? 0 : end - positionOf(Math.max(index + 1, firstIndex()));
+        return index + 1 >= nextIndex || head == end ? 0 : end - positionOf(Math.max(index + 1, firstIndex()));
+    }
+
+    /** The size of the blocks that hold an index above {@code index}. */
+    long bytesAbove(long index) {
+        long sum = 0;
+        for (int i = end - blocksAbove(index); i < end; i++) {
+            sum += blocks[i].length();
+        }
+        return sum;
     }
 
     /** Adds a block at exactly the next index. */

@@ -182,7 +182,18 @@ final class Leader extends Role {
             }
             replication.sendCommitIndex(reads.pendingSequence());
         } else if (input instanceof LocalInput.RangeRead read) {
-            replication.onRangeRead(read);
+            replication.appends().onRangeRead(read);
+        } else if (input instanceof LocalInput.CreditAvailable credit) {
+            Progress progress = replication.progress(credit.replicaId());
+            if (progress != null) {
+                progress.onCreditAvailable(raft().nowNs());
+            }
+        } else if (input instanceof LocalInput.ResponseOverdue overdue) {
+            Progress progress = replication.progress(overdue.replicaId());
+            if (progress != null) {
+                replication.appends().checkForLoss(progress);
+                readVoters.onUnreachable(progress.id());
+            }
         } else if (input instanceof LocalInput.Unreachable unreachable) {
             Progress progress = replication.progress(unreachable.replicaId());
             if (progress != null) {

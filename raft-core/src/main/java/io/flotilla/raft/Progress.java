@@ -14,10 +14,10 @@ import io.flotilla.raft.Support.Liveness;
  *            │ └─ needed entry ──┐ │     memory             │
  *            │    is compacted   ▼ ▼                        │
  *            │                 SNAPSHOT                     │
- *            └── reject, unreachable, no progress ──────────┘ (also from REPLICATE)
+ *            └── reject, unreachable ───────────────────────┘ (also from REPLICATE)
  *
  *  PROBE      one message, then paused until an answer; finds where the logs agree
- *  REPLICATE  sends ahead of acknowledgements, within the window
+ *  REPLICATE  sends ahead of acknowledgements, within the window and the credit of the link
  *  READING    waits for a range from the store; nothing is sent but heartbeats
  *  SNAPSHOT   needs compacted entries; after each heartbeat, one empty message checks that again
  * </pre>
@@ -34,6 +34,10 @@ final class Progress {
     private boolean restoring;
     /** The next index to send. In PROBE, the probe tests the entry before it. */
     private long next;
+    /** The highest index that was ever sent. */
+    private long highestSent;
+    /** Whether the link has refused credit, and has not offered it since. */
+    private boolean waitsForCredit;
     /** In PROBE and SNAPSHOT: whether sending is paused until the message in flight is answered. */
     private boolean paused;
     /**
@@ -190,7 +194,9 @@ final class Progress {
      * tracked by pulses, is in REPLICATE, and has a response outstanding.
      */
     long unansweredSinceNs(long lastIndex) {
-        return liveness == Liveness.PULSES && state == State.REPLICATE && hasOutstandingResponse(lastIndex)
+        return liveness == Liveness.PULSES
+                        && state == State.REPLICATE
+                        && hasOutstandingResponse(waitsForCredit ? next - 1 : lastIndex)
                 ? progressAtNs
                 : Long.MAX_VALUE;
     }
@@ -271,6 +277,32 @@ final class Progress {
     void onEntriesSent(long lastIndex, int bytes) {
         inflights.add(lastIndex, bytes);
         next = lastIndex + 1;
+        highestSent = Math.max(highestSent, lastIndex);
+    }
+
+    /** Whether the next entry has been sent before. */
+    boolean isResending() {
+        return next <= highestSent;
+    }
+
+    /** The last index that the member has, or that is on its way there. */
+    long sentIndex() {
+        return state == State.REPLICATE || state == State.READING ? next - 1 : match;
+    }
+
+    boolean waitsForCredit() {
+        return waitsForCredit;
+    }
+
+    void onCreditRefused() {
+        waitsForCredit = true;
+    }
+
+    void onCreditAvailable(long nowNs) {
+        if (waitsForCredit && !hasOutstandingResponse(next - 1)) {
+            progressAtNs = nowNs; // the member has owed nothing until now
+        }
+        waitsForCredit = false;
     }
 
     /** Records that entries were requested from the log store. */
@@ -298,7 +330,8 @@ final class Progress {
         match = index;
         progressed |= rose;
         inflights.freeTo(index);
-        if (state == State.PROBE || (state == State.SNAPSHOT && match + 1 >= firstIndex)) {
+        // An acknowledgement below the probe is for an earlier message, and the member may have more.
+        if ((state == State.PROBE && match + 1 >= next) || (state == State.SNAPSHOT && match + 1 >= firstIndex)) {
             state = State.REPLICATE;
             inflights.clear();
             next = match + 1;
@@ -357,19 +390,17 @@ final class Progress {
     }
 
     /**
-     * Starts a heartbeat round. If the member answers two rounds but acknowledges none of the entries in flight, the
-     * entries count as lost.
+     * Starts a heartbeat round. Returns true if the member has answered two rounds but acknowledged none of the entries in
+     * flight, so that the leader should ask whether they have arrived.
      */
-    void beginRound() {
+    boolean beginRound() {
         mayResume = true;
         unansweredRounds = (byte) Math.min(Byte.MAX_VALUE, unansweredRounds + 1);
-        if (state != State.REPLICATE || inflights.isEmpty() || progressed || !answered) {
-            idleRounds = 0;
-        } else if (++idleRounds == 2) {
-            becomeProbe(match + 1);
-        }
+        boolean idle = state == State.REPLICATE && !inflights.isEmpty() && !progressed && answered;
+        idleRounds = idle ? (idleRounds + 1) % 2 : 0;
         progressed = false;
         answered = false;
+        return idle && idleRounds == 0;
     }
 
     /** The member answered a heartbeat, so an unanswered probe may have been lost and can be repeated. */

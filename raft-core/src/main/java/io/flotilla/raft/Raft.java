@@ -38,6 +38,10 @@ final class Raft {
 
     private final RaftConfig config;
     private final RaftObserver observer;
+
+    /** The flow control of the links to the other members. */
+    SendCredit credit = SendCredit.UNLIMITED;
+
     private final Durability durability;
     private final RaftLog log;
     private final ElectionTimer timer;

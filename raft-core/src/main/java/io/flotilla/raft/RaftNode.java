@@ -67,6 +67,11 @@ public final class RaftNode {
         raft.step(input, nowNs);
     }
 
+    /** Makes this replica ask for credit before it sends entries. Without this call, links have no limit. */
+    public void limitSending(SendCredit credit) {
+        raft.credit = credit;
+    }
+
     /** Whether the removal of a replica is known to be committed. */
     public boolean isRemoved(long replicaId) {
         return raft.log().memberships().isRemoved(replicaId, commitIndex());
@@ -249,21 +254,14 @@ public final class RaftNode {
             raft.dropOutbox();
         }
         raft.role().shrink();
-        // Evict the entries cached for members that are down. They can be read from the log store again.
-        raft.log()
-                .memory()
-                .trim(raft.log().applied(), Long.MAX_VALUE, 0, raft.log().applyTo(), Long.MAX_VALUE);
+        evictEntries();
         raft.log().memory().shrink();
     }
 
-    /**
-     * The size of the entries in memory. Unapplied entries count only on a follower that knows its leader; a leader
-     * counts them as proposals.
-     */
+    /** The size of the entries in memory, without a leader's unapplied entries, which count as proposals. */
     public long heldBytes() {
         InMemoryLog memory = raft.log().memory();
-        boolean follows = leaderId() != 0 && role() != RoleKind.LEADER;
-        return follows ? memory.bytes() : memory.bytes() - memory.neededBytes();
+        return role() == RoleKind.LEADER ? memory.bytes() - memory.neededBytes() : memory.bytes();
     }
 
     /** The lowest index in memory; {@code lastIndex() + 1} if there is none. */
@@ -271,11 +269,14 @@ public final class RaftNode {
         return raft.log().memory().firstIndex();
     }
 
-    /** Removes the committed and durable entries from memory. They are read from the log store when they are needed. */
+    /**
+     * Removes the durable entries from memory. They are read from the log store when they are needed. Uncommitted entries
+     * stay while there is a leader, because they are about to be applied.
+     */
     public void evictEntries() {
         raft.log()
                 .memory()
-                .trim(raft.log().applied(), Long.MAX_VALUE, 0, raft.log().applyTo(), 0);
+                .trim(raft.log().applied(), Long.MAX_VALUE, 0, leaderId() == 0 ? durableIndex() : applyTo(), 0);
     }
 
     /**
@@ -357,6 +358,13 @@ public final class RaftNode {
         return raft.role() instanceof Leader
                 ? raft.log().memory().blocksAbove(raft.log().commit())
                 : 0;
+    }
+
+    /** Whether this leader has sent its whole log to a quorum, and less than one window of it is uncommitted. */
+    public boolean hasPipelineCapacity() {
+        return raft.role() instanceof Leader leader
+                && leader.replication().quorumSentIndex() == lastIndex()
+                && raft.log().memory().bytesAbove(commitIndex()) < raft.config().maxInflightBytes();
     }
 
     /** Whether a member lacks the leader's commit index, and no message in flight carries it. */

@@ -1,17 +1,11 @@
 package io.flotilla.raft;
 
-import io.flotilla.model.EntryBlock;
-import io.flotilla.model.LocalInput.RangeRead;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Message.Heartbeat;
 import io.flotilla.model.Message.Invite;
 import io.flotilla.model.Message.MatchedByAll;
-import io.flotilla.model.Message.Replicate;
 import io.flotilla.model.Message.ReplicateReject;
-import io.flotilla.model.Update.RangeWanted;
-import java.util.ArrayList;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,19 +30,20 @@ final class Replication {
     private long[] scratch = {};
     private boolean[] active = {};
 
-    /** The blocks last read from memory, cached because the next member usually needs the same; empty for none. */
-    private List<EntryBlock> cut = List.of();
-
-    private long cutFrom;
-    private int cutBytes;
+    private final AppendSender appends;
 
     Replication(Raft raft) {
         this.raft = raft;
         log = raft.log();
+        appends = new AppendSender(raft, this);
         lastIndexRecordedNs = raft.nowNs();
         replicas = raft.replicas();
         initProgress();
         updateCommittedMembers();
+    }
+
+    AppendSender appends() {
+        return appends;
     }
 
     /** Adopts a new membership. Remaining members keep their progress; new ones are probed from the log's end. */
@@ -191,6 +186,15 @@ final class Replication {
         return Quorum.quorumValue(values, replicas.incoming(), replicas.outgoing(), scratch);
     }
 
+    /** The highest index that a quorum has, or has been sent. */
+    long quorumSentIndex() {
+        for (int i = 0; i < progresses.length; i++) {
+            Progress progress = progresses[i];
+            values[i] = progress == null ? log.lastIndex() : progress.sentIndex();
+        }
+        return Quorum.quorumValue(values, replicas.incoming(), replicas.outgoing(), scratch);
+    }
+
     /** The newest ReadIndex round that a quorum has answered. This replica counts with round {@code own}. */
     long confirmedReadRound(long own) {
         for (int i = 0; i < progresses.length; i++) {
@@ -293,12 +297,14 @@ final class Replication {
         for (int i = 0; i < progresses.length; i++) {
             Progress progress = progresses[i];
             if (progress != null && mayContact(i) && (toAll || progress.needsHeartbeatRounds())) {
-                progress.beginRound();
+                if (progress.beginRound()) {
+                    appends.checkForLoss(progress);
+                }
                 if (progress.match() == 0) {
                     invite(progress.id());
                 } else if (progress.isRestoring() && progress.match() >= log.firstIndex() - 1) {
                     // Otherwise a member of an idle group would never report that its restore has ended.
-                    raft.outbox().send(newReplicate(progress, progress.match() + 1, List.of()));
+                    appends.sendEmpty(progress, progress.match() + 1);
                 }
                 sendHeartbeat(progress, readSequence);
             }
@@ -394,7 +400,11 @@ final class Replication {
             return;
         }
         if (progress.state() != Progress.State.PROBE) {
-            progress.becomeProbe(progress.match() + 1);
+            // A rejection can overtake acknowledgements, which wait for the disk. Entries that have arrived are not
+            // resent.
+            boolean hintMatches = message.hintIndex() < message.rejectedIndex()
+                    && log.termAt(message.hintIndex()) == message.hintTerm();
+            progress.becomeProbe(Math.max(progress.match(), hintMatches ? message.hintIndex() : 0) + 1);
             return;
         }
         long agreed = Math.min(
@@ -407,163 +417,15 @@ final class Replication {
         }
     }
 
-    /** Sends the entries that the store has read for a member. If they were compacted, the member needs a snapshot. */
-    void onRangeRead(RangeRead read) {
-        Progress progress = progress(read.member());
-        if (progress == null || progress.state() != Progress.State.READING || progress.next() != read.low()) {
-            raft.ignore(read, "no follower is waiting for these entries");
-            return;
-        }
-        if (read.low() < log.firstIndex()) {
-            progress.needsSnapshot();
-            return;
-        }
-        progress.onEntriesLoaded();
-        if (read.blocks().isEmpty()) {
-            progress.onUnreachable();
-            return;
-        }
-        long high = Math.min(log.memory().firstIndex(), log.lastIndex() + 1);
-        List<EntryBlock> blocks = new ArrayList<>();
-        int bytes = 0;
-        for (int i = 0; i < read.blocks().size(); i++) {
-            EntryBlock block = checkedSlice(read.blocks().get(i), read.low(), high);
-            if (block == null) {
-                continue;
-            }
-            if (!blocks.isEmpty()
-                    && bytes + block.uncompressedLength() > raft.config().maxMessageBytes()) {
-                replicate(progress, blocks, bytes);
-                blocks = new ArrayList<>();
-                bytes = 0;
-                if (!progress.inflights().hasCapacity()) {
-                    // The rest is read again once the window has space.
-                    break;
-                }
-            }
-            blocks.add(block);
-            bytes += block.uncompressedLength();
-        }
-        if (!blocks.isEmpty()) {
-            replicate(progress, blocks, bytes);
-        }
-    }
-
-    /** The part of a stored block in {@code [low, high)}, or null. Throws if its term differs from this log's. */
-    private @Nullable EntryBlock checkedSlice(EntryBlock block, long low, long high) {
-        long from = Math.max(block.firstIndex(), low);
-        long to = Math.min(block.lastIndex() + 1, high);
-        if (from >= to) {
-            return null;
-        }
-        if (log.termAt(from) != block.term() || log.termAt(to - 1) != block.term()) {
-            throw new ProtocolError(raft.logPrefix() + " the store returned " + block + ", the log has terms "
-                    + log.termAt(from) + " and " + log.termAt(to - 1) + " at " + from + " and " + (to - 1));
-        }
-        return block.slice(from, to, raft.groupUid());
-    }
-
     /** Sends entries to every member, as far as its state and window allow. */
     void send() {
         for (int i = 0; i < progresses.length; i++) {
             Progress progress = progresses[i];
             if (progress != null && mayContact(i)) {
-                send(progress);
+                appends.send(progress);
             }
         }
-        cut = List.of();
-    }
-
-    private void send(Progress progress) {
-        if (progress.state() == Progress.State.PROBE) {
-            if (!progress.isPaused()) {
-                sendProbe(progress);
-            }
-            return;
-        }
-        if (progress.state() == Progress.State.SNAPSHOT && !progress.isPaused()) {
-            raft.outbox().send(newReplicate(progress, log.firstIndex(), List.of()));
-            raft.update().wantSnapshot(progress.id());
-            progress.onProbeSent();
-        }
-        while (progress.state() == Progress.State.REPLICATE
-                && progress.next() <= sendLimit(progress)
-                && progress.inflights().hasCapacity()) {
-            // A partly compacted block stays in memory in full, but the preceding entry's term may be unknown.
-            if (progress.next() < log.memory().firstIndex() || progress.next() < log.firstIndex()) {
-                readOrRequireSnapshot(progress);
-            } else {
-                cacheBlocksFrom(progress.next());
-                replicate(progress, cut, cutBytes);
-            }
-        }
-    }
-
-    /** Sends one probe at the next index, with entries if they are in memory. */
-    private void sendProbe(Progress progress) {
-        long next = progress.next();
-        if (next < log.firstIndex()) {
-            progress.needsSnapshot();
-            return;
-        }
-        List<EntryBlock> blocks = List.of();
-        if (next <= log.lastIndex() && next >= log.memory().firstIndex()) {
-            cacheBlocksFrom(next);
-            blocks = sendableBlocks(progress, cut);
-        }
-        raft.outbox().send(newReplicate(progress, next, blocks));
-        progress.onProbeSent();
-    }
-
-    private void readOrRequireSnapshot(Progress progress) {
-        if (progress.next() < log.firstIndex()) {
-            progress.needsSnapshot();
-            return;
-        }
-        progress.onEntriesRequested();
-        int room = (int) Math.min(
-                Integer.MAX_VALUE,
-                raft.config().maxInflightBytes() - progress.inflights().bytes());
-        long high = Math.min(log.memory().firstIndex(), log.lastIndex() + 1);
-        raft.update()
-                .addRange(new RangeWanted(
-                        progress.id(),
-                        progress.next(),
-                        high,
-                        Math.max(room, raft.config().maxMessageBytes())));
-    }
-
-    private void replicate(Progress progress, List<EntryBlock> available, int bytes) {
-        List<EntryBlock> blocks = sendableBlocks(progress, available);
-        if (!blocks.isEmpty()) {
-            raft.outbox().send(newReplicate(progress, progress.next(), blocks));
-            progress.onEntriesSent(blocks.get(blocks.size() - 1).lastIndex(), bytes);
-        }
-    }
-
-    private long sendLimit(Progress progress) {
-        return replicas.isWitness(progress.id()) ? WitnessFeed.limit(raft, this) : log.lastIndex();
-    }
-
-    private List<EntryBlock> sendableBlocks(Progress progress, List<EntryBlock> blocks) {
-        return replicas.isWitness(progress.id())
-                ? WitnessFeed.stripPayloads(blocks, sendLimit(progress), raft.groupUid())
-                : blocks;
-    }
-
-    private Replicate newReplicate(Progress progress, long next, List<EntryBlock> blocks) {
-        long last = blocks.isEmpty() ? next - 1 : blocks.get(blocks.size() - 1).lastIndex();
-        progress.sentCommit(Math.min(log.commit(), last));
-        return new Replicate(
-                raft.groupId(),
-                raft.groupUid(),
-                raft.selfId(),
-                progress.id(),
-                raft.term(),
-                next - 1,
-                log.termAt(next - 1),
-                log.commit(),
-                blocks);
+        appends.clearCache();
     }
 
     private void sendHeartbeat(Progress progress, long readSequence) {
@@ -585,16 +447,5 @@ final class Replication {
     /** The commit index for a heartbeat, capped at the member's match index. */
     private long commitFor(Progress progress) {
         return Math.min(progress.match(), log.commit());
-    }
-
-    private void cacheBlocksFrom(long next) {
-        if (cut.isEmpty() || cutFrom != next) {
-            cut = log.memory().blocksFrom(next, raft.config().maxMessageBytes());
-            cutFrom = next;
-            cutBytes = 0;
-            for (int i = 0; i < cut.size(); i++) {
-                cutBytes += cut.get(i).uncompressedLength();
-            }
-        }
     }
 }

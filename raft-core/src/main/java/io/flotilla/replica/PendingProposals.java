@@ -28,6 +28,23 @@ final class PendingProposals {
     /** When a proposal that is appended now is expected to finish, as of the last deadline check. */
     private long doneAtNs;
 
+    /** Whether the waiting proposals are held back only to form a larger block. */
+    private boolean lingering;
+
+    boolean isLingering() {
+        return lingering;
+    }
+
+    void setLingering(boolean value) {
+        lingering = value;
+    }
+
+    /** How long the newest appended batch has waited; 0 if there is none. */
+    long newestAgeNs(long protocolNowNs) {
+        ProposalBatch newest = appended.peekLast();
+        return newest == null ? 0 : protocolNowNs - newest.appendedNs();
+    }
+
     ArrayDeque<Proposal> waiting() {
         return waiting;
     }

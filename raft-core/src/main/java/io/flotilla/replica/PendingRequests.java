@@ -49,6 +49,8 @@ final class PendingRequests {
     private final IndexedReads indexedReads = new IndexedReads();
     /** Whether some waiting proposal may belong to a session. */
     private boolean mayHaveSessionEntries;
+
+    private boolean hasMoreToAppend;
     /**
      * The term that all waiting {@link FencedProposal}s expect; 0 if there are none, and -1 if their terms may differ.
      */
@@ -96,6 +98,9 @@ final class PendingRequests {
 
     /** When a check is due for other reasons than a deadline; {@code Long.MAX_VALUE} for never. */
     long nextPollNs(long nowNs, long protocolNowNs) {
+        if (proposals.isLingering() && !proposals.waiting().isEmpty()) {
+            return nowNs + 1; // the next tick of the timer wheel
+        }
         if (!changes.isEmpty() || transfer != null) {
             return nowNs + POLL_NS;
         }
@@ -247,6 +252,16 @@ final class PendingRequests {
         return any;
     }
 
+    /** Continues {@link #submit} once its entries have been sent. Returns false if there was nothing to continue. */
+    boolean appendMore(long nowNs) {
+        if (!hasMoreToAppend) {
+            return false;
+        }
+        hasMoreToAppend = false;
+        appendOrForwardProposals(nowNs);
+        return true;
+    }
+
     private void appendOrForwardProposals(long nowNs) {
         if (fencedTerm != 0 && !leadsIn(fencedTerm)) {
             failFencedProposals();
@@ -258,7 +273,7 @@ final class PendingRequests {
             }
             GroupClock clock = replica.clock();
             if (clock == null || !clock.isStarting()) {
-                batcher.append(raft, proposals, replica.groupUid(), clock, nowNs, services.metrics());
+                hasMoreToAppend = batcher.append(raft, proposals, replica.groupUid(), clock, nowNs, services.metrics());
             }
             return;
         }

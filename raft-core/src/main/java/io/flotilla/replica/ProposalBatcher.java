@@ -19,27 +19,45 @@ import org.jspecify.annotations.Nullable;
  * turn.
  */
 public final class ProposalBatcher {
-    /**
-     * With this many uncommitted blocks, new proposals wait and form a larger block. That halves the number of frames
-     * at the same throughput.
-     */
-    private static final int MAX_UNCOMMITTED_BLOCKS = 3;
+    /** Up to this many uncommitted blocks, proposals are appended at once. Later ones are collected into larger blocks. */
+    private static final int EAGER_BLOCKS = 3;
+
+    /** Proposals are collected for the commit latency divided by this, and for at least {@link #MIN_LINGER_NS}. */
+    private static final int LINGER_DIVISOR = 16;
+
+    private static final long MIN_LINGER_NS = 2_000_000;
 
     private final ArrayList<byte[]> payloads = new ArrayList<>();
     private final ArrayList<Proposal> batched = new ArrayList<>();
 
-    /** Appends as many waiting proposals as the leader accepts now. */
-    void append(
+    /**
+     * Appends about one block of waiting proposals, if the leader accepts them now. Proposals that no quorum could be sent
+     * stay out of the log, so they can still fail without an effect.
+     *
+     * @return whether the caller should send the entries, and call again
+     */
+    boolean append(
             RaftNode raft,
             PendingProposals pending,
             long groupUid,
             @Nullable GroupClock clock,
             long nowNs,
             Measurements metrics) {
+        pending.setLingering(false);
+        if (raft.uncommittedBlocks() >= EAGER_BLOCKS) {
+            long sinceAppendNs = pending.newestAgeNs(nowNs);
+            // Appends at the same instant are parts of one round.
+            pending.setLingering(sinceAppendNs > 0
+                    && sinceAppendNs < Math.max(MIN_LINGER_NS, pending.oldestAgeNs(nowNs) / LINGER_DIVISOR));
+            if (pending.isLingering() || !raft.hasPipelineCapacity()) {
+                return false;
+            }
+        }
+        long bytes = 0;
         GroupClock running = clock != null && clock.isRunning() ? clock : null;
         int overhead = EntryBlock.ENTRY_HEADER_LENGTH + (running == null ? 0 : Long.BYTES);
         ArrayDeque<Proposal> waiting = pending.waiting();
-        while (pending.isWorthAppending() && raft.canPropose() && raft.uncommittedBlocks() < MAX_UNCOMMITTED_BLOCKS) {
+        while (pending.isWorthAppending() && raft.canPropose() && bytes < Limits.MAX_BLOCK_BYTES / 2) {
             ProposalBatch batch = batchBlock(raft, waiting, overhead, nowNs);
             byte kind = batch.proposal(0).kind();
             EntryBlock block = running != null
@@ -55,8 +73,10 @@ public final class ProposalBatcher {
                     HostMetrics.Sample.QUEUE_NS,
                     batch.measuredNs() - batch.proposal(0).submittedNs());
             metrics.record(HostMetrics.Sample.APPEND_ENTRIES, batch.count());
+            bytes += block.uncompressedLength();
             raft.step(new LocalInput.Propose(block), nowNs);
         }
+        return bytes > 0 && !waiting.isEmpty();
     }
 
     private ProposalBatch batchBlock(RaftNode raft, ArrayDeque<Proposal> waiting, int entryOverhead, long nowNs) {

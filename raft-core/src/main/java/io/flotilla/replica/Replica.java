@@ -72,6 +72,7 @@ public final class Replica extends Scheduled {
         this.raft = raft;
         this.services = services;
         this.hosts = MemberHosts.of(raft.membership());
+        raft.limitSending(new MemberCredit(this, services));
         this.batcher = batcher;
         this.lastReadId = firstReadId;
         this.feed = new ApplyFeed(this, raft, handle.machine(), services);
@@ -293,6 +294,9 @@ public final class Replica extends Scheduled {
             drainUpdates();
         }
         if (failure == null && requests().submit(nowNs)) {
+            drainUpdates();
+        }
+        while (failure == null && requests().appendMore(nowNs)) {
             drainUpdates();
         }
         publish();

@@ -27,6 +27,15 @@ public interface ReplicaServices {
     /** Queues a message for the host that holds {@code message.to()}. */
     void send(String hostId, Message message);
 
+    /** See {@link io.flotilla.raft.SendCredit#tryAcquire}. */
+    boolean tryAcquireCredit(Replica leader, long member, int bytes, boolean lags);
+
+    /** The size at which a message to that host should end. */
+    int frameBytes(String hostId);
+
+    /** Counts the bytes of entries that are sent to a host a second time. */
+    void onResent(String hostId, int bytes);
+
     /** Adds a write to this iteration's batch. */
     void save(LogWrite write);
 

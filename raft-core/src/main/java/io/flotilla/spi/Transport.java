@@ -49,6 +49,14 @@ public interface Transport extends AutoCloseable {
      */
     boolean send(String hostId, FrameParts frame);
 
+    /**
+     * Returns how many bytes the send queue for a host can hold at present, including those in it. The engine keeps less
+     * than that in flight. The default is {@code Long.MAX_VALUE}. Thread safe; does not block.
+     */
+    default long sendQueueBytes(String hostId) {
+        return Long.MAX_VALUE;
+    }
+
     /** Sends the frames queued since the last flush. Without a flush, they may never be sent. Thread safe. */
     void flush();
 

@@ -2,6 +2,7 @@ package io.flotilla.engine;
 
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.SnapshotLimits;
+import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.identity.AddressBook;
 import io.flotilla.engine.identity.DestroyedGroups;
 import io.flotilla.engine.identity.PeerIncarnations;
@@ -53,6 +54,7 @@ final class StillWorker {
                 clock,
                 random,
                 transport,
+                new PeerLinks(transport, clock, 1 << 20, 1),
                 writer,
                 new LogReader(new InMemoryDisk().factory().open(Path.of("in-memory")), clock),
                 pool,
@@ -60,7 +62,7 @@ final class StillWorker {
                 new SnapshotThreads(1, clock),
                 new HashThreads(clock),
                 new SnapshotDisk().open(),
-                new SnapshotTransfers(SnapshotLimits.DEFAULT, new SnapshotDisk().open(), clock),
+                new SnapshotTransfers(SnapshotLimits.DEFAULT, 1 << 20, new SnapshotDisk().open(), clock),
                 new Completions(Runnable::run),
                 new StoreStall(1),
                 new ProposalLimit(1 << 20, new MemoryBudget(1 << 20)),

@@ -67,8 +67,8 @@ class BusyGroupsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void overloadIsRefusedAndEndsWithoutElections(boolean forwarded) {
-        ManyGroups groups = new ManyGroups(600, limits(256, 3, 1 << 20));
-        groups.stage.setDelays(10); // so each leader serves about 150 of its 200 groups a second
+        ManyGroups groups = new ManyGroups(810, limits(256, 3, 1 << 20));
+        groups.stage.setDelays(10); // so each leader serves about 150 of its 270 groups a second
         long campaigns = groups.counter("campaigns");
         List<Throwable> failures = new ArrayList<>();
         List<Long> latencies = new ArrayList<>();

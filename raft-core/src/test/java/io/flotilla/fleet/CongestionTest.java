@@ -84,12 +84,12 @@ class CongestionTest {
     /** A write takes 200 ms, so no group finishes for much longer than the least time after which slots expire. */
     @Test
     void slowGroupsKeepTheirAdmissionSlots() {
-        int slots = 50;
-        ManyGroups groups = new ManyGroups(200, limits(PRODUCTION.pacedRounds(), slots));
+        int slots = 50; // a round trip of 200 ms multiplies the configured slots by 10
+        ManyGroups groups = new ManyGroups(200, limits(PRODUCTION.pacedRounds(), slots / 10));
         NodeHost leader = leadAll(groups);
         groups.stage.setDelays(100);
         groups.ids().forEach(group -> groups.keepWriting(leader, group));
-        groups.stage.runFor(3_000);
+        groups.stage.runFor(6_000);
         long before = groups.writes();
 
         groups.stage.runFor(4_000);

@@ -182,7 +182,9 @@ class HostMemoryTest {
         }
         stage.runFor(15_000);
 
-        assertThat(stage.host("h1").info().underWay().get("log_bytes")).isGreaterThan(30L * MIB);
+        assertThat(stage.host("h1").info().underWay().get("log_bytes"))
+                .as("uncommitted entries count against the limit, and are evicted above half of it")
+                .isBetween(8L * MIB, 16L * MIB);
         for (int group = 2; group <= 5; group++) {
             assertThat(timeOfWrites(stage, group)).isLessThan(beforeMs + 100);
         }

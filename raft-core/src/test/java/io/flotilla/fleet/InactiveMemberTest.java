@@ -54,6 +54,7 @@ class InactiveMemberTest {
         fleet.restart(3);
 
         fleet.until(() -> fleet.host(1).status().contains("store"));
+        fleet.stage.runFor(2_000); // until h1 has noticed that the old connection is gone
         assertThat(requireNonNull(fleet.host(1).info().connections().get("h3")).connected())
                 .isFalse();
     }

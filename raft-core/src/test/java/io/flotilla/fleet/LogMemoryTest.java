@@ -77,7 +77,7 @@ class LogMemoryTest {
         groups.stage.heal();
         awaitCatchUp();
 
-        assertThat(mostBytes).isBetween(LIMIT_BYTES / 4, LIMIT_BYTES + SLACK_BYTES);
+        assertThat(mostBytes).isBetween((long) COMMAND.length, LIMIT_BYTES + SLACK_BYTES);
     }
 
     @Test

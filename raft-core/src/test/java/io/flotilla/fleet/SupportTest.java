@@ -185,6 +185,8 @@ class SupportTest {
     void groupWithAnOlderHostSleepsAndFailsOver(int older) {
         fleet.stage.setOlderLiveness("h" + older, true);
         fleet.restart(older);
+        fleet.count(2); // a write could be forwarded to the process that has just crashed
+
         fleet.write(2);
         fleet.await(fleet.host(2).transferLeadership(1, 1, TIMEOUT));
         LeaderInfo leader = fleet.host(1).leader(1);

@@ -86,11 +86,11 @@ class PendingWorkGaugesTest {
         long leader = sim.leaderOf(1, 1);
         HOSTS.forEach(host -> sim.cluster.hangStore(host, true));
         List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
-        for (int i = 0; i < 6; i++) {
-            all.add(sim.host(leader).propose(1, new byte[36], Duration.ofMillis(300)));
+        for (int i = 0; i < 12; i++) { // more than one window
+            all.add(sim.host(leader).propose(1, new byte[1_000_000], Duration.ofMillis(300)));
             sim.cluster.runFor(5);
         }
-        assertThat(sim.failure(all.get(5)))
+        assertThat(sim.failure(all.get(11)))
                 .isInstanceOfSatisfying(
                         FlotillaException.DeadlineExceeded.class,
                         late -> assertThat(late.outcome()).isEqualTo(Outcome.NOT_APPLIED));

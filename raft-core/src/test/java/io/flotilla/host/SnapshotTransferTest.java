@@ -72,7 +72,7 @@ class SnapshotTransferTest {
         busy.started().forget();
         String leader = "h" + busy.leaveThirdBehind();
         SnapshotDisk third = busy.stage.snapshots("h3");
-        busy.stage.setDelay(leader, "h3", 300);
+        busy.stage.world().network().setBandwidth(3, 4_000);
         busy.thirdReturns();
         busy.await(() -> third.unfinished() == 1);
         busy.fourthJoins();

@@ -59,12 +59,11 @@ final class Deployment implements AutoCloseable {
     private long peakLogBytes;
 
     Deployment(Shape shape, int groups) {
-        this(
-                shape,
-                groups,
-                EngineConfig.DEFAULT,
-                InternalLimits.PRODUCTION,
-                () -> new HostCounter(StateMachineKind.IN_MEMORY, 0));
+        this(shape, groups, EngineConfig.DEFAULT);
+    }
+
+    Deployment(Shape shape, int groups, EngineConfig engine) {
+        this(shape, groups, engine, InternalLimits.PRODUCTION, () -> new HostCounter(StateMachineKind.IN_MEMORY, 0));
     }
 
     Deployment(Shape shape, int groups, EngineConfig engine, InternalLimits limits, Supplier<HostCounter> counters) {

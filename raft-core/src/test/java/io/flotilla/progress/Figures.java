@@ -1,5 +1,7 @@
 package io.flotilla.progress;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.util.Locale;
 
 /**
@@ -29,6 +31,13 @@ record Figures(
 
     double bytesRatio() {
         return (double) sentBytes / neededBytes;
+    }
+
+    void assertWithin(double maxTimeRatio, double maxBytesRatio, long maxElections) {
+        assertThat(finished).as("finished: %s", this).isTrue();
+        assertThat(timeRatio()).as("time: %s", this).isLessThanOrEqualTo(maxTimeRatio);
+        assertThat(bytesRatio()).as("bytes: %s", this).isLessThanOrEqualTo(maxBytesRatio);
+        assertThat(elections).as("elections: %s", this).isLessThanOrEqualTo(maxElections);
     }
 
     @Override

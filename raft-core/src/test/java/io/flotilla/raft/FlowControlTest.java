@@ -48,7 +48,7 @@ class FlowControlTest {
             leader.takeSent();
             leader.step(new LocalInput.HeartbeatDue());
         }
-        assertSends(leader, 1L);
+        assertSends(leader, 2L);
     }
 
     @Test
@@ -65,7 +65,7 @@ class FlowControlTest {
         round(leader);
         assertSends(leader);
         round(leader);
-        assertSends(leader, 1L);
+        assertSends(leader, 2L);
     }
 
     @Test
@@ -183,5 +183,38 @@ class FlowControlTest {
         leader.step(Solo.ack(3, 1, 5));
         leader.apply(5);
         return leader;
+    }
+
+    @Test
+    void entriesThatHaveArrivedAreNotResentWhenARejectionOvertakesTheirAcknowledgements() {
+        ProtocolNode leader = Solo.leader(3, 1);
+        leader.step(Solo.ack(2, 1, 1));
+        for (int i = 0; i < 4; i++) {
+            Solo.propose(leader);
+        }
+        leader.takeSent();
+
+        leader.step(Solo.reject(2, 1, 5, 3, 1));
+        leader.step(Solo.ack(2, 1, 2));
+
+        assertSends(leader, 3L);
+    }
+
+    @Test
+    void aMemberWithoutCreditIsSentNothingUntilItsTurn() {
+        ProtocolNode leader = Solo.leader(3, 1);
+        leader.step(Solo.ack(2, 1, 1));
+        leader.takeSent();
+        leader.raft().limitSending((member, bytes, lags) -> false);
+        Solo.propose(leader);
+        leader.raft().limitSending(SendCredit.UNLIMITED);
+        for (int i = 0; i < 4; i++) {
+            round(leader);
+        }
+        assertSends(leader);
+
+        leader.step(new LocalInput.CreditAvailable(2));
+
+        assertSends(leader, 1L);
     }
 }

@@ -328,7 +328,7 @@ class LogReplicationTest {
     }
 
     @Test
-    void lostMessagesAreSentAgainAfterTwoRoundsWithoutProgress() {
+    void entriesWithoutProgressAreResentOnlyAfterARejection() {
         ProtocolNode leader = Solo.leader(3, 1);
         leader.step(Solo.ack(2, 1, 1));
         leader.step(new LocalInput.HeartbeatDue());
@@ -340,6 +340,10 @@ class LogReplicationTest {
             leader.step(Solo.answer(2, 1, 0));
         }
         leader.step(new LocalInput.HeartbeatDue());
+        assertThat(Solo.sentTo(2, leader, Replicate.class))
+                .singleElement()
+                .matches(probe -> probe.previousIndex() == 2 && probe.blocks().isEmpty());
+        leader.step(Solo.reject(2, 1, 2, 1, 1));
         assertThat(Solo.sentTo(2, leader, Replicate.class))
                 .singleElement()
                 .extracting(Replicate::previousIndex)

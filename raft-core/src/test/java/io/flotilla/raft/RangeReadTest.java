@@ -80,6 +80,7 @@ class RangeReadTest {
     @Test
     void whatIsCompactedIsNotAskedForAtAll() {
         ProtocolNode leader = Solo.leader(3, 2, 1, 1, 1);
+        leader.step(Solo.reject(2, 2, 3, 0, 0));
         commitAll(leader);
         leader.step(new LocalInput.Compact(2));
         leader.step(Solo.ack(2, 2, 0));

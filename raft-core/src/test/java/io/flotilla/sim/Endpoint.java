@@ -182,6 +182,11 @@ final class Endpoint implements Transport {
         return true;
     }
 
+    @Override
+    public long sendQueueBytes(String hostId) {
+        return world.shape().get(Setting.SEND_QUEUE_KB) << 10;
+    }
+
     private boolean holdsData(Lane lane) {
         return network.between(host.index(), lane.target).holdsData(world.nowNs());
     }
@@ -239,7 +244,7 @@ final class Endpoint implements Transport {
         }
         boolean single = !world.shape().is(Setting.TCP);
         boolean raft = isRaft(bytes);
-        if (single && (raft || world.isScripted()) && link.losesNow(now, numbers)) {
+        if (single && (raft || isFlowControl(bytes) || world.isScripted()) && link.losesNow(now, numbers)) {
             return;
         }
         boolean torn = link.takeCut();
@@ -268,6 +273,11 @@ final class Endpoint implements Transport {
         lane.inFlight++;
         lane.queue.onTransmitted(bytes.length);
         world.at(arrivalNs, new Delivery(lane, lane.connection, bytes));
+    }
+
+    private static boolean isFlowControl(byte[] bytes) {
+        int type = bytes[FrameCodec.TYPE_OFFSET];
+        return type == FrameType.RECEIPT_REQUEST.code() || type == FrameType.RECEIPT.code();
     }
 
     private static boolean isRaft(byte[] bytes) {
@@ -468,7 +478,7 @@ final class Endpoint implements Transport {
         /** With TCP semantics, frames wait until the connection times out. Otherwise Raft messages are lost. */
         private void whileCut(Link link, long now) {
             if (!world.shape().is(Setting.TCP)) {
-                if (bytes.length <= FrameCodec.TYPE_OFFSET || !isRaft(bytes)) {
+                if (bytes.length <= FrameCodec.TYPE_OFFSET || !(isRaft(bytes) || isFlowControl(bytes))) {
                     lose(lane.target, "cut"); // other frames are lost only with their connection
                 } else {
                     leaveWire();

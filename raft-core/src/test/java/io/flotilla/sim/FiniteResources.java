@@ -18,17 +18,14 @@ public final class FiniteResources {
         long flushUs = numbers.pick(200, 2_000, 10_000, 50_000);
         long electionMs = Math.max(
                 shape.get(Setting.ELECTION_MS), VOTES_PER_ELECTION_TIMEOUT * (roundTripUs + 4 * flushUs) / 1000);
-        // The largest command must reach all members well within an election timeout, because nothing overtakes a
-        // frame.
-        long leastKbit = shape.get(Setting.PAYLOAD_BYTES) * Byte.SIZE * shape.get(Setting.HOSTS) * 4 / electionMs;
-        return shape.with(Setting.ROUND_TRIP_US, roundTripUs)
+        Shape drawn = shape.with(Setting.ROUND_TRIP_US, roundTripUs)
                 .with(Setting.FLUSH_US, flushUs)
                 .with(Setting.ELECTION_MS, electionMs)
                 .with(
                         Setting.HEARTBEAT_MS,
                         Math.max(shape.get(Setting.HEARTBEAT_MS), electionMs / HEARTBEATS_PER_ELECTION_TIMEOUT))
                 .with(Setting.TIMEOUT_MS, Math.max(shape.get(Setting.TIMEOUT_MS), electionMs))
-                .with(Setting.LINK_KBIT, Math.max(leastKbit, numbers.pick(5_000, 20_000, 100_000, 1_000_000)))
+                .with(Setting.LINK_KBIT, numbers.pick(5_000, 20_000, 100_000, 1_000_000))
                 .with(Setting.SOCKET_KB, numbers.pick(256, 5 << 10))
                 .with(Setting.SEND_QUEUE_KB, numbers.pick(1 << 10, 64 << 10))
                 .with(Setting.DISK_KB_PER_S, numbers.pick(20_000, 125_000, 1_000_000))
@@ -36,5 +33,12 @@ public final class FiniteResources {
                 .with(Setting.SYNC_US, numbers.pick(0, 0, 100))
                 .with(Setting.SNAPSHOT_KB_PER_S, numbers.pick(0, 0, 10, 1_000))
                 .with(Setting.STEADY_LOAD, numbers.pick(0, 10, 50));
+        return drawn.with(Setting.PAYLOAD_BYTES, Math.min(shape.get(Setting.PAYLOAD_BYTES), maxCommandBytes(drawn)));
+    }
+
+    /** The largest command that reaches all hosts in a quarter of an election timeout. No heartbeat overtakes a frame. */
+    public static long maxCommandBytes(Shape shape) {
+        long bytesPerTimeout = shape.get(Setting.LINK_KBIT) * shape.get(Setting.ELECTION_MS) / Byte.SIZE;
+        return shape.is(Setting.LINK_KBIT) ? bytesPerTimeout / 4 / shape.get(Setting.HOSTS) : Long.MAX_VALUE;
     }
 }

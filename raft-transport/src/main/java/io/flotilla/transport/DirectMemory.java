@@ -99,6 +99,11 @@ public final class DirectMemory {
             return false;
         }
 
+        /** The size to which this share can grow while the others stay as they are. */
+        long capacityBytes() {
+            return (limitBytes - heldBytes.get() + mine.get()) / 2;
+        }
+
         /** Returns reserved bytes to the budget. Call it after freeing the memory. */
         public void give(long bytes) {
             mine.addAndGet(-bytes);

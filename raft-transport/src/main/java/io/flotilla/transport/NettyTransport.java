@@ -231,6 +231,12 @@ public final class NettyTransport implements Transport {
     }
 
     @Override
+    public long sendQueueBytes(String hostId) {
+        OutboundLane lane = lanes.get(hostId);
+        return lane == null ? 0 : lane.sendQueueBytes();
+    }
+
+    @Override
     public void flush() {
         for (OutboundLane lane : laneArray) {
             lane.flush();

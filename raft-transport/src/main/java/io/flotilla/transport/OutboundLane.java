@@ -85,6 +85,10 @@ final class OutboundLane {
         return false;
     }
 
+    long sendQueueBytes() {
+        return outbox.capacityBytes();
+    }
+
     /** Sends the queued frames: immediately if called on the event loop, and otherwise asynchronously. */
     void flush() {
         if (!outbox.isPending()) {

@@ -60,6 +60,11 @@ final class Outbox {
         return true;
     }
 
+    /** The bytes of data frames that the queue can hold at present. */
+    long capacityBytes() {
+        return Math.min(maxBytes, memory.capacityBytes());
+    }
+
     /** Returns null if no memory is available, which counts as a full queue. */
     private @Nullable ByteBuf allocate(int bytes, boolean urgent) {
         if (!(urgent ? memory.takeUrgent(bytes) : memory.take(bytes))) {

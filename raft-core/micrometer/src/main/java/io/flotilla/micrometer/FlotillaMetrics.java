@@ -92,7 +92,8 @@ public final class FlotillaMetrics implements HostMetrics, AutoCloseable {
                     + (state == null ? " are closed" : " already monitor a host") + "; create a new FlotillaMetrics");
         }
         state = new HostInfoMeters(registry, tags, host::info);
-        meters.addAll(state.register());
+        state.register();
+        state.registerPeers(host.info());
     }
 
     @Override
@@ -117,6 +118,9 @@ public final class FlotillaMetrics implements HostMetrics, AutoCloseable {
     public synchronized void close() {
         meters.forEach(registry::remove);
         meters.clear();
+        if (state != null) {
+            state.close();
+        }
         state = null;
     }
 

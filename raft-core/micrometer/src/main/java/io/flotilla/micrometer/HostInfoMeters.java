@@ -2,17 +2,22 @@ package io.flotilla.micrometer;
 
 import io.flotilla.GroupInfo;
 import io.flotilla.HostInfo;
+import io.flotilla.PeerInfo;
 import io.flotilla.ReplicaRole;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.TimeGauge;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -43,6 +48,8 @@ final class HostInfoMeters {
     private final Tags tags;
     private final Supplier<HostInfo> source;
     private final List<Meter> meters = new ArrayList<>();
+    private final Set<String> peers = new TreeSet<>();
+    private boolean closed;
     private @Nullable HostInfo cached;
     private long cachedAtNs;
 
@@ -52,8 +59,8 @@ final class HostInfoMeters {
         this.source = source;
     }
 
-    /** Registers the meters and returns them. Call once. */
-    List<Meter> register() {
+    /** Registers the meters. Call once. */
+    synchronized void register() {
         counter("flotilla.elections", "Pre-votes and elections started locally", total("campaigns"));
         counter("flotilla.leader.changes", "Changes of leader, role or term", total("leader_changes"));
         counter("flotilla.read.rounds", "ReadIndex quorum confirmations", total("read_rounds"));
@@ -98,7 +105,57 @@ final class HostInfoMeters {
         registerLagGauge("commit", group -> group.lastIndex() - group.commitIndex());
         registerLagGauge("apply", group -> group.commitIndex() - group.appliedIndex());
         registerLagGauge("replication", HostInfoMeters::replicationLag);
-        return meters;
+    }
+
+    /** Registers the meters of the peers that have none yet. */
+    synchronized void registerPeers(HostInfo info) {
+        for (String peer : info.connections().keySet()) {
+            if (!closed && peers.add(peer)) {
+                registerPeer(peer);
+            }
+        }
+    }
+
+    private void registerPeer(String peer) {
+        meters.add(TimeGauge.builder(
+                        "flotilla.peer.round.trip",
+                        this,
+                        TimeUnit.NANOSECONDS,
+                        reader(ofPeer(peer, PeerInfo::roundTripNs)))
+                .description("Shortest recent round trip")
+                .tags(tags.and("peer", peer))
+                .register(registry));
+        gauge(
+                "flotilla.peer.inflight.bytes",
+                "Data without a receipt",
+                ofPeer(peer, PeerInfo::inFlightBytes),
+                "peer",
+                peer);
+        gauge(
+                "flotilla.peer.waiting.groups",
+                "Groups and requests that wait for the link",
+                ofPeer(peer, PeerInfo::waitingGroups),
+                "peer",
+                peer);
+        counter(
+                "flotilla.peer.resent.bytes",
+                "Entries sent a second time",
+                ofPeer(peer, PeerInfo::resentBytes),
+                "peer",
+                peer);
+    }
+
+    private static ToLongFunction<HostInfo> ofPeer(String peer, ToLongFunction<PeerInfo> value) {
+        return info -> {
+            PeerInfo link = info.peers().get(peer);
+            return link == null ? 0 : value.applyAsLong(link);
+        };
+    }
+
+    /** Removes the meters from the registry. */
+    synchronized void close() {
+        closed = true;
+        meters.forEach(registry::remove);
     }
 
     /**
@@ -134,10 +191,10 @@ final class HostInfoMeters {
         gauge("flotilla.lag.entries", "Largest lag of any local group", largest, "stage", stage);
     }
 
-    private void counter(String name, String description, ToLongFunction<HostInfo> value) {
+    private void counter(String name, String description, ToLongFunction<HostInfo> value, String... labels) {
         meters.add(FunctionCounter.builder(name, this, reader(value))
                 .description(description)
-                .tags(tags)
+                .tags(tags.and(labels))
                 .register(registry));
     }
 
@@ -155,6 +212,7 @@ final class HostInfoMeters {
     private synchronized HostInfo info() {
         if (cached == null || nowNs() - cachedAtNs >= CACHE_NS) {
             cached = source.get();
+            registerPeers(cached);
             cachedAtNs = nowNs(); // timed after the call, so a slow call is not repeated for the next meter
         }
         return cached;

@@ -7,6 +7,7 @@ import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostRequest.Sleep;
 import io.flotilla.config.EngineConfig;
+import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.hibernation.HostPulses.Lapse;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.runtime.InternalLimits;
@@ -41,6 +42,7 @@ public final class Hibernation implements SleepPolicy {
     private final ActiveReplicas groups;
     private final Timers timers;
     private final PeerIncarnations peers;
+    private final PeerLinks links;
     private final HostPulses pulses;
     private final SupportAgreements agreements;
     private final LossDetector losses;
@@ -65,6 +67,7 @@ public final class Hibernation implements SleepPolicy {
         this.groups = groups;
         this.timers = timers;
         this.peers = peers;
+        this.links = outbound.links();
         this.pulses = new HostPulses(worker, seed, outbound);
         this.agreements = new SupportAgreements(
                 config.hibernation() && limits.support(), groups, timers, outbound, peers, pulses);
@@ -401,6 +404,7 @@ public final class Hibernation implements SleepPolicy {
 
     @Override
     public void onStarted(Replica replica) {
+        links.onReplicaStarted(replica.electionTimeoutNs());
         pulses.limitTimeout(replica.handle().config().electionTimeoutMs());
     }
 

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * interval, for all groups together. The echo passes through the same queues as entries, and its reply waits for the
  * log store as acknowledgements do. So a message that is unanswered when a later echo has returned was lost. If no echo
  * returns for an election timeout, the host counts as unresponsive. In both cases the leader ends the support agreement
- * and falls back to heartbeats.
+ * and falls back to heartbeats. It resends entries only if the member then rejects an empty append.
  *
  * <p>That timeout grows with the measured round-trip time, because replies that wait in a long queue arrive in bursts.
  */
@@ -184,7 +184,7 @@ public final class LossDetector {
         if (isUnanswered(suspect)) {
             long nowNs = timers.protocolNowNs();
             leader.raft().support().setLiveness(suspect.member, Support.Liveness.SILENT, nowNs, nowNs);
-            groups.input(leader, new LocalInput.Unreachable(suspect.member));
+            groups.input(leader, new LocalInput.ResponseOverdue(suspect.member));
         } else if (leader.isActive()) {
             groups.reschedule(leader);
         }

@@ -57,7 +57,7 @@ public final class LogWriter implements EngineAgent {
     private final Consumer<WorkerEvent> allWorkers;
     private final Companion companion;
     private final Measurements metrics;
-    /** Bounded, because each step worker has a fixed number of batches in flight. */
+    /** Bounded by the limits on the memory of proposals and log entries. */
     private final ManyToOneConcurrentLinkedQueue<Entry> inbox = new ManyToOneConcurrentLinkedQueue<>();
 
     private final List<Entry> taken = new ArrayList<>();

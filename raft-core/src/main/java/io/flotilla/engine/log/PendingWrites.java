@@ -9,6 +9,8 @@ import java.util.ArrayList;
 
 /** A step worker's write batches: the one being filled and those in flight. Owned by the step worker. */
 public final class PendingWrites {
+    private static final int MAX_SPARE = 4;
+
     private final WritesInFlight inFlight = new WritesInFlight();
     private final ArrayList<WriteTask> spare = new ArrayList<>();
     private WriteTask next = new WriteTask();
@@ -45,11 +47,11 @@ public final class PendingWrites {
     }
 
     /**
-     * Submits the batch at the end of an iteration, and returns whether it did. If too many batches are in flight, the
-     * current batch keeps growing.
+     * Submits the batch at the end of an iteration, and returns whether it did. It never waits, so that the next commit
+     * includes it. The limits on proposals and on log memory bound the bytes in flight.
      */
     public boolean submit(LogWriter writer, Inbox owner, long nowNs) {
-        if (next.isEmpty() || !inFlight.hasCapacity()) {
+        if (next.isEmpty()) {
             return false;
         }
         latest = next;
@@ -70,7 +72,9 @@ public final class PendingWrites {
             task.whenDurable.get(i).run();
         }
         task.clear();
-        spare.add(task);
+        if (spare.size() < MAX_SPARE) {
+            spare.add(task);
+        }
     }
 
     public int inFlight() {

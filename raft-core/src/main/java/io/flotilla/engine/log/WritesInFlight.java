@@ -4,16 +4,10 @@ package io.flotilla.engine.log;
  * Tracks a step worker's in-flight write batches and how long the store has stalled on them. Owned by the step worker.
  */
 final class WritesInFlight {
-    /** One batch is written while the next waits. More would only queue. */
-    private static final int MAX = 2;
 
     private int count;
     /** When the store last finished a batch, or received one while it was idle. */
     private long progressNs;
-
-    boolean hasCapacity() {
-        return count < MAX;
-    }
 
     int count() {
         return count;

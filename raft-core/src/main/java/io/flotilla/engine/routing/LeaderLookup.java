@@ -100,10 +100,17 @@ final class LeaderLookup {
             return Result.PENDING;
         }
         Leader cached = cache.get(groupId);
-        if (cached != null && !peers.incarnations().loads().isDraining(cached.hostId, timers.nowNs())) {
+        if (cached != null
+                && !isSilent(cached.hostId)
+                && !peers.incarnations().loads().isDraining(cached.hostId, timers.nowNs())) {
             return Result.FOUND;
         }
         return start(groupId);
+    }
+
+    /** Whether a host has sent nothing for an election timeout. If it is only idle, it answers the next lookup. */
+    boolean isSilent(String hostId) {
+        return outbound.links().isSilent(hostId, outbound.links().electionTimeoutNs(), timers.nowNs());
     }
 
     Result start(long groupId) {
@@ -201,7 +208,7 @@ final class LeaderLookup {
     private boolean acceptsRequests(String leaderHost) {
         return !leaderHost.isEmpty()
                 && !peers.incarnations().isOwn(leaderHost)
-                && (peers.incarnations().acceptsRequests(leaderHost)
+                && ((peers.incarnations().acceptsRequests(leaderHost) && !isSilent(leaderHost))
                         || !isConnected(peers.transport().connections().get(leaderHost)));
     }
 

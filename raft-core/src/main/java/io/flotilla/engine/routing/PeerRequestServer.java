@@ -50,6 +50,7 @@ public final class PeerRequestServer {
     private final Timers timers;
     private final Inbox inbox;
     private final Outbound outbound;
+    private final ResponseQueue responses;
     private final CallbackExecutor userCode;
     /** The number of proposals and group calls that have no response yet. */
     private final AtomicInteger serving = new AtomicInteger();
@@ -70,6 +71,7 @@ public final class PeerRequestServer {
         this.timers = timers;
         this.inbox = inbox;
         this.outbound = outbound;
+        this.responses = new ResponseQueue(outbound, host.maxWaitingResponseBytes());
         this.userCode = userCode;
     }
 
@@ -224,7 +226,7 @@ public final class PeerRequestServer {
         var unused = local.whenComplete((result, cause) -> {
             serving.addAndGet(-counted);
             if (cause == null) {
-                respond(fromHost, toResponse.apply(result));
+                respond(fromHost, request, toResponse.apply(result));
             } else {
                 refuse(request, fromHost, cause);
             }
@@ -232,15 +234,15 @@ public final class PeerRequestServer {
     }
 
     public void refuse(HostRequest request, String fromHost, Throwable cause) {
-        respond(fromHost, ForwardedFailure.toResponse(request.requestId(), cause));
+        respond(fromHost, request, ForwardedFailure.toResponse(request.requestId(), cause));
     }
 
     /** Sends a response in the worker's current iteration, or else in the next. May be called on any thread. */
-    private void respond(String toHost, HostResponse response) {
+    private void respond(String toHost, HostRequest request, HostResponse response) {
         if (outbound.isInIteration() && !host.peers().incarnations().isOwn(toHost)) {
-            outbound.send(toHost, response);
+            responses.send(toHost, request, response);
         } else {
-            inbox.post(new WorkerEvent.Response(toHost, response));
+            inbox.post(new WorkerEvent.Response(toHost, request, response));
         }
     }
 
@@ -249,7 +251,7 @@ public final class PeerRequestServer {
         if (host.peers().incarnations().isOwn(answer.hostId())) {
             router.onResponse(answer.response(), answer.hostId());
         } else {
-            outbound.send(answer.hostId(), answer.response());
+            responses.send(answer.hostId(), answer.request(), answer.response());
         }
     }
 

@@ -4,6 +4,7 @@ import static io.flotilla.engine.routing.RequestTable.State.FORWARDED;
 import static io.flotilla.engine.routing.RequestTable.State.LOOKING_UP_LEADER;
 import static io.flotilla.engine.routing.RequestTable.State.PAUSED;
 import static io.flotilla.engine.routing.RequestTable.State.TRANSFER_QUEUED;
+import static io.flotilla.engine.routing.RequestTable.State.WAITING_FOR_CREDIT;
 import static io.flotilla.engine.routing.RequestTable.State.WAITING_FOR_LEADER;
 
 import io.flotilla.FlotillaException;
@@ -12,6 +13,10 @@ import io.flotilla.Routing;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
+import io.flotilla.codec.RequestCodec;
+import io.flotilla.engine.flow.PeerSender;
+import io.flotilla.engine.flow.Priority;
+import io.flotilla.engine.flow.Waiter;
 import io.flotilla.engine.routing.RequestTable.Entry;
 import io.flotilla.engine.routing.RequestTable.State;
 import io.flotilla.engine.runtime.CallbackExecutor;
@@ -67,7 +72,8 @@ import org.jspecify.annotations.Nullable;
  * commit.
  *
  * <p>A forwarded request is sent again only if the other host reports that it had no effect. A broken connection leaves
- * its outcome unknown.
+ * its outcome unknown. A request waits for the credit of its link before it is forwarded, and none is forwarded to a
+ * leader whose host has been silent for an election timeout.
  */
 public final class RequestRouter {
     /** The maximum number of requests per state, for states that are not bounded by memory permits. */
@@ -136,7 +142,7 @@ public final class RequestRouter {
     }
 
     public void reportGauges(Gauges gauges) {
-        gauges.add("forwarded_requests", table.count(FORWARDED));
+        gauges.add("forwarded_requests", table.count(FORWARDED) + table.count(WAITING_FOR_CREDIT));
         gauges.add(
                 "early_requests",
                 table.count(WAITING_FOR_LEADER) + table.count(LOOKING_UP_LEADER) + table.count(TRANSFER_QUEUED));
@@ -472,15 +478,60 @@ public final class RequestRouter {
             fail(request, RoutingErrors.olderRelease(toHost, request.groupId()));
             return;
         }
+        if (isLeaderSilent(request, toHost)) {
+            outbound.probe(toHost);
+            fail(request, RoutingErrors.silent(toHost, request.groupId()));
+            return;
+        }
         long requestId = nextRequestId;
         nextRequestId += 1 << WORKER_BITS;
-        table.add(FORWARDED, requestId, new Entry(request, toHost, null));
+        send(new Entry(request, toHost, null), requestId, groupUid);
+    }
+
+    private boolean isLeaderSilent(Request request, String leaderHost) {
+        if (request instanceof HostCallRequest || request instanceof ChunkRequest) {
+            return false;
+        }
+        Replica replica = groups.find(request.groupId());
+        return replica == null
+                ? lookup.isSilent(leaderHost)
+                : outbound.links().isSilent(leaderHost, replica.electionTimeoutNs(), timers.nowNs());
+    }
+
+    private void send(Entry entry, long requestId, long groupUid) {
+        Request request = entry.request();
         HostRequest message = Forwarding.message(request, requestId, groupUid, timers.nowNs());
         if (message instanceof HostRequest.CallHost
-                && host.peers().incarnations().isOwn(toHost)) {
-            inbox.post(new WorkerEvent.OwnCall(message, toHost));
+                && host.peers().incarnations().isOwn(entry.host())) {
+            table.add(FORWARDED, requestId, entry);
+            inbox.post(new WorkerEvent.OwnCall(message, entry.host()));
+            return;
+        }
+        PeerSender sender = outbound.sender(entry.host());
+        int bytes = RequestCodec.length(message);
+        if (!(request instanceof RoutedRequest) || sender.tryAcquire(Priority.FRESH, bytes)) {
+            table.add(FORWARDED, requestId, entry);
+            outbound.send(entry.host(), message);
         } else {
-            outbound.send(toHost, message);
+            table.add(WAITING_FOR_CREDIT, requestId, entry);
+            sender.await(
+                    Priority.FRESH,
+                    request.groupId(),
+                    bytes,
+                    Waiter.of(
+                            () -> table.first(WAITING_FOR_CREDIT, requestId) != null,
+                            () -> send(table.take(WAITING_FOR_CREDIT, requestId).get(0), requestId, groupUid)));
+        }
+    }
+
+    /** Finds another leader for the requests that wait for the credit of a host that has fallen silent. */
+    private void rerouteUnsent() {
+        if (table.count(WAITING_FOR_CREDIT) > 0 && outbound.waitsForSilentHost()) {
+            for (Entry entry : table.takeIf(WAITING_FOR_CREDIT, each -> isLeaderSilent(each.request(), each.host()))) {
+                fail(
+                        entry.request(),
+                        RoutingErrors.silent(entry.host(), entry.request().groupId()));
+            }
         }
     }
 
@@ -554,6 +605,7 @@ public final class RequestRouter {
             int limit = state == TRANSFER_QUEUED ? TRANSFER_TIMEOUTS_PER_POLL : Integer.MAX_VALUE;
             table.takeExpired(state, timers.nowNs(), limit).forEach(entry -> expire(state, entry.request()));
         }
+        rerouteUnsent();
         retryWaiting();
         pollLookups();
         startTransfers();
@@ -564,6 +616,8 @@ public final class RequestRouter {
             userCode.run(() -> pause.answer(null));
         } else if (state == FORWARDED) {
             fail(request, RoutingErrors.noResponse());
+        } else if (state == WAITING_FOR_CREDIT) {
+            fail(request, RoutingErrors.linkFull());
         } else if (state == TRANSFER_QUEUED) {
             userCode.fail(request, RoutingErrors.transferTimeout(request.groupId(), transfers.limit()));
         } else if (state == LOOKING_UP_LEADER && !lookup.groupExists(request.groupId())) {

@@ -21,6 +21,8 @@ final class RequestTable {
         WAITING_FOR_LEADER,
         /** There is no local replica, and the peers are being asked for the leader. The key is the group. */
         LOOKING_UP_LEADER,
+        /** To be forwarded once the link has credit. The key is the request id. */
+        WAITING_FOR_CREDIT,
         /** Sent to another host, whose response is outstanding. The key is the request id. */
         FORWARDED,
         /** A leadership transfer that waits for earlier ones. The key is its position in the queue. */
@@ -30,7 +32,7 @@ final class RequestTable {
     }
 
     /**
-     * @param host the host to which the request was forwarded; otherwise empty
+     * @param host the host to which the request is forwarded; otherwise empty
      * @param replica the local replica for which a routed request waits; otherwise null
      */
     record Entry(Request request, String host, @Nullable ReplicaHandle replica) {

@@ -18,4 +18,5 @@ public record RoutingContext(
         MemoryLimit remoteLimit,
         GroupEvents events,
         Measurements metrics,
-        int maxTransfers) {}
+        int maxTransfers,
+        long maxWaitingResponseBytes) {}

@@ -47,6 +47,19 @@ public final class RoutingErrors {
                         + ", or its send queue is full: nothing was sent");
     }
 
+    static FlotillaException silent(String hostId, long groupId) {
+        return new FlotillaException.LeadershipLost(
+                Outcome.NOT_APPLIED,
+                "host " + hostId + ", the last known leader of group " + groupId
+                        + ", has been silent for an election timeout: nothing was sent");
+    }
+
+    static FlotillaException linkFull() {
+        return new FlotillaException.DeadlineExceeded(
+                Outcome.NOT_APPLIED,
+                "the link to the other host was full until the deadline: nothing was sent; back off");
+    }
+
     static FlotillaException connectionLost(String hostId) {
         return new FlotillaException.LeadershipLost(
                 Outcome.UNKNOWN, "the connection to the leader's host " + hostId + " broke before it answered");

@@ -8,6 +8,8 @@ public final class MemoryShares {
     /** The minimum byte limit, however small the setting is. It fits a few commands of the largest size. */
     private static final long MIN_BYTES = 4L * Limits.MAX_FRAME_BYTES;
 
+    private static final long MAX_CHUNK_BYTES = 64 << 20;
+
     private MemoryShares() {}
 
     /** Byte limit for one step worker's in-memory log entries, excluding proposals. */
@@ -21,6 +23,16 @@ public final class MemoryShares {
      */
     public static long inboundFrames(EngineConfig config) {
         return Math.max(MIN_BYTES, config.maxBytesInMemory() / 4);
+    }
+
+    /** Byte limit for the snapshot chunks that the host has requested and not yet stored. */
+    public static long snapshotChunks(EngineConfig config) {
+        return Math.min(MAX_CHUNK_BYTES, Math.max(MIN_BYTES, config.maxBytesInMemory() / 2));
+    }
+
+    /** Byte limit for one step worker's responses that wait for credit. */
+    public static long waitingResponses(EngineConfig config) {
+        return Math.max(MIN_BYTES, config.maxBytesInMemory() / 2 / config.stepWorkers());
     }
 
     /** Byte limit for the cached results of all sessions on the host. */

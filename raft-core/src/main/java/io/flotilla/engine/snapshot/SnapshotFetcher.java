@@ -2,8 +2,10 @@ package io.flotilla.engine.snapshot;
 
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.ChunkWindow;
 import io.flotilla.engine.worker.Download;
 import io.flotilla.engine.worker.Inbox;
 import io.flotilla.engine.worker.Timers;
@@ -16,6 +18,8 @@ import io.flotilla.snapshot.IncomingSnapshot;
 import io.flotilla.snapshot.SnapshotHeader;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +29,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Fetches the snapshots that leaders offer to one step worker's replicas. Owned by the step worker.
  *
- * <p>Chunks are requested and stored one at a time. The complete, durable and verified file goes to
+ * <p>Chunks are requested ahead, and stored in order. The complete, durable and verified file goes to
  * {@link SnapshotInstaller}. If a chunk does not arrive, data is corrupt or the disk is full, the transfer pauses until
  * the next offer. An offer of the same file resumes the transfer; any other offer starts a new transfer.
  */
@@ -43,6 +47,7 @@ public final class SnapshotFetcher {
     private final Timers timers;
     private final ActiveReplicas groups;
     private final RequestRouter router;
+    private final PeerLinks links;
     private final SnapshotInstaller installs;
     private final TreeMap<Long, Download> byGroup = new TreeMap<>();
 
@@ -52,12 +57,14 @@ public final class SnapshotFetcher {
             Timers timers,
             ActiveReplicas groups,
             RequestRouter router,
+            PeerLinks links,
             SnapshotInstaller installs) {
         this.transfers = transfers;
         this.inbox = inbox;
         this.timers = timers;
         this.groups = groups;
         this.router = router;
+        this.links = links;
         this.installs = installs;
     }
 
@@ -67,7 +74,7 @@ public final class SnapshotFetcher {
      */
     public void begin(Replica replica, SnapshotOffer offer, String fromHost) {
         if (!replica.handle().isWitness()) {
-            begin(replica, offer, fromHost, this::requestNextChunk);
+            begin(replica, offer, fromHost, this::continueTransfer);
         }
     }
 
@@ -92,7 +99,7 @@ public final class SnapshotFetcher {
                     replica,
                     offer,
                     fromHost,
-                    download -> transfers.submitFileIo(() -> storeChunk(download, sent.file())));
+                    download -> transfers.submitFileIo(() -> storeChunks(download, List.of(sent.file()))));
         }
     }
 
@@ -127,17 +134,48 @@ public final class SnapshotFetcher {
         fetch.accept(download);
     }
 
-    private void requestNextChunk(Download download) {
+    /** Called when no file I/O is in progress. */
+    private void continueTransfer(Download download) {
         long received = download.file.received();
         download.replica.handle().publishFetched(received);
         download.replica.overrideStatus("fetching a snapshot from host " + download.fromHost() + ": " + received
                 + " of " + download.offer().length() + " bytes");
-        var unused = requestChunk(download, received).whenComplete((bytes, cause) -> {
+        ChunkWindow window = Objects.requireNonNull(download.window());
+        window.onStored();
+        advance(download, window);
+    }
+
+    /** Stores the chunks that have arrived, and requests more. */
+    private void advance(Download download, ChunkWindow window) {
+        if (!window.equals(download.window()) || byGroup.get(download.offer().groupId()) != download) {
+            return;
+        }
+        List<byte[]> arrived = window.takeArrived();
+        if (!arrived.isEmpty() && !transfers.submitFileIo(() -> storeChunks(download, arrived))) {
+            pause(download, false, "too many chunks wait for the disk");
+            return;
+        }
+        String failure = window.failure();
+        if (failure != null && !window.isStoring()) {
+            pause(download, false, failure);
+        }
+        // An older host has no flow control, and would fill the link with all requested chunks at once.
+        long maxBytes = links.link(download.fromHost()).sendsReceipts() ? transfers.chunkBytesPerTransfer() : 0;
+        for (var chunk = window.next(maxBytes, timers.nowNs());
+                chunk != null;
+                chunk = window.next(maxBytes, timers.nowNs())) {
+            fetch(download, window, chunk);
+        }
+    }
+
+    private void fetch(Download download, ChunkWindow window, ChunkWindow.Chunk chunk) {
+        var unused = requestChunk(download, chunk.offset).whenComplete((bytes, cause) -> {
             if (bytes != null) {
-                transfers.submitFileIo(() -> storeChunk(download, bytes));
+                window.onArrived(chunk, bytes, timers.nowNs());
             } else {
-                pause(download, false, "a chunk was not received: " + (cause == null ? "" : cause.getMessage()));
+                window.onFailed("a chunk was not received: " + (cause == null ? "" : cause.getMessage()));
             }
+            advance(download, window);
         });
     }
 
@@ -152,11 +190,13 @@ public final class SnapshotFetcher {
     }
 
     /** Runs on a file I/O thread. */
-    private void storeChunk(Download download, byte[] bytes) {
+    private void storeChunks(Download download, List<byte[]> chunks) {
         IOException failure = null;
         try {
             download.deleteAbandonedFile();
-            download.file.add(bytes);
+            for (byte[] chunk : chunks) {
+                download.file.add(chunk);
+            }
         } catch (IOException e) {
             failure = e;
         } catch (RuntimeException e) { // from a user-supplied storage
@@ -179,7 +219,7 @@ public final class SnapshotFetcher {
             download.onProgress();
             replica.handle().publishSnapshotFailure(null);
             var unused = transfers.incoming().take(slotOf(replica), timers.nowNs());
-            requestNextChunk(download);
+            continueTransfer(download);
         } else {
             onComplete(download, download.file.header());
         }

@@ -5,14 +5,20 @@ import io.flotilla.Outcome;
 import io.flotilla.codec.HostRequest.SnapshotChunk;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.engine.flow.PeerSender;
+import io.flotilla.engine.flow.Priority;
+import io.flotilla.engine.flow.Waiter;
 import io.flotilla.engine.routing.ForwardedFailure;
 import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.ChunkWindow;
 import io.flotilla.engine.worker.Inbox;
+import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.replica.Replica;
 import io.flotilla.snapshot.OutgoingSnapshot;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -20,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the snapshots of one step worker's replicas to other hosts. A receiver requests a chunk only after storing the
- * previous one, so a transfer holds one chunk in memory, heartbeats can overtake it, and groups take turns. A transfer
+ * Serves the snapshots of one step worker's replicas to other hosts. A requested chunk is read only when the link
+ * has credit for it, so waiting chunks take no memory, and groups take turns. A transfer
  * can finish even after a newer snapshot has replaced its file. Owned by the step worker.
  */
 public final class SnapshotSender {
@@ -41,6 +47,12 @@ public final class SnapshotSender {
         long usedNs;
         /** Whether the last chunk was sent. If so, {@link #usedNs} is the time of sending. */
         boolean ended;
+        /** The requested chunks that have not been read yet, in order. */
+        final ArrayDeque<SnapshotChunk> requested = new ArrayDeque<>();
+        /** Whether the next chunk waits for the rate limit or for credit. */
+        boolean scheduled;
+
+        volatile boolean closed;
 
         Upload(Replica replica, String toHost, SnapshotRecord record, OutgoingSnapshot file) {
             this.replica = replica;
@@ -59,16 +71,19 @@ public final class SnapshotSender {
     }
 
     /** A chunk that is delayed by the rate limit. */
-    private record Waiting(Upload upload, SnapshotChunk chunk, long untilNs) {}
+    private record Waiting(Upload upload, long untilNs) {}
 
     private final SnapshotTransfers transfers;
     private final Inbox inbox;
     private final Timers timers;
     private final ActiveReplicas groups;
+    private final Outbound outbound;
     private final List<Upload> uploads = new ArrayList<>(0);
     private final List<Waiting> waiting = new ArrayList<>(0);
 
-    public SnapshotSender(SnapshotTransfers transfers, Inbox inbox, Timers timers, ActiveReplicas groups) {
+    public SnapshotSender(
+            SnapshotTransfers transfers, Inbox inbox, Timers timers, ActiveReplicas groups, Outbound outbound) {
+        this.outbound = outbound;
         this.transfers = transfers;
         this.inbox = inbox;
         this.timers = timers;
@@ -112,20 +127,61 @@ public final class SnapshotSender {
             transfers.submitFileIo(() -> verify(upload, chunk));
         } else if (!mayOffer(replica, toHost)) {
             refuse(chunk, toHost, "the host has reached its limit of concurrent snapshot transfers; try again");
+        } else if (upload.requested.size() >= 2 * ChunkWindow.MAX_CHUNKS) {
+            refuse(chunk, toHost, "too many chunks are requested at once");
         } else {
+            // A receiver that goes back has given up its earlier requests.
+            upload.requested.removeIf(earlier -> earlier.offset() >= chunk.offset());
+            upload.requested.add(chunk);
             upload.usedNs = timers.nowNs();
-            replica.snapshots().onServed(upload.record, timers.nowNs());
-            upload.ended = chunk.offset() + length(upload, chunk) == upload.record.length();
-            if (upload.ended) {
-                transfers.outgoing().release(upload.slot());
-            }
-            long waitNs = transfers.rate().waitNs(length(upload, chunk), timers.nowNs());
-            if (waitNs == 0) {
-                transfers.submitFileIo(() -> send(upload, chunk));
-            } else {
-                waiting.add(new Waiting(upload, chunk, timers.nowNs() + waitNs));
-            }
+            scheduleNext(upload);
         }
+    }
+
+    private void scheduleNext(Upload upload) {
+        if (upload.scheduled || upload.requested.isEmpty()) {
+            return;
+        }
+        upload.scheduled = true;
+        long waitNs = transfers.rate().waitNs(length(upload, upload.requested.element()), timers.nowNs());
+        if (waitNs == 0) {
+            awaitCredit(upload);
+        } else {
+            waiting.add(new Waiting(upload, timers.nowNs() + waitNs));
+        }
+    }
+
+    private void awaitCredit(Upload upload) {
+        outbound.sender(upload.toHost)
+                .await(
+                        Priority.BULK,
+                        upload.replica.key().groupId(),
+                        transfers.rate().chunkBytes(),
+                        Waiter.of(() -> !upload.requested.isEmpty(), () -> readNext(upload)));
+    }
+
+    private void readNext(Upload upload) {
+        SnapshotChunk chunk = upload.requested.remove();
+        upload.scheduled = false;
+        upload.usedNs = timers.nowNs();
+        upload.replica.snapshots().onServed(upload.record, timers.nowNs());
+        upload.ended = chunk.offset() + length(upload, chunk) == upload.record.length();
+        if (upload.ended) {
+            transfers.outgoing().release(upload.slot());
+        }
+        PeerSender.Reservation credit = outbound.sender(upload.toHost).reserve(length(upload, chunk));
+        if (!transfers.submitFileIo(
+                () -> inbox.post(new WorkerEvent.ChunkRead(upload.toHost, read(upload, chunk), credit)))) {
+            credit.release(0);
+            refuse(chunk, upload.toHost, "too many chunks wait for the disk; try again");
+        }
+        scheduleNext(upload);
+    }
+
+    /** Sends a chunk that has been read. */
+    public void onRead(WorkerEvent.ChunkRead read) {
+        read.credit().release(read.credit().bytes());
+        outbound.send(read.toHost(), read.response());
     }
 
     private @Nullable Upload find(SnapshotChunk chunk, String toHost, Replica replica) {
@@ -166,14 +222,15 @@ public final class SnapshotSender {
     }
 
     /** Runs on a file I/O thread. */
-    private void send(Upload upload, SnapshotChunk chunk) {
+    private HostResponse read(Upload upload, SnapshotChunk chunk) {
         try {
-            byte[] bytes = upload.file.read(chunk.offset(), length(upload, chunk));
-            inbox.post(new WorkerEvent.Response(
-                    upload.toHost, new HostResponse.SnapshotChunkOk(chunk.requestId(), bytes)));
+            return new HostResponse.SnapshotChunkOk(
+                    chunk.requestId(), upload.file.read(chunk.offset(), length(upload, chunk)));
         } catch (IOException | RuntimeException e) {
-            onDamaged(upload, e);
-            refuse(chunk, upload.toHost, upload.replica.key() + " cannot read its snapshot: " + e);
+            if (!upload.closed) {
+                onDamaged(upload, e);
+            }
+            return refusal(chunk, upload.replica.key() + " cannot read its snapshot: " + e);
         }
     }
 
@@ -196,8 +253,12 @@ public final class SnapshotSender {
     }
 
     private void refuse(SnapshotChunk chunk, String toHost, String text) {
-        FlotillaException cause = new FlotillaException.Unavailable(Outcome.NOT_APPLIED, text, null);
-        inbox.post(new WorkerEvent.Response(toHost, ForwardedFailure.toResponse(chunk.requestId(), cause)));
+        inbox.post(new WorkerEvent.Response(toHost, chunk, refusal(chunk, text)));
+    }
+
+    private static HostResponse refusal(SnapshotChunk chunk, String text) {
+        return ForwardedFailure.toResponse(
+                chunk.requestId(), new FlotillaException.Unavailable(Outcome.NOT_APPLIED, text, null));
     }
 
     /** Ends all transfers of a damaged snapshot. */
@@ -221,7 +282,7 @@ public final class SnapshotSender {
         waiting.removeIf(next -> {
             boolean due = next.untilNs - timers.nowNs() <= 0;
             if (due) {
-                transfers.submitFileIo(() -> send(next.upload, next.chunk));
+                awaitCredit(next.upload);
             }
             return due;
         });
@@ -238,6 +299,9 @@ public final class SnapshotSender {
 
     private void closeUpload(Upload upload) {
         uploads.remove(upload);
+        upload.closed = true;
+        upload.requested.forEach(chunk -> refuse(chunk, upload.toHost, "the transfer has ended"));
+        upload.requested.clear();
         transfers.outgoing().release(upload.slot());
         transfers.submitFileIo(upload.file::close);
     }

@@ -20,11 +20,13 @@ public final class SnapshotTransfers {
     private final TransferSlots outgoing;
     private final TransferSlots incoming;
     private final SendRate rate;
+    private final long maxChunkBytes;
     private final ApplyPool files;
     private final ApplyPool recoveries;
 
-    public SnapshotTransfers(SnapshotLimits limits, SnapshotStorage storage, Clock clock) {
+    public SnapshotTransfers(SnapshotLimits limits, long maxChunkBytes, SnapshotStorage storage, Clock clock) {
         this.storage = storage;
+        this.maxChunkBytes = maxChunkBytes;
         this.outgoing = new TransferSlots(limits.sent());
         this.incoming = new TransferSlots(limits.taken());
         this.rate = new SendRate(limits.bytesPerSecond());
@@ -46,13 +48,18 @@ public final class SnapshotTransfers {
         return incoming;
     }
 
+    /** The bytes of chunks that one incoming transfer may have requested and not yet stored. */
+    long chunkBytesPerTransfer() {
+        return maxChunkBytes / Math.max(1, incoming.takenCount());
+    }
+
     SendRate rate() {
         return rate;
     }
 
-    /** Queues file I/O for one chunk, or the verification of one file. The task does not run if the host is closing. */
-    void submitFileIo(Runnable work) {
-        var unused = files.offer(work);
+    /** Queues file I/O for chunks, or the verification of one file; false if the queue is full or the host is closing. */
+    boolean submitFileIo(Runnable work) {
+        return files.offer(work);
     }
 
     /** Queues the opening or recovery of a state machine; false if the queue is full or the host is closing. */

@@ -42,4 +42,8 @@ final class TransferSlots {
     synchronized void release(String transfer) {
         queue.remove(transfer);
     }
+
+    synchronized int takenCount() {
+        return Math.min(count, queue.size());
+    }
 }

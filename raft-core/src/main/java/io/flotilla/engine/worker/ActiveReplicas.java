@@ -74,12 +74,7 @@ public final class ActiveReplicas {
         return memory;
     }
 
-    /** Whether there is memory for the entries of a message. If not, the message must be dropped. */
-    public boolean hasMemoryFor(Replica replica, Message message) {
-        return memory.hasCapacityFor(replica, message, replicas.size(), timers.nowNs());
-    }
-
-    /** Gives a replica a message that {@link #hasMemoryFor} has accepted. */
+    /** Gives a replica a message that {@link RefusedAppends#admit} has returned. */
     public void receive(Replica replica, Message message) {
         runGuarded(replica, message, Replica::onMessage);
         if (message instanceof Message.Replicate && replica.sleep().isAwake()) {

@@ -2,6 +2,7 @@ package io.flotilla.engine.worker;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.replica.Replica;
 import io.flotilla.request.PeerRequest;
 import io.flotilla.request.Request;
@@ -29,9 +30,16 @@ public final class Admission {
     /** The factor by which {@link #peakRate} falls in each period. It halves in about five seconds. */
     private static final double PEAK_DECAY = 0.965;
 
+    /** A group that waits for a long link occupies no queue, so beyond this round trip the slots grow with it. */
+    private static final long SHORT_ROUND_TRIP_NS = 20_000_000L;
+
+    private static final long LONG_ROUND_TRIP_NS = 300_000_000L;
+
     private final Inbox inbox;
     private final Timers timers;
-    private final int maxInProgress;
+    private final PeerLinks links;
+    private final int slotsOnShortLinks;
+    private int maxInProgress;
     private final AdmissionSlots slots;
     /**
      * The requests that had to wait. They are moved out of the inbox so that their timeouts start to run and can be
@@ -53,11 +61,13 @@ public final class Admission {
     /** The recent maximum of {@link #rate}. It falls slowly, so that a brief stall does not count as overload. */
     private double peakRate;
 
-    public Admission(Inbox inbox, Timers timers, int maxInProgress) {
+    public Admission(Inbox inbox, Timers timers, PeerLinks links, int maxInProgress) {
+        this.links = links;
+        this.slotsOnShortLinks = maxInProgress;
         this.inbox = inbox;
         this.timers = timers;
         this.maxInProgress = maxInProgress;
-        this.slots = new AdmissionSlots(timers, maxInProgress);
+        this.slots = new AdmissionSlots(timers);
         this.periodStartNs = timers.nowNs();
     }
 
@@ -142,12 +152,14 @@ public final class Admission {
 
     /** Expires slots and updates the limit of the inbox. Call at the start of each iteration. */
     public void beginIteration(int replicas) {
-        slots.expire();
+        slots.expire(maxInProgress);
         long elapsedNs = timers.nowNs() - periodStartNs;
         if (elapsedNs < PERIOD_NS) {
             return;
         }
         periodStartNs = timers.nowNs();
+        long roundTripNs = Math.max(SHORT_ROUND_TRIP_NS, Math.min(LONG_ROUND_TRIP_NS, links.medianRoundTripNs()));
+        maxInProgress = (int) (slotsOnShortLinks * roundTripNs / SHORT_ROUND_TRIP_NS);
         rate = (rate + (taken - takenBeforePeriod) * PERIOD_NS / elapsedNs) / 2;
         peakRate = Math.max((double) rate, peakRate * PEAK_DECAY);
         takenBeforePeriod = taken;

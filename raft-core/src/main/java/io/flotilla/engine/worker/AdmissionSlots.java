@@ -38,7 +38,6 @@ final class AdmissionSlots {
     private static final int STEPS_DOWN = 7;
 
     private final Timers timers;
-    private final int count;
 
     private int period = 1;
     private long periodStartNs;
@@ -54,9 +53,9 @@ final class AdmissionSlots {
      */
     private long durationNs;
 
-    AdmissionSlots(Timers timers, int count) {
+    AdmissionSlots(Timers timers) {
         this.timers = timers;
-        this.count = count;
+
         this.periodStartNs = timers.protocolNowNs();
     }
 
@@ -96,8 +95,8 @@ final class AdmissionSlots {
                 : Math.max(durationNs - STEPS_DOWN * stepNs, sampleNs);
     }
 
-    /** Call at the start of each iteration. */
-    void expire() {
+    /** Call at the start of each iteration, with the number of slots. */
+    void expire(int count) {
         long nowNs = timers.protocolNowNs();
         long expiryNs = Math.min(EXPIRY_FACTOR * durationNs, MAX_EXPIRY_NS);
         if (takenCount() < count) {

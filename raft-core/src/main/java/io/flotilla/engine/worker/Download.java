@@ -22,7 +22,9 @@ public final class Download {
 
     private SnapshotOffer offer;
     private String fromHost;
-    private boolean inFlight = true;
+    /** The chunks of the current attempt; null while the transfer is paused. */
+    private @Nullable ChunkWindow window;
+
     private boolean spoiled;
     /** Whether a chunk has arrived in this attempt. */
     private boolean progressed;
@@ -41,6 +43,7 @@ public final class Download {
         this.offer = offer;
         this.fromHost = fromHost;
         this.file = file;
+        this.window = new ChunkWindow(0, offer.length());
         this.abandoned = abandoned == null ? null : abandoned.file;
         this.failures = abandoned == null ? 0 : abandoned.failures;
     }
@@ -65,20 +68,24 @@ public final class Download {
 
     /** Whether a chunk is being fetched or stored. */
     public boolean isInFlight() {
-        return inFlight;
+        return window != null;
+    }
+
+    public @Nullable ChunkWindow window() {
+        return window;
     }
 
     /** Continues from the last stored chunk. */
     public void resume(SnapshotOffer next, String from) {
         offer = next;
         fromHost = from;
-        inFlight = true;
+        window = new ChunkWindow(file.received(), offer.length());
     }
 
     /** Pauses until the next offer. A damaged transfer then starts from the beginning. */
     public void pause(boolean isSpoiled, long nowNs) {
         spoiled = isSpoiled;
-        inFlight = false;
+        window = null;
         pausedSinceNs = nowNs;
         failures = progressed && !spoiled ? 1 : failures + 1;
         progressed = false;
@@ -96,7 +103,7 @@ public final class Download {
 
     /** How long the transfer has been paused; 0 if it is in flight. */
     public long pausedForNs(long nowNs) {
-        return inFlight ? 0 : nowNs - pausedSinceNs;
+        return isInFlight() ? 0 : nowNs - pausedSinceNs;
     }
 
     /** Deletes the file of an abandoned transfer. Runs on a file I/O thread. */

@@ -1,7 +1,5 @@
 package io.flotilla.engine.worker;
 
-import io.flotilla.codec.FrameType;
-import io.flotilla.codec.FrameWriter;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.engine.identity.PeerIncarnations;
@@ -11,6 +9,9 @@ import java.util.List;
 
 /** The messages of one frame for one step worker's groups. Filled by the transport thread, then immutable. */
 public final class InboundBatch {
+    /** The heap of a decoded message without entries, roughly. */
+    private static final int MESSAGE_BYTES = 96;
+
     public final String fromHost;
     /** The store incarnation in the sender's latest handshake. */
     public final long fromStore;
@@ -20,7 +21,7 @@ public final class InboundBatch {
      */
     public final boolean isFirstStore;
     /** The length of the frame, which bounds the memory of this batch. */
-    final int bytes;
+    int bytes;
 
     public final List<Message> messages = new ArrayList<>();
     public final List<HostRequest> requests = new ArrayList<>(0);
@@ -33,9 +34,12 @@ public final class InboundBatch {
         this.bytes = bytes;
     }
 
-    /** Whether the frame is of the type that carries entries. */
-    boolean hasAppends() {
-        return !messages.isEmpty() && FrameWriter.typeOf(messages.get(0)) == FrameType.MESSAGES;
+    /** Removes the entries from all appends, so that their replicas reject them. */
+    void refuseEntries() {
+        if (!messages.isEmpty()) {
+            messages.replaceAll(message -> message instanceof Message.Replicate append ? append.probeAfter() : message);
+            bytes = Math.min(bytes, messages.size() * MESSAGE_BYTES);
+        }
     }
 
     boolean isEmpty() {

@@ -34,8 +34,8 @@ public final class Inbox {
     private final MemoryBudget networkBytes = new MemoryBudget(MAX_NETWORK_BYTES);
 
     /**
-     * The byte limit for frames with entries. It is lower than for other frames, because leaders resend dropped
-     * entries.
+     * Above this many bytes, entries are refused. Their leader then waits for the answer to a probe, which queues behind
+     * the backlog.
      */
     private final long maxAppendBytes;
 
@@ -50,7 +50,7 @@ public final class Inbox {
     private volatile @Nullable FlotillaException ended;
 
     public Inbox(long maxAppendBytes) {
-        this.maxAppendBytes = maxAppendBytes;
+        this.maxAppendBytes = Math.min(maxAppendBytes, MAX_NETWORK_BYTES * 3 / 4);
     }
 
     /** Sets the handle that wakes the worker. Until then, inputs only queue. */
@@ -117,8 +117,10 @@ public final class Inbox {
      * afterwards.
      */
     public boolean offer(InboundBatch batch) {
-        if ((batch.hasAppends() && networkBytes.reservedBytes() + batch.bytes > maxAppendBytes)
-                || !networkBytes.tryReserve(batch.bytes)) {
+        if (networkBytes.reservedBytes() + batch.bytes > maxAppendBytes) {
+            batch.refuseEntries();
+        }
+        if (!networkBytes.tryReserve(batch.bytes)) {
             return false;
         }
         boolean taken = network.offer(batch);

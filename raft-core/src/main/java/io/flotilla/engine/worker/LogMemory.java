@@ -12,12 +12,11 @@ import org.jspecify.annotations.Nullable;
  * limit. Owned by the step worker, except where a method names the log reader.
  *
  * <p>Above half of the limit, a replica that holds more than its share evicts the entries that are already in the log
- * store. Above the limit, a replica ignores new entries beyond its share as if the network had lost them, and reads
+ * store. Above the limit, a replica refuses new entries beyond its share (see {@link RefusedAppends}), and reads
  * from the log store wait. Neither affects safety. Both let one request through per {@link #PROGRESS_NS}, so that
  * groups make progress even if memory is never freed.
  *
- * <p>Two kinds of entries are not counted, so that one faulty group does not slow the others: the unapplied entries of
- * a replica without a leader, and those that a state machine is applying.
+ * <p>The entries that a state machine is applying are not counted, so that one hung group does not slow the others.
  */
 public final class LogMemory {
     private static final long PROGRESS_NS = 100_000_000L;
@@ -107,15 +106,22 @@ public final class LogMemory {
         return limitBytes / SHARES_DIVISOR / Math.max(1, awake);
     }
 
+    /** The memory for which refused leaders may be invited. Some is left for the leaders that are still sending. */
+    long spareBytes() {
+        return limitBytes - limitBytes / SHARES_DIVISOR - heldBytes - readBytes.get();
+    }
+
+    /** Whether one message would be accepted above the limit now. */
+    boolean mayExceedLimit(long nowNs) {
+        return nowNs - acceptedNs >= PROGRESS_NS && !isWaitingForTheStore();
+    }
+
     /** Whether the replica has memory for the entries of a message. */
-    boolean hasCapacityFor(Replica replica, Message message, int awake, long nowNs) {
-        if (!(message instanceof Message.Replicate append)
-                || append.blocks().isEmpty()
-                || !isFull()
-                || fitsShare(replica, bytesOf(append.blocks()), awake)) {
+    boolean hasCapacityFor(Replica replica, Message.Replicate append, int awake, long nowNs) {
+        if (append.blocks().isEmpty() || !isFull() || fitsShare(replica, bytesOf(append.blocks()), awake)) {
             return true;
         }
-        if (nowNs - acceptedNs < PROGRESS_NS || isWaitingForTheStore()) {
+        if (!mayExceedLimit(nowNs)) {
             return false;
         }
         acceptedNs = nowNs;
@@ -148,7 +154,7 @@ public final class LogMemory {
     }
 
     /** Called when the result of a read has reached the step worker. */
-    void onDelivered(List<EntryBlock> blocks) {
+    public void onDelivered(List<EntryBlock> blocks) {
         deliveredBytes += bytesOf(blocks);
     }
 
@@ -168,7 +174,7 @@ public final class LogMemory {
         return readBytes.get();
     }
 
-    private static long bytesOf(List<EntryBlock> blocks) {
+    public static long bytesOf(List<EntryBlock> blocks) {
         long bytes = 0;
         for (int i = 0; i < blocks.size(); i++) {
             bytes += blocks.get(i).length();

@@ -5,22 +5,26 @@ import io.flotilla.codec.FrameWriter;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
+import io.flotilla.engine.flow.PeerLinks;
+import io.flotilla.engine.flow.PeerSender;
 import io.flotilla.model.Message;
 import io.flotilla.spi.FrameParts;
 import io.flotilla.spi.Transport;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.agrona.collections.LongArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Batches the outgoing messages of one event-loop iteration into one data frame and one control frame per peer, with a
- * single flush. Owned by the step worker.
+ * Batches the outgoing messages of one event-loop iteration into a few frames per peer, with a single flush. Callers
+ * take credit from the {@link #sender} before they send anything large. Owned by the step worker.
  */
 public final class Outbound {
     /** The frames that are being written for one host. */
     private static final class Lane {
         final String hostId;
+        final PeerSender sender;
         final FrameWriter data = new FrameWriter();
         final FrameWriter control = new FrameWriter();
         final FrameWriter requests = new FrameWriter();
@@ -33,7 +37,8 @@ public final class Outbound {
         /** Whether the last frame was dropped. Only the first of consecutive drops is reported. */
         boolean isDropping;
 
-        Lane(String hostId) {
+        Lane(String hostId, PeerSender sender) {
+            this.sender = sender;
             this.hostId = hostId;
             data.begin(FrameType.MESSAGES);
             control.begin(FrameType.CONTROL);
@@ -44,6 +49,9 @@ public final class Outbound {
     }
 
     private final Transport transport;
+    private final PeerLinks links;
+    private final LongSupplier clock;
+    private final Runnable wake;
     private final FrameParts parts = new FrameParts();
     private final List<Lane> lanes = new ArrayList<>();
     /** Hosts for which a frame was dropped in this iteration. */
@@ -61,8 +69,56 @@ public final class Outbound {
      */
     private @Nullable Thread writing;
 
-    public Outbound(Transport transport) {
-        this.transport = transport;
+    /** Creates the output of a worker whose iteration began at the time of {@code clock}. Any thread may run {@code wake}. */
+    public Outbound(PeerLinks links, LongSupplier clock, Runnable wake) {
+        this.transport = links.transport();
+        this.links = links;
+        this.clock = clock;
+        this.wake = wake;
+    }
+
+    public PeerLinks links() {
+        return links;
+    }
+
+    /** The flow control for a host. */
+    public PeerSender sender(String hostId) {
+        return findLane(hostId).sender;
+    }
+
+    /** Runs the work that has waited for credit and now gets it. Returns the number of waiters that ran. */
+    public int serveWaiters() {
+        int count = 0;
+        for (int i = 0; i < lanes.size(); i++) {
+            count += lanes.get(i).sender.serveWaiters();
+        }
+        return count;
+    }
+
+    /** Whether work waits for credit. The worker must then run every few milliseconds. */
+    public boolean hasWaiters() {
+        for (int i = 0; i < lanes.size(); i++) {
+            if (lanes.get(i).sender.hasWaiters()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether work waits for the credit of a host that has been silent for an election timeout. */
+    public boolean waitsForSilentHost() {
+        return lanes.stream()
+                .anyMatch(lane -> lane.sender.hasWaiters()
+                        && links.isSilent(lane.hostId, links.electionTimeoutNs(), clock.getAsLong()));
+    }
+
+    public void removeObsoleteWaiters() {
+        lanes.forEach(lane -> lane.sender.removeObsoleteWaiters());
+    }
+
+    /** Asks a host for a receipt, which shows that it is alive and measures the round trip. */
+    public void probe(String hostId) {
+        flushWanted |= sender(hostId).probe();
     }
 
     /** Messages that this thread writes from now on are sent by the next {@link #flush}. */
@@ -77,11 +133,15 @@ public final class Outbound {
 
     public void send(String hostId, Message message) {
         Lane lane = lane(hostId);
-        boolean isData = FrameWriter.typeOf(message) == FrameType.MESSAGES;
+        // An empty append tests whether the earlier ones have arrived, so it must not overtake them.
+        boolean isData = message instanceof Message.Replicate;
         FrameWriter writer = isData ? lane.data : lane.control;
         if (!writer.add(message)) {
             sendFrame(lane, writer);
             writer.add(message);
+        }
+        if (isData && writer.length() >= lane.sender.frameBytes()) {
+            sendFrame(lane, writer);
         }
     }
 
@@ -95,6 +155,10 @@ public final class Outbound {
         if (!(request instanceof HostRequest.Sleep || request instanceof HostRequest.Echo)) {
             lane.requestIds.addLong(request.requestId());
         }
+        if (lane.requests.length() >= lane.sender.frameBytes()) {
+            sendFrame(lane, lane.data); // an Echo must stay behind the appends
+            finishRequests(lane);
+        }
     }
 
     public void send(String hostId, HostResponse response) {
@@ -102,6 +166,9 @@ public final class Outbound {
         if (!lane.responses.add(response)) {
             sendFrame(lane, lane.responses);
             lane.responses.add(response);
+        }
+        if (lane.responses.length() >= lane.sender.frameBytes()) {
+            sendFrame(lane, lane.responses);
         }
     }
 
@@ -123,6 +190,8 @@ public final class Outbound {
             sendFrame(lane, lane.responses);
             finishRequests(lane);
             sendFrame(lane, lane.host);
+            lane.sender.endIteration();
+            flushWanted |= lane.sender.hasWaiters() && lane.sender.probe();
         }
         if (flushWanted) {
             flushWanted = false;
@@ -166,7 +235,7 @@ public final class Outbound {
         }
         writer.finish(parts);
         int length = parts.totalLength();
-        boolean sent = transport.send(lane.hostId, parts);
+        boolean sent = parts.isControl() ? transport.send(lane.hostId, parts) : lane.sender.send(parts);
         sentBytes += sent ? length : 0;
         writer.begin(writer.type());
         if (sent) {
@@ -188,18 +257,20 @@ public final class Outbound {
         return messages;
     }
 
-    /**
-     * Counts a message, and returns the outgoing frames for its host. There are few hosts, so a scan is faster than a
-     * map.
-     */
+    /** Counts a message, and returns the outgoing frames for its host. */
     private Lane lane(String hostId) {
         messages++;
+        return findLane(hostId);
+    }
+
+    /** There are few hosts, so a scan is faster than a map. */
+    private Lane findLane(String hostId) {
         for (int i = 0; i < lanes.size(); i++) {
             if (lanes.get(i).hostId.equals(hostId)) {
                 return lanes.get(i);
             }
         }
-        Lane lane = new Lane(hostId);
+        Lane lane = new Lane(hostId, new PeerSender(links.link(hostId), clock, wake));
         lanes.add(lane);
         return lane;
     }

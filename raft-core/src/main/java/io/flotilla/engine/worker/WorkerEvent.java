@@ -4,6 +4,7 @@ import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.engine.flow.PeerSender;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.Message;
 import io.flotilla.replica.ApplyTask;
@@ -38,6 +39,9 @@ public sealed interface WorkerEvent {
 
     /** The write of a fetched snapshot chunk has ended. {@code failure} is null on success. */
     record ChunkStored(Download download, @Nullable IOException failure) implements WorkerEvent {}
+
+    /** The read of a snapshot chunk for a peer has ended. */
+    record ChunkRead(String toHost, HostResponse response, PeerSender.Reservation credit) implements WorkerEvent {}
 
     /** The snapshot of a local replica is damaged. */
     record Damaged(Replica replica, SnapshotRecord snapshot) implements WorkerEvent {}
@@ -81,7 +85,7 @@ public sealed interface WorkerEvent {
     record OwnCall(HostRequest request, String hostId) implements WorkerEvent {}
 
     /** The response to a request of another host is ready. */
-    record Response(String hostId, HostResponse response) implements WorkerEvent {}
+    record Response(String hostId, HostRequest request, HostResponse response) implements WorkerEvent {}
 
     /** A peer has persisted this host's store incarnation. */
     record PinsChanged() implements WorkerEvent {}

@@ -224,7 +224,8 @@ public final class HostAssembly {
                 new TreeMap<>(transport.connections()),
                 store.info(),
                 engine.counters(),
-                engine.gauges());
+                engine.gauges(),
+                engine.links().info());
     }
 
     public void awaitClosed() throws InterruptedException {

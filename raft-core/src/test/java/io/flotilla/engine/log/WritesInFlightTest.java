@@ -22,10 +22,8 @@ class WritesInFlightTest {
     void anAnswerEndsTheSilenceAlsoWhileMoreIsUnderWay() {
         writes.onSubmitted(100);
         writes.onSubmitted(3_000);
-        assertThat(writes.hasCapacity()).isFalse();
         assertThat(writes.stallNs(3_900)).isEqualTo(3_800);
         writes.onDurable(4_000);
-        assertThat(writes.hasCapacity()).isTrue();
         assertThat(writes.stallNs(6_000)).isEqualTo(2_000);
     }
 }

@@ -6,11 +6,13 @@ import static org.assertj.core.api.InstanceOfAssertFactories.INTEGER;
 
 import io.flotilla.codec.HostRequest;
 import io.flotilla.config.Limits;
+import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
 import io.flotilla.model.EntryKind;
 import io.flotilla.model.Message;
 import io.flotilla.spi.FrameParts;
+import io.flotilla.spi.Transport;
 import io.flotilla.testkit.CapturedTransport;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -26,7 +28,7 @@ class OutboundTest {
 
     private final List<Integer> dataBytes = new ArrayList<>();
     private int flushes;
-    private final Outbound outbound = new Outbound(new CapturedTransport() {
+    private final Transport transport = new CapturedTransport() {
         @Override
         public boolean send(String hostId, FrameParts frame) {
             (frame.isControl() ? controlBytes : dataBytes).add(frame.totalLength());
@@ -37,7 +39,8 @@ class OutboundTest {
         public void flush() {
             flushes++;
         }
-    });
+    };
+    private final Outbound outbound = new Outbound(new PeerLinks(transport, () -> 0, 1 << 20, 1), () -> 0, () -> {});
 
     @Test
     void whatBringsNoEntriesOvertakesWhatDoes() {

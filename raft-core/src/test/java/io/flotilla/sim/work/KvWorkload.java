@@ -1,5 +1,6 @@
 package io.flotilla.sim.work;
 
+import io.flotilla.sim.FiniteResources;
 import io.flotilla.sim.SeededNumbers;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.World;
@@ -51,7 +52,7 @@ public final class KvWorkload implements Workload {
 
     @Override
     public Operation large(World world, long group) {
-        return probe(group, LARGE);
+        return probe(group, (int) Math.min(LARGE, FiniteResources.maxCommandBytes(world.shape())));
     }
 
     private Operation probe(long group, int padding) {

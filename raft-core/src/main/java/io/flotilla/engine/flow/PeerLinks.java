@@ -1,0 +1,219 @@
+package io.flotilla.engine.flow;
+
+import io.flotilla.PeerInfo;
+import io.flotilla.codec.FrameType;
+import io.flotilla.codec.Receipt;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.spi.BadFrameException;
+import io.flotilla.spi.Clock;
+import io.flotilla.spi.Transport;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.agrona.DirectBuffer;
+import org.jspecify.annotations.Nullable;
+
+/** A host's view of its peers: when each was last heard, how far away it is, and its credit. Thread safe. */
+public final class PeerLinks {
+    /** How long health reports a peer that has broken the rules of flow control. */
+    private static final long REPORT_NS = 60_000_000_000L;
+
+    private static final long MS = 1_000_000;
+
+    private record Violation(String text, long atNs) {}
+
+    private static final class Peer {
+        final PeerLink link;
+        /** The data that has arrived since the peer last asked for a receipt. */
+        final AtomicLong unconfirmedBytes = new AtomicLong();
+
+        volatile boolean wasHeard;
+        volatile long heardNs;
+        volatile @Nullable Violation violation;
+
+        Peer(PeerLink link) {
+            this.link = link;
+        }
+    }
+
+    private final Transport transport;
+    private final Clock clock;
+    private final long windowBytes;
+    private final long firstConnection;
+    private final Map<String, Peer> peers = new ConcurrentSkipListMap<>();
+    private final AtomicLong shortestElectionNs = new AtomicLong(Long.MAX_VALUE);
+
+    /**
+     * Creates a view without peers.
+     *
+     * @param windowBytes the most bytes in flight between this host and a peer, in each direction
+     * @param random tells the connections of this process from those of earlier ones
+     */
+    public PeerLinks(Transport transport, Clock clock, long windowBytes, long random) {
+        this.transport = transport;
+        this.clock = clock;
+        this.windowBytes = windowBytes;
+        this.firstConnection = random;
+    }
+
+    public PeerLink link(String hostId) {
+        return peer(hostId).link;
+    }
+
+    private Peer peer(String hostId) {
+        Peer known = peers.get(hostId);
+        return known != null
+                ? known
+                : peers.computeIfAbsent(hostId, id -> new Peer(new PeerLink(id, this, firstConnection)));
+    }
+
+    public Transport transport() {
+        return transport;
+    }
+
+    long nowNs() {
+        return clock.nanoTime();
+    }
+
+    /** Half of the send queue is left for the frames by which senders overshoot the window. */
+    long maxWindowBytes(String hostId) {
+        return Math.min(windowBytes, transport.sendQueueBytes(hostId) / 2);
+    }
+
+    /** Heartbeats wait behind the data in a socket, and three are sent per election timeout. */
+    long maxQueueingDelayNs() {
+        return electionTimeoutNs() / 3;
+    }
+
+    /** Called for each replica that starts. */
+    public void onReplicaStarted(long electionTimeoutNs) {
+        shortestElectionNs.accumulateAndGet(electionTimeoutNs, Math::min);
+    }
+
+    /** The shortest election timeout of the replicas that this host has started, or the default if it has started none. */
+    public long electionTimeoutNs() {
+        long shortest = shortestElectionNs.get();
+        return shortest == Long.MAX_VALUE ? GroupConfig.DEFAULT_ELECTION_TIMEOUT_MS * MS : shortest;
+    }
+
+    // ---- events of the transport ------------------------------------------------------------------------------------
+
+    public void onHandshake(String hostId, boolean sendsReceipts) {
+        Peer peer = peer(hostId);
+        peer.link.setSendsReceipts(sendsReceipts);
+        peer.unconfirmedBytes.set(0);
+        peer.heardNs = nowNs();
+        peer.wasHeard = true;
+    }
+
+    /** The outbound connection is new or broken, or has dropped frames. */
+    public void onConnectionChanged(String hostId) {
+        link(hostId).reset();
+    }
+
+    /**
+     * Counts any frame of a peer, and handles those of flow control. A receipt is sent at once, whatever becomes of the
+     * data, so that a stuck group or step worker does not hold the peer's window.
+     *
+     * @throws BadFrameException if the peer breaks the rules of flow control
+     */
+    public void onFrame(String hostId, FrameType type, DirectBuffer frame, int offset, int length)
+            throws BadFrameException {
+        Peer peer = peer(hostId);
+        long nowNs = nowNs();
+        peer.heardNs = nowNs;
+        if (!peer.link.sendsReceipts()) {
+            return;
+        }
+        try {
+            if (type == FrameType.RECEIPT_REQUEST) {
+                peer.unconfirmedBytes.set(0);
+                flushIf(transport.send(
+                        hostId,
+                        new Receipt(Receipt.Request.decode(frame, offset, length), nowNs, windowBytes).encode()));
+            } else if (type == FrameType.RECEIPT) {
+                flushIf(peer.link.onReceipt(Receipt.decode(frame, offset, length)));
+            } else if (!type.isControl() && peer.unconfirmedBytes.addAndGet(length) > 2 * windowBytes) {
+                throw new BadFrameException(
+                        "sent " + peer.unconfirmedBytes + " bytes without a receipt, but its window is " + windowBytes);
+            }
+        } catch (BadFrameException e) {
+            peer.violation = new Violation(String.valueOf(e.getMessage()), nowNs);
+            throw e;
+        }
+    }
+
+    private void flushIf(boolean sent) {
+        if (sent) {
+            transport.flush();
+        }
+    }
+
+    // ---- liveness and distance --------------------------------------------------------------------------------------
+
+    /** Whether no frame of that host has arrived for {@code timeoutNs}. */
+    public boolean isSilent(String hostId, long timeoutNs, long nowNs) {
+        Peer peer = peers.get(hostId);
+        return peer == null || !peer.wasHeard || nowNs - peer.heardNs >= timeoutNs;
+    }
+
+    /** The round trip within which half of the responsive peers answer; 0 if none is measured. */
+    public long medianRoundTripNs() {
+        long nowNs = nowNs();
+        long[] sorted = peers.values().stream()
+                .filter(peer -> nowNs - peer.heardNs < electionTimeoutNs())
+                .mapToLong(peer -> peer.link.roundTripNs())
+                .filter(ns -> ns > 0)
+                .sorted()
+                .toArray();
+        return sorted.length == 0 ? 0 : sorted[(sorted.length - 1) / 2];
+    }
+
+    /** The credit that is about to return. It is 0 on an idle host, unless credit has leaked. */
+    public long heldCreditBytes() {
+        long nowNs = nowNs();
+        return peers.values().stream()
+                .mapToLong(peer -> peer.link.heldBytes(nowNs - peer.heardNs < electionTimeoutNs()))
+                .sum();
+    }
+
+    /** The links to the peers that have connected, by host id. */
+    public SortedMap<String, PeerInfo> info() {
+        SortedMap<String, PeerInfo> all = new TreeMap<>();
+        peers.forEach((hostId, peer) -> {
+            if (peer.wasHeard) {
+                all.put(hostId, peer.link.info(nowNs()));
+            }
+        });
+        return Collections.unmodifiableSortedMap(all);
+    }
+
+    /** Describes the peers that are too far away, give no credit, or have broken the rules of flow control. */
+    public List<String> describeProblems() {
+        List<String> lines = new ArrayList<>();
+        long nowNs = nowNs();
+        long electionNs = electionTimeoutNs();
+        peers.forEach((hostId, peer) -> {
+            Violation violation = peer.violation;
+            if (violation != null && nowNs - violation.atNs < REPORT_NS) {
+                lines.add("host " + hostId + " broke the rules of flow control, and its connection was closed: "
+                        + violation.text);
+            }
+            long unconfirmedNs = peer.link.unconfirmedNs(nowNs);
+            if (unconfirmedNs > 2 * electionNs) {
+                lines.add("host " + hostId + " has confirmed no data for " + unconfirmedNs / MS
+                        + " ms, so replication to it waits; check that host and the network");
+            } else if (peer.link.roundTripNs() > electionNs / 3 && nowNs - peer.heardNs < 2 * electionNs) {
+                lines.add("the round trip to host " + hostId + " takes " + peer.link.roundTripNs() / MS
+                        + " ms, which is too long for an election timeout of " + electionNs / MS
+                        + " ms; raise the timeout to at least four round trips");
+            }
+        });
+        return lines;
+    }
+}

@@ -1,0 +1,72 @@
+package io.flotilla.engine.routing;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.codec.GroupCall;
+import io.flotilla.codec.HostRequest;
+import io.flotilla.codec.HostResponse;
+import io.flotilla.codec.RequestCodec;
+import io.flotilla.engine.flow.PeerSender;
+import io.flotilla.engine.flow.Priority;
+import io.flotilla.engine.flow.Waiter;
+import io.flotilla.engine.worker.Outbound;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Sends responses to other hosts. A large one needs credit, and waits here on the heap, because a result cannot be
+ * computed again. Owned by the step worker.
+ */
+final class ResponseQueue {
+    /** A response up to this size needs no credit, since the requester's window limits the number of requests. */
+    private static final int SMALL_BYTES = 512;
+
+    /** A response above this size, such as a subscriber's backlog, yields to fresh entries. */
+    private static final int BULK_BYTES = 64 << 10;
+
+    private final Outbound outbound;
+    private final long limitBytes;
+    private final Map<String, Long> bytesByHost = new TreeMap<>();
+    private long waitingBytes;
+
+    ResponseQueue(Outbound outbound, long limitBytes) {
+        this.outbound = outbound;
+        this.limitBytes = limitBytes;
+    }
+
+    void send(String toHost, HostRequest request, HostResponse response) {
+        int bytes = RequestCodec.length(response);
+        Priority priority = bytes > BULK_BYTES ? Priority.BULK : Priority.FRESH;
+        PeerSender sender = outbound.sender(toHost);
+        if (bytes <= SMALL_BYTES || response instanceof HostResponse.Failed || sender.tryAcquire(priority, bytes)) {
+            outbound.send(toHost, response);
+        } else if (bytesByHost.getOrDefault(toHost, 0L) + bytes > limitBytes - waitingBytes) {
+            // A host may hold no more than remains free, so a slow one leaves room for the others.
+            outbound.send(toHost, ForwardedFailure.toResponse(response.requestId(), overflowError(request, bytes)));
+        } else {
+            count(toHost, bytes);
+            sender.await(priority, request.groupId(), bytes, Waiter.of(() -> true, () -> {
+                count(toHost, -bytes);
+                sender.tryAcquire(priority, bytes);
+                outbound.send(toHost, response);
+            }));
+        }
+    }
+
+    private void count(String host, long bytes) {
+        bytesByHost.merge(host, bytes, Long::sum);
+        waitingBytes += bytes;
+    }
+
+    private static FlotillaException overflowError(HostRequest request, int bytes) {
+        String problem = "its result of " + bytes
+                + " bytes was discarded, because too many results wait for the link; request fewer at once";
+        if (request instanceof HostRequest.Propose) {
+            return new FlotillaException.ResultUnavailable("the command was applied, but " + problem);
+        }
+        boolean isRead = request instanceof HostRequest.CallGroup call && call.call() instanceof GroupCall.Query;
+        return isRead
+                ? new FlotillaException.Busy("the query ran, but " + problem)
+                : new FlotillaException.Unavailable(Outcome.UNKNOWN, "the call ran, but " + problem, null);
+    }
+}
