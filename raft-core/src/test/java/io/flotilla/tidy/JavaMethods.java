@@ -18,15 +18,16 @@ import javax.tools.SimpleJavaFileObject;
 import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the methods of a Java file and their lengths, with the compiler's own parser. */
+/** Finds the methods of a Java file and their positions, with the compiler's own parser. */
 final class JavaMethods {
     /**
      * A method or constructor.
      *
      * @param name {@code Class.method}
-     * @param lines from its first annotation, modifier or type to its closing brace; Javadoc not counted
+     * @param firstLine the line of its first annotation, modifier or type
+     * @param lastLine the line of its closing brace
      */
-    record Method(String name, int lines) {}
+    record Method(String name, int firstLine, int lastLine) {}
 
     private JavaMethods() {}
 
@@ -74,7 +75,7 @@ final class JavaMethods {
                 String owner = getCurrentPath().getParentPath().getLeaf() instanceof ClassTree c
                         ? c.getSimpleName() + "."
                         : "";
-                methods.add(new Method(owner + method.getName(), (int) (last - first + 1)));
+                methods.add(new Method(owner + method.getName(), (int) first, (int) last));
             }
             return super.visitMethod(method, null);
         }

@@ -35,17 +35,21 @@ final class TidyRules {
         List<Finding> findings = new ArrayList<>();
         matches(file, "machine-path", MACHINE_PATH, "names a path of one machine", findings);
         if (file.isHandwrittenJava()) {
-            int lines = file.lines().size();
+            CodeLines code = new CodeLines(file);
+            long lines = code.count();
             if (lines > MAX_FILE_LINES) {
                 findings.add(new Finding(
-                        "file-length", file.path(), lines + " lines, at most " + MAX_FILE_LINES + ": split it"));
+                        "file-length",
+                        file.path(),
+                        lines + " lines of code, at most " + MAX_FILE_LINES + ": split it"));
             }
             for (JavaMethods.Method method : JavaMethods.of(file)) {
-                if (method.lines() > MAX_METHOD_LINES) {
+                long methodLines = code.count(method.firstLine(), method.lastLine());
+                if (methodLines > MAX_METHOD_LINES) {
                     findings.add(new Finding(
                             "method-length",
                             file.path() + "#" + method.name(),
-                            method.lines() + " lines, at most " + MAX_METHOD_LINES));
+                            methodLines + " lines of code, at most " + MAX_METHOD_LINES));
                 }
             }
             matches(file, "unfinished", UNFINISHED, "leaves work unsaid; do it or open an issue", findings);

@@ -44,15 +44,23 @@ final class TidyTest {
 
     @Test
     void longFileIsFound() {
-        String text = "class A {}\n" + "\n".repeat(TidyRules.MAX_FILE_LINES);
-        assertThat(rules("m/src/main/java/A.java", text)).containsExactly("file-length");
+        String fits = "import a.B;\n" + "// comment\n\nclass A {}\n".repeat(TidyRules.MAX_FILE_LINES);
+        assertThat(rules("m/src/main/java/A.java", fits)).isEmpty();
+        assertThat(rules("m/src/main/java/A.java", fits + "class B {}\n")).containsExactly("file-length");
     }
 
     @Test
-    void longMethodIsFoundAndItsJavadocIsNotCounted() {
+    void commentMarkersInLiteralsDoNotHideCode() {
+        String text =
+                String.join("\n", "a('\"', \"\\\"/*\");", "b(\"\"\"", "// text", "\"\"\"); /* one", "two", "*/ c();");
+        assertThat(new CodeLines(new SourceText("A.java", text)).count()).isEqualTo(5);
+    }
+
+    @Test
+    void longMethodIsFoundAndItsCommentsAreNotCounted() {
         String javadoc = "/** doc\n" + " * more\n".repeat(50) + " */\n";
-        String fits = "void f() {\n" + "\n".repeat(TidyRules.MAX_METHOD_LINES - 2) + "}\n";
-        String tooLong = "void g() {\n" + "\n".repeat(TidyRules.MAX_METHOD_LINES - 1) + "}\n";
+        String fits = "void f() {\n" + "// comment\n\nf();\n".repeat(TidyRules.MAX_METHOD_LINES - 2) + "}\n";
+        String tooLong = "void g() {\n" + "g();\n".repeat(TidyRules.MAX_METHOD_LINES - 1) + "}\n";
         assertThat(rules("m/src/main/java/A.java", "class A {\n" + javadoc + fits + "}\n"))
                 .isEmpty();
         List<Finding> findings =
