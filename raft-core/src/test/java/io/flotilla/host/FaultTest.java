@@ -13,6 +13,7 @@ import io.flotilla.model.EntryKind;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.sim.Stage;
+import io.flotilla.sim.check.Invariant;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.RecoveredLog;
@@ -315,6 +316,7 @@ class FaultTest {
     @Test
     void aReplicaWhoseDiskLiedStopsAloneWhenItsLeaderKnowsMore() {
         SimGroups sim = SimGroups.ready(36, 2);
+        sim.cluster.waive(Invariant.RECOVERY); // a disk ignores syncs
         long leader = sim.leaderOf(1, 1);
         long liar = leader % 3 + 1;
         sim.cluster.disk("h" + liar).setSyncsIgnored(true);
@@ -380,6 +382,7 @@ class FaultTest {
     @Test
     void replayEndsAtTheCommitIndexInTheMiddleOfABlock() throws LogDbException {
         SimGroups sim = SimGroups.ready(64, 1);
+        sim.cluster.waive(Invariant.RECOVERY); // the test writes to a log directly
         sim.await(sim.propose(1, 1, "before"));
         sim.cluster.runFor(1_000);
         for (long host = 1; host <= 3; host++) {

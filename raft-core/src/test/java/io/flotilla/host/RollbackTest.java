@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.sim.check.Invariant;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.WriteBatch;
@@ -82,6 +83,7 @@ class RollbackTest {
 
     @Test
     void aDiskThatWasRolledBackWhileItsHostRanIsNoticed() {
+        sim.cluster.waive(Invariant.RECOVERY); // a disk is rolled back
         InMemoryDisk copy = sim.cluster.disk("h1").copy();
         for (int i = 0; i < 30; i++) {
             sim.await(sim.propose(1, 1, "after the copy"));
@@ -92,6 +94,7 @@ class RollbackTest {
 
     @Test
     void copiesThatFitTogetherGoOn() {
+        sim.cluster.waive(Invariant.RECOVERY); // the disks are rolled back
         sim.await(sim.propose(1, 1, "in the copies"));
         Map<String, InMemoryDisk> copies = new TreeMap<>();
         for (String host : new String[] {"h1", "h2", "h3"}) {

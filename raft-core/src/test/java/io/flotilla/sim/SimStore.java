@@ -18,6 +18,7 @@ import io.flotilla.spi.StoreFullException;
 import io.flotilla.spi.StoreInfo;
 import io.flotilla.spi.StoredReplica;
 import io.flotilla.spi.WriteBatch;
+import io.flotilla.testkit.InMemoryDisk;
 import io.flotilla.testkit.InMemoryDisk.FailedSave;
 import io.flotilla.testkit.LogDisk;
 import io.flotilla.testkit.SnapshotDisk;
@@ -109,6 +110,19 @@ public final class SimStore implements LogDb {
                 opened.logs = withoutHidden(opened.logs);
                 return opened;
             };
+        }
+
+        LogDisk image() {
+            return image;
+        }
+
+        void setImage(LogDisk other) {
+            image = other;
+        }
+
+        /** Shows whether a save was written whose failure a test injected into the in-memory disk itself. */
+        private long inMemoryCommits() {
+            return image instanceof InMemoryDisk memory ? memory.commits() : 0;
         }
 
         void crash() {
@@ -328,6 +342,7 @@ public final class SimStore implements LogDb {
             disk.failNext = null;
             disk.image.failNextSave(failure);
         }
+        long commits = disk.inMemoryCommits();
         try {
             store.save(written);
         } catch (StoreFullException e) {
@@ -339,7 +354,7 @@ public final class SimStore implements LogDb {
                 disk.failedAtNs = disk.world.nowNs();
                 disk.host.excuse(disk.restartDelayNs);
             }
-            if (failure == FailedSave.WRITTEN) {
+            if (failure == FailedSave.WRITTEN || disk.inMemoryCommits() > commits) {
                 disk.onSaved(written);
             }
             throw e;
@@ -347,7 +362,7 @@ public final class SimStore implements LogDb {
             throw disk.world.violated(Invariant.NO_HOLES, disk.host + " saves what does not fit its log", e);
         }
         disk.onSaved(written);
-        disk.world.facts().onRemoved(batch.removals());
+        disk.world.facts().onRemoved(disk.host, batch.removals());
     }
 
     @Override
@@ -383,7 +398,7 @@ public final class SimStore implements LogDb {
     public @Nullable StoredReplica recover(ReplicaKey key, List<String> recordKeys) throws LogDbException {
         StoredReplica found = store.recover(key, recordKeys);
         if (found != null && found.log() != null) {
-            disk.world.facts().onRecovered(found.log());
+            disk.world.facts().onRecovered(disk.host, found.log());
         }
         return found;
     }

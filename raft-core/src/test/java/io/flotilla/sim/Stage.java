@@ -7,6 +7,7 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.config.SnapshotLimits;
 import io.flotilla.engine.runtime.InternalLimits;
+import io.flotilla.sim.check.Invariant;
 import io.flotilla.spi.LogDbFactory;
 import io.flotilla.spi.RandomSource;
 import io.flotilla.spi.Transport;
@@ -15,7 +16,6 @@ import io.flotilla.testkit.SeededRandom;
 import io.flotilla.testkit.SnapshotDisk;
 import java.nio.file.Path;
 import java.util.Collection;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -23,12 +23,15 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A simulated cluster of hosts {@code h1}, {@code h2} … for scripted tests. Nothing fails by itself: the test starts
  * hosts with its own state machines, injects faults, lets time pass and checks the results. Times are virtual, in
  * milliseconds.
+ *
+ * <p>The Raft checkers see every frame and every write. A {@link Violation} is thrown from the call that lets time pass.
  */
 public final class Stage {
     private static final long MS = 1_000_000;
@@ -46,13 +49,12 @@ public final class Stage {
     /** Per-host listen addresses that differ from {@link #addresses}. */
     private final TreeMap<String, String> listenAddresses = new TreeMap<>();
 
-    private final TreeMap<String, InMemoryDisk> disks = new TreeMap<>();
-    private final TreeMap<String, SnapshotDisk> snapshots = new TreeMap<>();
     private final TreeMap<String, RunningHost> running = new TreeMap<>();
     private SnapshotLimits snapshotLimits = SnapshotLimits.DEFAULT;
     private @Nullable HostListener listener;
     private BiConsumer<String, NodeHostConfig.Builder> settings = (hostId, config) -> {};
     private BiFunction<String, LogDbFactory, LogDbFactory> stores = (hostId, factory) -> factory;
+    private UnaryOperator<Transport> transports = UnaryOperator.identity();
     private long turns;
 
     /** Hosts {@code h1} to {@code hN}, none of them running. */
@@ -72,13 +74,10 @@ public final class Stage {
     /** Takes the number of hosts and the speed of threads, disks and network from {@code shape}. */
     public Stage(Shape shape, long seed, EngineConfig engine, InternalLimits limits) {
         this.limits = limits;
-        this.world = new World(new Scenario(seed, shape, List.of()), Setup.USUAL);
+        this.world = World.scripted(shape, seed);
         this.engine = withStepWorkers(engine);
-        world.leaveToTest();
         for (SimHost host : world.hosts()) {
             addresses.put(host.toString(), host + ":1");
-            disks.put(host.toString(), new InMemoryDisk());
-            snapshots.put(host.toString(), new SnapshotDisk());
         }
     }
 
@@ -96,6 +95,7 @@ public final class Stage {
     /** As {@link #start(String, String, String)}, with a source of randomness that the test may break. */
     public NodeHost start(String diskOf, String deployment, String hostId, RandomSource random) {
         SimHost host = hostOf(diskOf);
+        world.setImpersonated(host, false);
         SimAgents agents = new SimAgents(world, host, limits.withSupport(!withoutSupport.contains(hostId)));
         String listens = listenAddresses.getOrDefault(hostId, addresses.getOrDefault(hostId, hostId + ":1"));
         Endpoint endpoint = new Endpoint(world, host, listens, true);
@@ -103,8 +103,8 @@ public final class Stage {
                         deployment,
                         hostId,
                         Path.of("simulated", hostId),
-                        stores.apply(diskOf, disk(diskOf).factory()),
-                        (ours, self, address, time) -> endpoint)
+                        stores.apply(diskOf, host.disk().factory()),
+                        (ours, self, address, time) -> transports.apply(endpoint))
                 .listenAddress(listens)
                 .addresses(configuredAddresses.getOrDefault(hostId, addresses))
                 .engine(engine)
@@ -123,12 +123,21 @@ public final class Stage {
 
     /** The transport of a host without an engine, for the test to send and receive as that host. */
     public Transport endOf(String hostId) {
+        world.setImpersonated(hostOf(hostId), true);
         return new Endpoint(world, hostOf(hostId));
+    }
+
+    /**
+     * Allows a violation that the test causes on purpose, by forging messages or altering a disk. A group is checked
+     * until it violates this invariant, and no longer after that.
+     */
+    public void waive(Invariant invariant) {
+        world.waive(invariant);
     }
 
     /** A host's disk. */
     public InMemoryDisk disk(String hostId) {
-        return present(disks, hostId);
+        return (InMemoryDisk) hostOf(hostId).disk().image();
     }
 
     /** For the hosts that are started from now on. */
@@ -151,6 +160,11 @@ public final class Stage {
         stores = wrap;
     }
 
+    /** Wraps the transport of each host that is started from now on. */
+    public void wrapTransports(UnaryOperator<Transport> wrap) {
+        transports = wrap;
+    }
+
     /** From its next start, a host uses heartbeats for awake groups like release {@code a30804b1}, or no longer does. */
     public void setOlderLiveness(String hostId, boolean older) {
         if (older) {
@@ -167,7 +181,7 @@ public final class Stage {
 
     /** A host's snapshot disk. */
     public SnapshotDisk snapshots(String hostId) {
-        return present(snapshots, hostId);
+        return hostOf(hostId).disk().snapshots();
     }
 
     /** A running host. */
@@ -189,8 +203,7 @@ public final class Stage {
             life.endpoint.vanish();
             life.agents.crash();
         }
-        disk(hostId).crash();
-        snapshots(hostId).crash();
+        hostOf(hostId).disk().crash();
     }
 
     /** Hangs a host's agents of these roles, as if a call did not return. Pass none to resume all. */
@@ -205,13 +218,13 @@ public final class Stage {
 
     /** The directory of a host is wiped while it is down. */
     public void wipe(String hostId) {
-        disks.put(hostId, new InMemoryDisk());
-        snapshots(hostId).wipe();
+        hostOf(hostId).disk().wipe();
+        world.facts().onWipe(hostOf(hostId));
     }
 
     /** The directory of a host is replaced by a copy while it is down. */
     public void restore(String hostId, InMemoryDisk copy) {
-        disks.put(hostId, copy.copy());
+        hostOf(hostId).disk().setImage(copy.copy());
     }
 
     /** Changes a host's listen address from its next start, and updates the other hosts' configuration. */
@@ -314,7 +327,7 @@ public final class Stage {
                         "sim",
                         hostId,
                         Path.of("simulated", hostId),
-                        stores.apply(hostId, disk(hostId).factory()),
+                        stores.apply(hostId, hostOf(hostId).disk().factory()),
                         (ours, self, address, time) -> endOf(hostId))
                 .random(new SeededRandom(world.numbers().nextLong()))
                 .snapshotStorage(snapshots(hostId).open())

@@ -6,7 +6,10 @@ import io.flotilla.sim.check.Invariant;
 import io.flotilla.sim.work.MachineMaker;
 import io.flotilla.spi.Transport;
 import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -47,9 +50,17 @@ public final class World {
     private long hash = 1125899906842597L;
     private @Nullable Violation violation;
     private @Nullable Runnable onHostLost;
-    private boolean judged = true;
+    private final boolean scripted;
+    private final Set<Invariant> waived = EnumSet.noneOf(Invariant.class);
+    /** The hosts, by index, whose frames a test writes in place of an engine. */
+    private final BitSet impersonated = new BitSet();
 
     World(Scenario scenario, Setup setup) {
+        this(scenario, setup, false);
+    }
+
+    private World(Scenario scenario, Setup setup, boolean scripted) {
+        this.scripted = scripted;
         this.scenario = scenario;
         this.numbers = new SeededNumbers(scenario.seed());
         this.facts = new Facts(this);
@@ -67,19 +78,33 @@ public final class World {
         return new World(new Scenario(1, shape, List.of()), Setup.USUAL);
     }
 
-    /** Turns off the built-in checks, for a test that scripts the hosts and checks them itself. */
-    void leaveToTest() {
-        judged = false;
+    /** The world under a {@link Stage}. */
+    static World scripted(Shape shape, long seed) {
+        return new World(new Scenario(seed, shape, List.of()), Setup.USUAL, true);
+    }
+
+    void waive(Invariant invariant) {
+        waived.add(invariant);
+    }
+
+    /** Whether the test causes this violation on purpose: see {@link Stage#waive}. */
+    public boolean isWaived(Violation found) {
+        return waived.stream()
+                .anyMatch(invariant -> String.valueOf(found.getMessage()).startsWith(invariant + ": "));
+    }
+
+    void setImpersonated(SimHost host, boolean value) {
+        impersonated.set(host.index(), value);
     }
 
     /** Whether a test starts the hosts and injects the faults, through a {@link Stage}. */
-    boolean isScripted() {
-        return !judged;
+    public boolean isScripted() {
+        return scripted;
     }
 
     /** Shows the checkers a frame that {@code from} sends to the host with index {@code to}. */
     void onFrameSent(SimHost from, int to, UnsafeBuffer frame, int length) {
-        if (judged) {
+        if (!impersonated.get(from.index())) {
             facts.onFrame(from, to, frame, length);
         }
     }
@@ -234,7 +259,7 @@ public final class World {
     public Violation violated(String invariant, String what) {
         Violation made =
                 new Violation(invariant, what + " (at event " + events + ", " + passedNs() / 1_000_000 + " ms)");
-        if (violation == null) {
+        if (violation == null && !isWaived(made)) {
             violation = made;
         }
         return made;

@@ -4,6 +4,7 @@ import io.flotilla.codec.MembershipCodec;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryCursor;
 import io.flotilla.model.EntryKind;
+import io.flotilla.model.LogStart;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -20,11 +21,10 @@ import org.jspecify.annotations.Nullable;
 public final class Chain {
     private static final long PRIME = 0x9E3779B97F4A7C15L;
 
-    private final EntryCursor cursor = new EntryCursor();
-    private long[] hashes = new long[64];
-    private long[] terms = new long[64];
-    private long[] commands = new long[64];
-    private SessionModel.@Nullable Step[] steps = new SessionModel.Step[64];
+    private long[] hashes = new long[4];
+    private long[] terms = new long[4];
+    private long[] commands = new long[4];
+    private SessionModel.@Nullable Step[] steps = new SessionModel.Step[4];
     private long last;
     /** The memberships, ascending by index. */
     private final List<Members> members = new ArrayList<>(1);
@@ -33,15 +33,14 @@ public final class Chain {
     record Content(long hash, long command, SessionModel.@Nullable Step step) {
         static Content of(EntryBlock block, EntryCursor entry) {
             byte kind = entry.kind();
-            long payload = EntryKind.isCommand(kind) || EntryKind.isSession(kind)
-                    ? hashOf(entry.buffer(), entry.payloadOffset(), entry.contentLength())
-                    : 0;
-            return EntryKind.isSession(kind)
-                    ? new Content(
-                            mix(payload, kind),
-                            0,
-                            SessionModel.Step.decode(block.bytes(), entry.payloadOffset(), entry.contentLength()))
-                    : new Content(mix(payload, kind), payload, null);
+            int offset = entry.payloadOffset();
+            int length = entry.contentLength();
+            long payload = hashOf(entry.buffer(), offset, length);
+            long timestamp = hashOf(entry.buffer(), offset + length, EntryKind.timestampLength(kind));
+            return new Content(
+                    mix(mix(payload, kind), timestamp),
+                    EntryKind.isCommand(kind) ? payload : 0,
+                    EntryKind.isSession(kind) ? SessionModel.Step.decode(block.bytes(), offset, length) : null);
         }
     }
 
@@ -103,11 +102,12 @@ public final class Chain {
     void append(EntryBlock block, Function<EntryCursor, Content> contents) {
         ensure(block.lastIndex());
         members.removeIf(each -> each.index() >= block.firstIndex());
+        EntryCursor cursor = new EntryCursor();
         cursor.wrap(block.decompress());
         while (cursor.next()) {
             int index = (int) cursor.index();
             if (cursor.kind() == EntryKind.MEMBERSHIP) {
-                addMembers(index);
+                addMembers(index, cursor);
             }
             Content content = contents.apply(cursor);
             set(index, block.term(), content.command, content.hash);
@@ -116,7 +116,7 @@ public final class Chain {
         last = block.lastIndex();
     }
 
-    private void addMembers(long index) {
+    private void addMembers(long index, EntryCursor cursor) {
         members.add(new Members(
                 index, MembershipCodec.decode(cursor.buffer(), cursor.payloadOffset(), cursor.payloadLength())));
     }
@@ -130,6 +130,15 @@ public final class Chain {
     void begin(Chain other, long index) {
         clear();
         extendFrom(other, index);
+    }
+
+    /** Fills an empty log with placeholders for the entries that an imported snapshot covers. */
+    void beginImported(LogStart start) {
+        ensure(start.index());
+        for (int index = 1; index <= start.index(); index++) {
+            set(index, start.term(), 0, index);
+        }
+        last = start.index();
     }
 
     private void set(int index, long term, long command, long entry) {

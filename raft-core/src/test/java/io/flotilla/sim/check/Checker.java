@@ -71,6 +71,11 @@ public interface Checker {
                 World world, GroupFacts group, ReplicaFacts replica, long index, long command, long state, long answer);
     }
 
+    /** A state machine serves a linearizable read. */
+    interface OnLookup extends Checker {
+        void onLookup(World world, GroupFacts group, ReplicaFacts replica, long readBeganNs);
+    }
+
     /** A log store was opened. */
     interface OnOpen extends Checker {
         void onOpen(World world, GroupFacts group, ReplicaFacts replica, RecoveredLog recovered);

@@ -7,6 +7,7 @@ import io.flotilla.sim.SimHost;
 import io.flotilla.sim.World;
 import io.flotilla.sim.work.Operation;
 import io.flotilla.spi.RecoveredLog;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -28,15 +29,16 @@ public final class Checkers {
     private final Checker.OnLeader[] onLeader;
     private final Checker.OnCommit[] onCommit;
     private final Checker.OnApply[] onApply;
+    private final Checker.OnLookup[] onLookup;
     private final Checker.OnOpen[] onOpen;
     private final Checker.OnLook[] onLook;
     private final Checker.OnCall[] onCall;
     private final Checker.OnAnswer[] onAnswer;
 
-    /** Creates all checkers for one world. */
+    /** Creates the checkers for one world. On a stage, the test makes the proposals, so they are not known here. */
     public Checkers(World world) {
         this.world = world;
-        List<Checker> all = List.of(
+        List<Checker> all = new ArrayList<>(List.of(
                 new WitnessRules(),
                 new LeaseReads(),
                 new OneLeaderPerTerm(),
@@ -56,9 +58,11 @@ public final class Checkers {
                 new Recovery(),
                 new Isolation(),
                 new Linearizable(),
-                new MonotonicReads(),
-                new AckedIsCommitted(),
-                new CommandsWereProposed());
+                new MonotonicReads()));
+        if (!world.isScripted()) {
+            all.add(new AckedIsCommitted());
+            all.add(new CommandsWereProposed());
+        }
         onSend = those(all, Checker.OnSend.class).toArray(new Checker.OnSend[0]);
         onHardState = those(all, Checker.OnHardState.class).toArray(new Checker.OnHardState[0]);
         beforeAppend = those(all, Checker.BeforeAppend.class).toArray(new Checker.BeforeAppend[0]);
@@ -69,6 +73,7 @@ public final class Checkers {
         onLeader = those(all, Checker.OnLeader.class).toArray(new Checker.OnLeader[0]);
         onCommit = those(all, Checker.OnCommit.class).toArray(new Checker.OnCommit[0]);
         onApply = those(all, Checker.OnApply.class).toArray(new Checker.OnApply[0]);
+        onLookup = those(all, Checker.OnLookup.class).toArray(new Checker.OnLookup[0]);
         onOpen = those(all, Checker.OnOpen.class).toArray(new Checker.OnOpen[0]);
         onLook = those(all, Checker.OnLook.class).toArray(new Checker.OnLook[0]);
         onCall = those(all, Checker.OnCall.class).toArray(new Checker.OnCall[0]);
@@ -136,6 +141,12 @@ public final class Checkers {
     void onApply(GroupFacts group, ReplicaFacts replica, long index, long command, long state, long answer) {
         for (Checker.OnApply checker : onApply) {
             checker.onApply(world, group, replica, index, command, state, answer);
+        }
+    }
+
+    void onLookup(GroupFacts group, ReplicaFacts replica, long readBeganNs) {
+        for (Checker.OnLookup checker : onLookup) {
+            checker.onLookup(world, group, replica, readBeganNs);
         }
     }
 

@@ -5,8 +5,11 @@ import io.flotilla.codec.FrameType;
 import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.MessageScan;
+import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.RequestCodec;
 import io.flotilla.codec.SessionEntry;
+import io.flotilla.codec.StoredRecord;
+import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryKind;
 import io.flotilla.model.GroupFeatures;
@@ -17,14 +20,18 @@ import io.flotilla.model.MessageKind;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.SimHost;
+import io.flotilla.sim.Violation;
 import io.flotilla.sim.World;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.RecoveredLog;
 import io.flotilla.spi.WriteBatch;
 import java.nio.ByteBuffer;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
@@ -35,21 +42,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Facts {
     private final World world;
-    private final GroupFacts[] groups;
+    private final GroupHistories histories = new GroupHistories();
     private static final long FOUNDED = 2;
 
     private final MessageScan scan = new MessageScan();
     private final MessageScan.Sink sink = this::onMessage;
-    private final WitnessLogs logs = new WitnessLogs();
     private final Map<Coverage, Long> coverage = new EnumMap<>(Coverage.class);
     private int sender;
     private int receiver;
 
     public Facts(World world) {
         this.world = world;
-        groups = new GroupFacts[(int) world.shape().get(Setting.GROUPS)];
-        for (int g = 0; g < groups.length; g++) {
-            groups[g] = new GroupFacts(g + 1, world.shape().founders(g + 1));
+        if (!world.isScripted()) {
+            histories.declare(world.shape());
         }
     }
 
@@ -62,9 +67,9 @@ public final class Facts {
         coverage.merge(situation, 1L, Long::sum);
     }
 
-    /** Group {@code id}, from 1. */
+    /** Group {@code id} of a scenario, from 1. */
     public GroupFacts group(long id) {
-        return groups[(int) id - 1];
+        return histories.all().get((int) id - 1);
     }
 
     /** Whether every initial member has been active: it has stored an entry of some leader. */
@@ -96,6 +101,9 @@ public final class Facts {
     private void onRequest(SimHost host, HostRequest request) {
         if (request instanceof HostRequest.Malformed malformed) {
             throw world.violated(Invariant.WELL_FORMED, host + " sends a malformed call: " + malformed.problem());
+        }
+        if (world.isScripted()) {
+            return; // the calls that a test makes are not known here
         }
         if (request instanceof HostRequest.CallGroup call) {
             onGroupCall(host, group(request.groupId()), call.call());
@@ -159,7 +167,29 @@ public final class Facts {
     }
 
     private void onMessage(MessageScan message) {
-        GroupFacts group = group(message.groupId());
+        check(sender, message.groupId(), group -> onMessage(group, message));
+    }
+
+    /** Runs a check on the history that a host follows, unless that history has violated a waived invariant. */
+    private void check(int host, long groupId, Consumer<GroupFacts> check) {
+        GroupFacts group = histories.on(host, groupId);
+        if (group == null) {
+            throw world.violated(
+                    Invariant.ISOLATION, "h" + (host + 1) + " acts for group " + groupId + " without a stored replica");
+        }
+        try {
+            if (!group.waived) {
+                check.accept(group);
+            }
+        } catch (Violation violation) {
+            if (!world.isWaived(violation)) {
+                throw violation;
+            }
+            group.waived = true;
+        }
+    }
+
+    private void onMessage(GroupFacts group, MessageScan message) {
         ReplicaFacts replica = group.find(message.from());
         if (replica == null || replica.host != sender) {
             throw world.violated(
@@ -228,7 +258,7 @@ public final class Facts {
 
     private static @Nullable Chain source(GroupFacts group, long index) {
         for (ReplicaFacts replica : group.replicas) {
-            if (replica.disk.last() >= index && group.isOnQuorum(replica.disk, index)) {
+            if (!replica.witness && replica.disk.last() >= index && group.isOnQuorum(replica.disk, index)) {
                 return replica.disk;
             }
         }
@@ -236,52 +266,70 @@ public final class Facts {
     }
 
     /** A host has durably deleted these replicas. */
-    public void onRemoved(List<ReplicaKey> keys) {
+    public void onRemoved(SimHost host, List<ReplicaKey> keys) {
         for (ReplicaKey key : keys) {
-            group(key.groupId()).replica(key.replicaId()).gone = true;
+            GroupFacts group = histories.on(host.index(), key.groupId());
+            ReplicaFacts replica = group == null ? null : group.find(key.replicaId());
+            if (replica != null) { // null if it was deleted in the batch that created it
+                replica.gone = true;
+            }
         }
     }
 
     /** A batch became durable. */
     public void onSaved(SimHost host, WriteBatch batch) {
-        onRemoved(batch.removals());
+        onRemoved(host, batch.removals());
+        for (WriteBatch.RecordWrite record : batch.records()) {
+            byte[] value = record.value();
+            if (world.isScripted() && value != null && RecordKeys.isGroupKey(record.key())) {
+                histories.onCreated(host, RecordCodec.decode(value, StoredRecord.GroupRecord.class));
+            }
+        }
         List<LogWrite> writes = batch.writes();
         for (int i = 0; i < writes.size(); i++) {
             LogWrite write = writes.get(i);
-            GroupFacts group = group(write.key().groupId());
-            ReplicaFacts replica = group.replica(write.key().replicaId(), host);
-            if (replica.gone || replica.host != host.index()) {
-                throw world.violated(
-                        Invariant.GONE_FOR_GOOD,
-                        host + " begins " + group + " replica " + replica.id + ", which was h" + (replica.host + 1)
-                                + "'s");
+            boolean isFirst = i == 0;
+            if (world.isScripted()) {
+                histories.beforeWrite(host, write);
             }
-            replica.written = true;
-            group.groupUid = write.groupUid();
-            HardState state = write.hardState();
-            if (replica.lost) {
-                continue;
-            }
-            if (state != null) {
-                ceaseToLead(group, replica, state.term());
-                world.checkers().onHardState(group, replica, state.term(), state.vote());
-                replica.durableTerm = state.term();
-                replica.durableVote = state.vote();
-            }
-            if (write.start() != null) {
-                begin(group, replica, write.start());
-            }
-            for (EntryBlock block : write.blocks()) {
-                world.checkers().beforeAppend(group, replica, block);
-                logs.append(world, group, replica, block);
-                group.onAppended(replica.disk, block);
-                world.checkers().afterAppend(group, replica, block);
-            }
-            world.checkers().afterWrite(group, replica);
-            if (i == 0) {
-                world.checkers().onLook(host, group, replica);
-            }
+            check(host.index(), write.key().groupId(), group -> {
+                ReplicaFacts replica = group.replica(write.key().replicaId(), host);
+                onWrite(host, group, replica, write);
+                if (isFirst && !replica.lost) {
+                    world.checkers().onLook(host, group, replica);
+                }
+            });
         }
+    }
+
+    private void onWrite(SimHost host, GroupFacts group, ReplicaFacts replica, LogWrite write) {
+        if (replica.gone || replica.host != host.index()) {
+            throw world.violated(
+                    Invariant.GONE_FOR_GOOD,
+                    host + " begins " + group + " replica " + replica.id + ", which was h" + (replica.host + 1) + "'s");
+        }
+        replica.written = true;
+        group.groupUid = write.groupUid();
+        if (replica.lost) {
+            return;
+        }
+        HardState state = write.hardState();
+        if (state != null) {
+            ceaseToLead(group, replica, state.term());
+            world.checkers().onHardState(group, replica, state.term(), state.vote());
+            replica.durableTerm = state.term();
+            replica.durableVote = state.vote();
+        }
+        if (write.start() != null) {
+            begin(group, replica, write.start());
+        }
+        for (EntryBlock block : write.blocks()) {
+            world.checkers().beforeAppend(group, replica, block);
+            WitnessLogs.append(world, group, replica, block);
+            group.onAppended(replica.disk, block);
+            world.checkers().afterAppend(group, replica, block);
+        }
+        world.checkers().afterWrite(group, replica);
     }
 
     /**
@@ -309,15 +357,21 @@ public final class Facts {
 
     /** A log store was opened. */
     public void onOpen(SimHost host, List<RecoveredLog> recovered) {
-        recovered.forEach(this::onRecovered);
-        for (GroupFacts group : groups) {
+        Set<ReplicaKey> found = new HashSet<>();
+        for (RecoveredLog log : recovered) {
+            found.add(log.key());
+            onRecovered(host, log);
+        }
+        for (GroupFacts group : histories.all()) {
             for (ReplicaFacts replica : group.replicas) {
                 if (replica.host == host.index()
                         && replica.durableTerm > 0
                         && replica.isThere()
-                        && !isIn(recovered, group, replica)) {
-                    throw world.violated(
-                            Invariant.RECOVERY, group + " replica " + replica.id + " is not on its disk any more");
+                        && !found.contains(new ReplicaKey(group.id, replica.id))) {
+                    check(host.index(), group.id, unused -> {
+                        throw world.violated(
+                                Invariant.RECOVERY, group + " replica " + replica.id + " is not on its disk any more");
+                    });
                 }
             }
         }
@@ -325,17 +379,13 @@ public final class Facts {
     }
 
     /** A log store has recovered a replica's state, from which the replica is about to start. */
-    public void onRecovered(RecoveredLog log) {
-        GroupFacts group = group(log.key().groupId());
-        ReplicaFacts replica = group.replica(log.key().replicaId());
-        if (!replica.lost) {
-            world.checkers().onOpen(group, replica, log);
-        }
-    }
-
-    private static boolean isIn(List<RecoveredLog> recovered, GroupFacts group, ReplicaFacts replica) {
-        ReplicaKey key = new ReplicaKey(group.id, replica.id);
-        return recovered.stream().anyMatch(log -> log.key().equals(key));
+    public void onRecovered(SimHost host, RecoveredLog log) {
+        check(host.index(), log.key().groupId(), group -> {
+            ReplicaFacts replica = group.replica(log.key().replicaId());
+            if (!replica.lost) {
+                world.checkers().onOpen(group, replica, log);
+            }
+        });
     }
 
     /** A replica starts on a host. */
@@ -388,7 +438,7 @@ public final class Facts {
 
     /** The process of a host has ended, and its state machines with it. */
     public void onEnd(SimHost host) {
-        for (GroupFacts group : groups) {
+        for (GroupFacts group : histories.all()) {
             for (ReplicaFacts replica : group.replicas) {
                 replica.machineOpen &= replica.host != host.index();
             }
@@ -413,14 +463,30 @@ public final class Facts {
      */
     public void onWipe(long groupId, long replicaId) {
         ReplicaFacts replica = group(groupId).replica(replicaId);
-        boolean mayRestart = world.shape().is(Setting.FOUNDING) && !replica.hasSent;
-        replica.lost |= !mayRestart;
+        replica.onWipe(world.shape().is(Setting.FOUNDING) && !replica.hasSent);
         replica.gone |= world.shape().changesMembers();
-        if (mayRestart) {
-            replica.disk.clear();
-            replica.durableTerm = 0;
-            replica.durableVote = 0;
+    }
+
+    /** A host on a stage was wiped. Only a replica that never sent a message may become active again. */
+    public void onWipe(SimHost host) {
+        for (GroupFacts group : histories.all()) {
+            for (ReplicaFacts replica : group.replicas) {
+                if (replica.host == host.index()) {
+                    replica.onWipe(!replica.hasSent);
+                    replica.gone = false; // its tombstone is lost too, so the host may store it again
+                }
+            }
         }
+    }
+
+    /** A state machine on a stage serves a linearizable read that began at this {@link World#nowNs}. */
+    public void onLookup(SimHost host, long groupId, long readBeganNs) {
+        check(host.index(), groupId, group -> {
+            ReplicaFacts replica = group.on(host.index());
+            if (replica != null) {
+                world.checkers().onLookup(group, replica, readBeganNs);
+            }
+        });
     }
 
     /** A state machine applied a command. */

@@ -2,6 +2,7 @@ package io.flotilla.sim.check;
 
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryKind;
+import io.flotilla.model.LogStart;
 import io.flotilla.model.Membership;
 import io.flotilla.sim.SimHost;
 import java.util.Arrays;
@@ -14,11 +15,11 @@ import java.util.function.Predicate;
 import org.agrona.collections.Long2LongHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** The externally observed state of one group. */
+/** The externally observed state of one history of a group: see {@link GroupHistories}. */
 public final class GroupFacts {
     final long id;
     /** All replicas ever seen, by id. A lost replica keeps its last known state. */
-    ReplicaFacts[] replicas;
+    ReplicaFacts[] replicas = {};
     /** The membership until the first membership entry. */
     private final Members founders;
 
@@ -28,11 +29,11 @@ public final class GroupFacts {
     /** The leader of each term. */
     final Long2LongHashMap leaders = new Long2LongHashMap(0);
     /** By index, the hashes of the state and of the result; 0 until a replica applies that entry. */
-    private long[] states = new long[64];
+    private long[] states = new long[4];
 
-    private long[] answers = new long[64];
+    private long[] answers = new long[4];
     /** By index, the term in which the entry was first reported as committed. */
-    private long[] commitTerms = new long[64];
+    private long[] commitTerms = new long[4];
 
     final SessionModel sessions = new SessionModel();
 
@@ -42,14 +43,48 @@ public final class GroupFacts {
     /** The hosts, by index, to which another host has forwarded a membership change. */
     final BitSet askedToChange = new BitSet();
 
-    /** @param founders hostId by replica */
-    GroupFacts(long id, Map<Long, String> founders) {
+    /** For each stored entry, the hash of the log up to it. Repairs share these, because their terms differ. */
+    final EntryHashes prefixHashes;
+    /** For each entry that a full replica has stored, the hash of its content. */
+    final EntryHashes contentHashes;
+    /** The last index that an import or a repair declared committed, without a quorum; 0 after a plain bootstrap. */
+    long inheritedIndex;
+    /** The highest term that has had a leader, by the time at which that leader first sent a message. */
+    final TreeMap<Long, Long> leaderTermsByTime = new TreeMap<>();
+    /** Set once the group has violated an invariant that the test waives. Its facts are unreliable from then on. */
+    boolean waived;
+
+    GroupFacts(long id, Membership initial) {
+        this(id, initial, new EntryHashes(), new EntryHashes());
+    }
+
+    private GroupFacts(long id, Membership initial, EntryHashes prefixHashes, EntryHashes contentHashes) {
         this.id = id;
-        this.founders = new Members(0, Membership.ofVoters(new TreeMap<>(founders)));
-        this.replicas = founders.entrySet().stream()
-                .map(founder -> new ReplicaFacts(founder.getKey(), SimHost.indexOf(founder.getValue())))
-                .toArray(ReplicaFacts[]::new);
-        this.highestReplicaId = replicas.length;
+        this.founders = new Members(0, initial);
+        this.highestReplicaId = initial.highestReplicaId();
+        this.prefixHashes = prefixHashes;
+        this.contentHashes = contentHashes;
+    }
+
+    /** Begins this history with an imported snapshot. */
+    void onImport(LogStart start) {
+        committed.beginImported(start);
+        inheritCommitted();
+    }
+
+    /** Returns a new history in which the survivor's whole log and the repair entry are committed. */
+    GroupFacts repairedFrom(ReplicaFacts survivor, EntryBlock repairEntry) {
+        GroupFacts repaired = new GroupFacts(id, founders.membership(), prefixHashes, contentHashes);
+        repaired.committed.begin(survivor.disk, survivor.disk.last());
+        repaired.committed.append(repairEntry);
+        repaired.inheritCommitted();
+        repaired.add(survivor.id, survivor.host).disk.begin(survivor.disk, survivor.disk.last());
+        return repaired;
+    }
+
+    private void inheritCommitted() {
+        inheritedIndex = committed.last();
+        committedIn((int) inheritedIndex, 0);
     }
 
     public long id() {
@@ -98,14 +133,19 @@ public final class GroupFacts {
     ReplicaFacts replica(long replica, SimHost host) {
         ReplicaFacts found = find(replica);
         if (found == null) {
-            found = new ReplicaFacts(replica, host.index());
+            found = add(replica, host.index());
             found.witness = host.isWitness(id);
-            ReplicaFacts[] more = Arrays.copyOf(replicas, replicas.length + 1);
-            more[replicas.length] = found;
-            Arrays.sort(more, Comparator.comparingLong(each -> each.id));
-            replicas = more;
         }
         return found;
+    }
+
+    /** Adds a replica on the host with that index. */
+    ReplicaFacts add(long replica, int host) {
+        ReplicaFacts added = new ReplicaFacts(replica, host);
+        replicas = Arrays.copyOf(replicas, replicas.length + 1);
+        replicas[replicas.length - 1] = added;
+        Arrays.sort(replicas, Comparator.comparingLong(each -> each.id));
+        return added;
     }
 
     /** The index of a known member's host. */
@@ -159,6 +199,9 @@ public final class GroupFacts {
      * joint entry, and the new one has the index.
      */
     boolean isOnQuorum(Chain log, long index) {
+        if (inheritedIndex > 0 && index <= inheritedIndex) {
+            return log.agrees(committed, index);
+        }
         Members members = members(log, index);
         return members.stayingAgree(replica -> has(replica, log, index))
                 && (!members.membership().isJoint() || members.agree(replica -> has(replica, log, members.index())));
@@ -199,6 +242,12 @@ public final class GroupFacts {
                                                 .membership()
                                                 .voters()
                                                 .containsKey(kept.id)));
+    }
+
+    /** The highest term that had a leader at or before that time; 0 for none. */
+    long newestLeaderTerm(long atNs) {
+        Map.Entry<Long, Long> newest = leaderTermsByTime.floorEntry(atNs);
+        return newest == null ? 0 : newest.getValue();
     }
 
     /** Records the term in which the next index is reported as committed. */

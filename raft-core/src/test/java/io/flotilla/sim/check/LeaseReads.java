@@ -6,31 +6,42 @@ import io.flotilla.sim.World;
 import io.flotilla.sim.work.Operation;
 import java.util.HashMap;
 import java.util.Map;
-import org.agrona.collections.Long2LongHashMap;
 
 /**
  * {@link Invariant#LEASE}. A linearizable read that succeeds although its host received no frame meanwhile was served
  * from a lease. Its replica must have been the newest leader when the read began. This finds overlapping leaders even if
  * the new one has written nothing yet; {@link Linearizable} checks the value of every read.
+ *
+ * <p>On a stage, reads may be forwarded, so the state machine that serves a read reports it.
  */
-final class LeaseReads implements Checker.OnLeader, Checker.OnCall, Checker.OnAnswer {
+final class LeaseReads implements Checker.OnLeader, Checker.OnLookup, Checker.OnCall, Checker.OnAnswer {
     private record Start(long atNs, ReplicaFacts replica, long newestTerm) {}
-
-    /** By group: the highest term that has had a leader. */
-    private final Long2LongHashMap newestTerms = new Long2LongHashMap(0);
 
     private final Map<Operation, Start> reads = new HashMap<>();
 
     @Override
     public void onLeader(World world, GroupFacts group, ReplicaFacts replica, long term) {
-        newestTerms.put(group.id, Math.max(term, newestTerms.get(group.id)));
+        if (term > group.newestLeaderTerm(world.nowNs())) {
+            group.leaderTermsByTime.put(world.nowNs(), term);
+        }
+    }
+
+    @Override
+    public void onLookup(World world, GroupFacts group, ReplicaFacts replica, long readBeganNs) {
+        long newestTerm = group.newestLeaderTerm(readBeganNs - 1);
+        if (replica.durableTerm < newestTerm) {
+            throw world.violated(
+                    Invariant.LEASE,
+                    group + " replica " + replica.id + " serves a read in term " + replica.durableTerm + ", but term "
+                            + newestTerm + " had a leader before the read began");
+        }
     }
 
     @Override
     public void onCall(World world, GroupFacts group, Operation operation) {
         ReplicaFacts replica = group.on((int) operation.host() - 1);
         if (world.shape().is(Setting.LEASE_MS) && operation.isRead() && replica != null && !isAlone(group, replica)) {
-            reads.put(operation, new Start(world.nowNs(), replica, newestTerms.get(group.id)));
+            reads.put(operation, new Start(world.nowNs(), replica, group.newestLeaderTerm(world.nowNs())));
         }
     }
 

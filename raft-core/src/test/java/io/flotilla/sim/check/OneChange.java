@@ -15,7 +15,7 @@ import java.util.TreeSet;
 final class OneChange implements Checker.AfterAppend {
     @Override
     public void afterAppend(World world, GroupFacts group, ReplicaFacts replica, EntryBlock block) {
-        if (block.kind() != EntryKind.MEMBERSHIP) {
+        if (block.kind() != EntryKind.MEMBERSHIP || block.lastIndex() <= group.inheritedIndex) {
             return;
         }
         Members next = group.members(replica.disk, block.lastIndex());

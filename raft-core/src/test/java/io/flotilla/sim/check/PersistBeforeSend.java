@@ -39,7 +39,12 @@ final class PersistBeforeSend implements Checker.OnSend {
                     group + " replica " + replica.id + " acknowledges " + match + ", on disk it has "
                             + replica.disk.last());
         }
-        ReplicaFacts leader = group.replica(message.to());
+        ReplicaFacts leader = group.find(message.to());
+        if (leader == null) {
+            throw world.violated(
+                    Invariant.ISOLATION,
+                    group + " replica " + replica.id + " acknowledges entries of the unknown replica " + message.to());
+        }
         long both = Math.min(match, leader.disk.last());
         if (leader.ledTerm == message.term()
                 && leader.durableTerm == message.term()

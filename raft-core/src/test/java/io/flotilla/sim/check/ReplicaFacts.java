@@ -50,6 +50,16 @@ public final class ReplicaFacts {
         this.host = host;
     }
 
+    /** Its disk was wiped. It either starts again from an empty state, or must stay inactive. */
+    void onWipe(boolean mayRestart) {
+        lost |= !mayRestart;
+        if (mayRestart) {
+            disk.clear();
+            durableTerm = 0;
+            durableVote = 0;
+        }
+    }
+
     public long id() {
         return id;
     }

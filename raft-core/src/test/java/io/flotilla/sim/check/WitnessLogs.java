@@ -1,38 +1,37 @@
 package io.flotilla.sim.check;
 
 import io.flotilla.model.EntryBlock;
+import io.flotilla.model.EntryKind;
 import io.flotilla.sim.World;
-import java.util.HashMap;
-import java.util.Map;
 
 /**
  * Gives each entry of a witness the content that a full replica stored under the same index and term, so that all log
  * checkers apply to witnesses too. An entry that no full replica has stored violates {@link Invariant#WITNESS}.
  */
 final class WitnessLogs {
-    private record Position(long group, long index, long term) {}
+    /** Recorded in place of a membership entry's content. A witness must receive that entry whole. */
+    private static final long WHOLE = 1;
 
-    private final Map<Position, Chain.Content> stored = new HashMap<>();
+    private WitnessLogs() {}
 
     /** Appends a block to the durable log of a full replica or a witness. */
-    void append(World world, GroupFacts group, ReplicaFacts replica, EntryBlock block) {
-        if (world.shape().witnesses() == 0) {
-            replica.disk.append(block);
-            return;
-        }
+    static void append(World world, GroupFacts group, ReplicaFacts replica, EntryBlock stored) {
+        EntryBlock block = stored.decompress();
         replica.disk.append(block, entry -> {
-            Position position = new Position(group.id, entry.index(), block.term());
+            Chain.Content own = Chain.Content.of(block, entry);
             if (!replica.witness) {
-                stored.put(position, Chain.Content.of(block, entry));
+                group.contentHashes.record(
+                        entry.index(), block.term(), entry.kind() == EntryKind.MEMBERSHIP ? WHOLE : own.hash());
+                return own;
             }
-            Chain.Content content = stored.get(position);
-            if (content == null) {
+            long hash = group.contentHashes.get(entry.index(), block.term());
+            if (hash == 0) {
                 throw world.violated(
                         Invariant.WITNESS,
-                        "witness " + replica.id + " stores an entry that no full replica has stored: " + position);
+                        group + " witness " + replica.id + " stores entry " + entry.index() + " of term " + block.term()
+                                + ", which no full replica has stored");
             }
-            // Membership entries must arrive whole, so a stripped one has to show as a mismatch.
-            return content.command() == 0 && content.step() == null ? Chain.Content.of(block, entry) : content;
+            return hash == WHOLE ? own : new Chain.Content(hash, 0, null);
         });
     }
 }

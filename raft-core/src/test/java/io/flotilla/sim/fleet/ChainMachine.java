@@ -17,6 +17,7 @@ import io.flotilla.statemachine.StoppedException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.List;
 
@@ -82,6 +83,14 @@ class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainState>, 
     public Object lookup(Object query) {
         if (closed) {
             throw new IllegalStateException("the state machine is closed");
+        }
+        if (query instanceof byte[] timed && timed.length == Long.BYTES) {
+            cluster.world
+                    .facts()
+                    .onLookup(
+                            cluster.world.host(host.number),
+                            group.id,
+                            ByteBuffer.wrap(timed).getLong());
         }
         byte[] view = state.encode();
         if (!query.equals(StateHash.QUERY) || group.kind == StateMachineKind.IN_MEMORY) {

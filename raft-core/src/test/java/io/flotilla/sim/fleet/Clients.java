@@ -157,15 +157,20 @@ final class Clients {
                 what,
                 timeoutMs,
                 (node, timeout) -> dice == 0
-                        ? node.read(group.id, QUERY, timeout)
+                        ? node.read(group.id, timedQuery(), timeout)
                         : dice == 1
                                 ? node.reads().atIndex(group.id, atLeast.index(), QUERY, timeout)
-                                : node.reads().withLease(group.id, QUERY, timeout),
+                                : node.reads().withLease(group.id, timedQuery(), timeout),
                 found -> {
                     group.history.onRead(what + " on " + host, atLeast, ChainState.decode(found));
                     cluster.reach(what);
                 },
                 failure -> {});
+    }
+
+    /** The query of a linearizable read holds its start time, which {@link ChainMachine} passes to the lease check. */
+    private byte[] timedQuery() {
+        return ByteBuffer.allocate(Long.BYTES).putLong(cluster.world.nowNs()).array();
     }
 
     private void useSession(GroupModel group, FleetHost host, long timeoutMs) {

@@ -9,7 +9,6 @@ import io.flotilla.model.LogStart;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.ReplicaKey;
-import io.flotilla.sim.World;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
@@ -36,7 +35,6 @@ final class ObservedStore implements LogDb {
     @Override
     public void save(WriteBatch batch) throws LogDbException {
         store.save(batch);
-        cluster.world.count(World.DISK, host.number);
         batch.removals().forEach(this::onDeleted);
         for (WriteBatch.RecordWrite record : batch.records()) {
             byte[] value = record.value();

@@ -151,14 +151,14 @@ class CanaryTest {
         }
     }
 
-    private static WriteBatch each(WriteBatch batch, UnaryOperator<LogWrite> change) {
+    static WriteBatch each(WriteBatch batch, UnaryOperator<LogWrite> change) {
         WriteBatch changed = new WriteBatch();
         changed.addAll(batch);
         changed.writes().replaceAll(change);
         return changed;
     }
 
-    private static LogWrite with(LogWrite write, @Nullable HardState state, List<EntryBlock> blocks) {
+    static LogWrite with(LogWrite write, @Nullable HardState state, List<EntryBlock> blocks) {
         return new LogWrite(
                 write.key(),
                 write.groupUid(),

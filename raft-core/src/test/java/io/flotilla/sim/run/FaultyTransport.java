@@ -25,11 +25,11 @@ import org.jspecify.annotations.Nullable;
  * A transport wrapper that breaks the contract of {@link Transport}, for canaries. It passes on every call that a
  * canary does not override.
  */
-class FaultyTransport implements Transport, TransportListener {
+public class FaultyTransport implements Transport, TransportListener {
     private final Transport end;
     private @Nullable TransportListener process;
 
-    FaultyTransport(Transport end) {
+    protected FaultyTransport(Transport end) {
         this.end = end;
     }
 
