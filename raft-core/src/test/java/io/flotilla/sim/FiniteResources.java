@@ -1,5 +1,8 @@
 package io.flotilla.sim;
 
+import java.util.EnumSet;
+import java.util.stream.Collectors;
+
 /** Draws the speed of a world's links, disks and state machines, and its steady load. */
 public final class FiniteResources {
     /** The election timeout is at least this many times the duration of a vote, as the manual requires. */
@@ -31,7 +34,7 @@ public final class FiniteResources {
                 .with(Setting.DISK_KB_PER_S, numbers.pick(20_000, 125_000, 1_000_000))
                 .with(Setting.UPDATE_US, numbers.pick(0, 0, 10, 250))
                 .with(Setting.SYNC_US, numbers.pick(0, 0, 100))
-                .with(Setting.SNAPSHOT_KB_PER_S, numbers.pick(0, 0, 10, 1_000))
+                .with(Setting.SNAPSHOT_KB_PER_S, numbers.pick(0, 0, 1_000, 10_000))
                 .with(Setting.STEADY_LOAD, numbers.pick(0, 10, 50));
         return drawn.with(Setting.PAYLOAD_BYTES, Math.min(shape.get(Setting.PAYLOAD_BYTES), maxCommandBytes(drawn)));
     }
@@ -40,5 +43,12 @@ public final class FiniteResources {
     public static long maxCommandBytes(Shape shape) {
         long bytesPerTimeout = shape.get(Setting.LINK_KBIT) * shape.get(Setting.ELECTION_MS) / Byte.SIZE;
         return shape.is(Setting.LINK_KBIT) ? bytesPerTimeout / 4 / shape.get(Setting.HOSTS) : Long.MAX_VALUE;
+    }
+
+    /** Lists the values that {@link #draw} chooses, for a failure report. */
+    public static String describe(Shape shape) {
+        return EnumSet.range(Setting.ROUND_TRIP_US, Setting.STEADY_LOAD).stream()
+                .map(setting -> setting.word() + " " + shape.get(setting))
+                .collect(Collectors.joining(", "));
     }
 }

@@ -130,6 +130,7 @@ class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainState>, 
     @Override
     public void saveSnapshot(ChainState view, OutputStream out, StopSignal stop) throws IOException {
         out.write(view.encode());
+        out.write(new byte[cluster.settings.isFinite() ? 20_000 : 0]); // several chunks
     }
 
     @Override

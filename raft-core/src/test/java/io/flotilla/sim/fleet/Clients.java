@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 final class Clients {
     static final byte[] QUERY = {};
 
+    private static final int LARGE_COMMAND_BYTES = 8_000;
+
     /** A session, which is valid as long as the process that opened it. */
     private record OpenSession(FleetHost host, long process, Session session, long openedMs) {}
 
@@ -143,7 +145,9 @@ final class Clients {
 
     private byte[] command(long commandId) {
         cluster.proposedMs.put(commandId, cluster.nowMs());
-        return ByteBuffer.allocate((int) cluster.numbers.pick(8, 8, 100, 300))
+        boolean large =
+                cluster.settings.isFinite() && !cluster.settings.lowersLogMemory() && cluster.numbers.chance(10);
+        return ByteBuffer.allocate(large ? LARGE_COMMAND_BYTES : (int) cluster.numbers.pick(8, 8, 100, 300))
                 .putLong(commandId)
                 .array();
     }

@@ -2,6 +2,7 @@ package io.flotilla.sim.fleet;
 
 import io.flotilla.GroupInfo;
 import io.flotilla.ReplicaRole;
+import io.flotilla.config.SnapshotLimits;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.sim.Link;
 import io.flotilla.sim.SeededNumbers;
@@ -70,6 +71,9 @@ final class Cluster {
         stage.configure((hostId, config) -> config.resolver(host(hostId).application)
                 .placement(settings.placement())
                 .leaderBalancing(settings.leaderBalancing()));
+        if (settings.isFinite()) {
+            stage.setSnapshotLimits(new SnapshotLimits(2, 2, 1 << 16)); // makes the chunks small
+        }
         if (settings.lowersLogMemory()) {
             world.network().observeMessages(message -> hosts.forEach(host -> host.memory.onSent(message)));
         }

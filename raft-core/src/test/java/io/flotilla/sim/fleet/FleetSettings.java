@@ -4,6 +4,7 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.runtime.InternalLimits;
+import io.flotilla.sim.FiniteResources;
 import io.flotilla.sim.SeededNumbers;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
@@ -37,6 +38,8 @@ record FleetSettings(
         boolean largeResults,
         boolean timers) {
 
+    private static final int FINITE_PERCENT = 30;
+
     static FleetSettings draw(SeededNumbers numbers) {
         Theme theme = List.of(Theme.values()).get((int) numbers.below(Theme.values().length));
         int electionMs = (int) numbers.pick(300, 500, 1000);
@@ -59,6 +62,11 @@ record FleetSettings(
                 .with(Setting.DISK_US, numbers.pick(50, 1000, 5000))
                 .with(Setting.NET_US, numbers.pick(50, 500, 2000))
                 .with(Setting.CONNECTION_TIMEOUT_MS, numbers.pick(300, 2000));
+        if (numbers.chance(FINITE_PERCENT)) {
+            shape = FiniteResources.draw(numbers, shape.with(Setting.ELECTION_MS, electionMs / 2));
+            // The checks expect a forwarded write to take less than half an election timeout.
+            electionMs = 2 * shape.number(Setting.ELECTION_MS);
+        }
         InternalLimits limits = new InternalLimits(
                 (int) numbers.pick(100, 100, 1000, Limits.MAX_MESSAGE_BYTES),
                 (int) numbers.pick(2, 4, Limits.MAX_SESSIONS),
@@ -67,9 +75,9 @@ record FleetSettings(
                 (int) numbers.pick(1, 1024, 1024),
                 numbers.pick(1, 4 << 20),
                 numbers.pick(1000, Long.MAX_VALUE, Long.MAX_VALUE),
-                InternalLimits.PRODUCTION.laggingLogBytes(),
+                numbers.pick(4_000, InternalLimits.PRODUCTION.laggingLogBytes()),
                 true);
-        boolean largeResults = numbers.chance(15);
+        boolean largeResults = numbers.chance(15) && FiniteResources.maxCommandBytes(shape) >= Limits.MAX_FRAME_BYTES;
         EngineConfig engine = drawEngine(numbers, electionMs);
         return new FleetSettings(
                 theme,
@@ -114,6 +122,11 @@ record FleetSettings(
                 : null;
     }
 
+    /** Whether links, disks and state machines have a finite speed. Commands and snapshots are then large enough to fill a link. */
+    boolean isFinite() {
+        return shape.is(Setting.LINK_KBIT);
+    }
+
     boolean lowersLogMemory() {
         return limits.maxLogBytes() != Long.MAX_VALUE;
     }
@@ -129,6 +142,6 @@ record FleetSettings(
                 + " ms, snapshots after " + snapshotEntries + " entries, " + retainLogBytes + " bytes retained, "
                 + olderPercent
                 + " % older hosts, large results " + largeResults + ", timers " + timers + ", " + limits
-                + ", " + engine;
+                + ", " + engine + (isFinite() ? ", " + FiniteResources.describe(shape) : "");
     }
 }
