@@ -132,7 +132,7 @@ public final class Stage {
      * until it violates this invariant, and no longer after that.
      */
     public void waive(Invariant invariant) {
-        world.waive(invariant);
+        world.facts().waive(invariant);
     }
 
     /** A host's disk. */

@@ -7,9 +7,7 @@ import io.flotilla.sim.work.MachineMaker;
 import io.flotilla.spi.Transport;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -53,7 +51,6 @@ public final class World {
     private @Nullable Violation violation;
     private @Nullable Runnable onHostLost;
     private final boolean scripted;
-    private final Set<Invariant> waived = EnumSet.noneOf(Invariant.class);
     /** The hosts, by index, whose frames a test writes in place of an engine. */
     private final BitSet impersonated = new BitSet();
 
@@ -65,8 +62,8 @@ public final class World {
         this.scripted = scripted;
         this.scenario = scenario;
         this.numbers = new SeededNumbers(scenario.seed());
-        this.facts = new Facts(this);
-        this.checkers = new Checkers(this);
+        this.facts = new Facts(this, scripted);
+        this.checkers = new Checkers(this, scripted);
         this.network = new Network(this);
         this.machines = setup.machines().apply(scenario.shape());
         this.ends = setup.network();
@@ -85,22 +82,12 @@ public final class World {
         return new World(new Scenario(seed, shape, List.of()), Setup.USUAL, true);
     }
 
-    void waive(Invariant invariant) {
-        waived.add(invariant);
-    }
-
-    /** Whether the test causes this violation on purpose: see {@link Stage#waive}. */
-    public boolean isWaived(Violation found) {
-        return waived.stream()
-                .anyMatch(invariant -> String.valueOf(found.getMessage()).startsWith(invariant + ": "));
-    }
-
     void setImpersonated(SimHost host, boolean value) {
         impersonated.set(host.index(), value);
     }
 
     /** Whether a test starts the hosts and injects the faults, through a {@link Stage}. */
-    public boolean isScripted() {
+    boolean isScripted() {
         return scripted;
     }
 
@@ -261,7 +248,7 @@ public final class World {
     public Violation violated(String invariant, String what) {
         Violation made =
                 new Violation(invariant, what + " (at event " + events + ", " + passedNs() / 1_000_000 + " ms)");
-        if (violation == null && !isWaived(made)) {
+        if (violation == null && !facts.isWaived(made)) {
             violation = made;
         }
         return made;

@@ -36,7 +36,7 @@ public final class Checkers {
     private final Checker.OnAnswer[] onAnswer;
 
     /** Creates the checkers for one world. On a stage, the test makes the proposals, so they are not known here. */
-    public Checkers(World world) {
+    public Checkers(World world, boolean scripted) {
         this.world = world;
         List<Checker> all = new ArrayList<>(List.of(
                 new WitnessRules(),
@@ -59,7 +59,7 @@ public final class Checkers {
                 new Isolation(),
                 new Linearizable(),
                 new MonotonicReads()));
-        if (!world.isScripted()) {
+        if (!scripted) {
             all.add(new AckedIsCommitted());
             all.add(new CommandsWereProposed());
         }

@@ -27,6 +27,7 @@ import io.flotilla.spi.RecoveredLog;
 import io.flotilla.spi.WriteBatch;
 import java.nio.ByteBuffer;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -48,14 +49,30 @@ public final class Facts {
     private final MessageScan scan = new MessageScan();
     private final MessageScan.Sink sink = this::onMessage;
     private final Map<Coverage, Long> coverage = new EnumMap<>(Coverage.class);
+    private final Set<Invariant> waived = EnumSet.noneOf(Invariant.class);
+    /** Whether a test runs the hosts and makes the calls, on a stage. */
+    private final boolean scripted;
+
     private int sender;
     private int receiver;
 
-    public Facts(World world) {
+    public Facts(World world, boolean scripted) {
+        this.scripted = scripted;
         this.world = world;
-        if (!world.isScripted()) {
+        if (!scripted) {
             histories.declare(world.shape());
         }
+    }
+
+    /** See {@link io.flotilla.sim.Stage#waive}. */
+    public void waive(Invariant invariant) {
+        waived.add(invariant);
+    }
+
+    /** Whether the test causes this violation on purpose. */
+    public boolean isWaived(Violation found) {
+        return waived.stream()
+                .anyMatch(invariant -> String.valueOf(found.getMessage()).startsWith(invariant + ": "));
     }
 
     /** How often the run has reached a situation. */
@@ -102,7 +119,7 @@ public final class Facts {
         if (request instanceof HostRequest.Malformed malformed) {
             throw world.violated(Invariant.WELL_FORMED, host + " sends a malformed call: " + malformed.problem());
         }
-        if (world.isScripted()) {
+        if (scripted) {
             return; // the calls that a test makes are not known here
         }
         if (request instanceof HostRequest.CallGroup call) {
@@ -182,7 +199,7 @@ public final class Facts {
                 check.accept(group);
             }
         } catch (Violation violation) {
-            if (!world.isWaived(violation)) {
+            if (!isWaived(violation)) {
                 throw violation;
             }
             group.waived = true;
@@ -281,7 +298,7 @@ public final class Facts {
         onRemoved(host, batch.removals());
         for (WriteBatch.RecordWrite record : batch.records()) {
             byte[] value = record.value();
-            if (world.isScripted() && value != null && RecordKeys.isGroupKey(record.key())) {
+            if (scripted && value != null && RecordKeys.isGroupKey(record.key())) {
                 histories.onCreated(host, RecordCodec.decode(value, StoredRecord.GroupRecord.class));
             }
         }
@@ -289,7 +306,7 @@ public final class Facts {
         for (int i = 0; i < writes.size(); i++) {
             LogWrite write = writes.get(i);
             boolean isFirst = i == 0;
-            if (world.isScripted()) {
+            if (scripted) {
                 histories.beforeWrite(host, write);
             }
             check(host.index(), write.key().groupId(), group -> {
