@@ -89,7 +89,11 @@ final class ReleasedFleet implements AutoCloseable {
     }
 
     static String address(String id) {
-        return "127.0.0.1:" + (FIRST_PORT + HOSTS.indexOf(id));
+        return address(id, FIRST_PORT);
+    }
+
+    private static String address(String id, int firstPort) {
+        return "127.0.0.1:" + (firstPort + HOSTS.indexOf(id));
     }
 
     /** The file of an on-disk state machine. */
@@ -97,15 +101,20 @@ final class ReleasedFleet implements AutoCloseable {
         return directory.resolve(id + "-" + group + ".state");
     }
 
-    NodeHostConfig config(String id) {
+    /** The settings that the archives of four library hosts have in common. */
+    static NodeHostConfig.Builder builder(Path directory, String id, int firstPort) {
         Map<String, String> addresses = new TreeMap<>();
-        HOSTS.forEach(other -> addresses.put(other, address(other)));
+        HOSTS.forEach(other -> addresses.put(other, address(other, firstPort)));
         var transport = NettyTransport.factory(NettyTransportConfig.loopback());
         return NodeHostConfig.builder("released", id, directory.resolve(id), LmdbLogDb.factory(), transport)
-                .listenAddress(address(id))
+                .listenAddress(address(id, firstPort))
                 .addresses(addresses)
                 .engine(EngineConfig.DEFAULT)
-                .placement(true)
+                .placement(true);
+    }
+
+    NodeHostConfig config(String id) {
+        return builder(directory, id, FIRST_PORT)
                 .resolver(new ReplicaResolver() {
                     @Override
                     public StateMachineFactory factory(long groupId) {

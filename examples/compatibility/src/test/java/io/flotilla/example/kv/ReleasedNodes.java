@@ -1,12 +1,16 @@
 package io.flotilla.example.kv;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import io.flotilla.compatibility.ReleasedArchive;
+import io.flotilla.example.kv.cli.Cli;
 import io.flotilla.example.kv.config.KvConfigReader;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -21,6 +25,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +64,32 @@ final class ReleasedNodes implements AutoCloseable {
         }
     }
 
+    /** Starts nodes from their recorded settings alone, on the loopback ports that the release used. */
+    static ReleasedNodes asRecorded(Path directory, int count) throws Exception {
+        return new ReleasedNodes(IntStream.rangeClosed(1, count)
+                .mapToObj(node -> List.of("--data.dir=" + directory.resolve("n" + node)))
+                .toList());
+    }
+
+    /** Restores {@code backup.fkvb} to a cluster of one node, and starts it. */
+    static ReleasedNodes fromBackup(Path directory) throws Exception {
+        String dataDir = "--data.dir=" + directory.resolve("n5");
+        List<String> restore = List.of(
+                "restore",
+                directory.resolve("backup.fkvb").toString(),
+                "--deployment=copy",
+                "--host.id=n5",
+                "--members=n5=127.0.0.1:" + freePorts().get(0),
+                dataDir);
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        PrintStream out = new PrintStream(output, true, UTF_8);
+
+        int exitCode = Cli.run(restore, Map.of(), out, out);
+
+        assertThat(exitCode).as(output.toString(UTF_8)).isZero();
+        return new ReleasedNodes(List.of(List.of(dataDir, "--http.port=0")));
+    }
+
     private static List<List<String>> onFreePorts(Path directory) throws IOException {
         List<String> members = new ArrayList<>();
         for (int port : freePorts()) {
@@ -93,11 +125,20 @@ final class ReleasedNodes implements AutoCloseable {
                 : "wert " + number + " äöü 世界 " + sha256(number).repeat(number % 9);
     }
 
+    KvNode node(int node) {
+        return nodes.get(node);
+    }
+
     /** Asks node {@code node}, from 0. */
     HttpResponse<String> send(int node, String method, String target) throws IOException, InterruptedException {
+        return send(node, method, target, "");
+    }
+
+    HttpResponse<String> send(int node, String method, String target, String body)
+            throws IOException, InterruptedException {
         URI uri = URI.create("http://127.0.0.1:" + nodes.get(node).httpPort() + target);
         HttpRequest request = HttpRequest.newBuilder(uri)
-                .method(method, HttpRequest.BodyPublishers.noBody())
+                .method(method, HttpRequest.BodyPublishers.ofString(body))
                 .timeout(Duration.ofSeconds(20))
                 .build();
         return http.send(request, HttpResponse.BodyHandlers.ofString(UTF_8));

@@ -7,16 +7,10 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import io.flotilla.example.kv.cli.Cli;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Map;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,11 +35,8 @@ class ReleasedPlacedDataTest {
     /** The nodes start from their recorded settings alone, so they listen on the loopback ports that the release used. */
     @Test
     void everyNodeHasEveryValueAndRevisionAndKeepsNewWrites() throws Exception {
-        List<List<String>> flags = IntStream.rangeClosed(1, NODES)
-                .mapToObj(node -> List.of("--data.dir=" + directory.resolve("n" + node)))
-                .toList();
         String lock = "/raft/key?key=" + URLEncoder.encode(LOCK, UTF_8);
-        try (ReleasedNodes nodes = new ReleasedNodes(flags)) {
+        try (ReleasedNodes nodes = ReleasedNodes.asRecorded(directory, NODES)) {
             for (int node = 0; node < NODES; node++) {
                 assertThat(scan(nodes, node)).as("keys on node %d", node + 1).isEqualTo(expected);
             }
@@ -60,7 +51,7 @@ class ReleasedPlacedDataTest {
                     lock + "&val=again&ifRevision="
                             + expected.getAsJsonArray(LOCK).get(1));
         }
-        try (ReleasedNodes nodes = new ReleasedNodes(flags)) {
+        try (ReleasedNodes nodes = ReleasedNodes.asRecorded(directory, NODES)) {
             assertThat(nodes.send(3, "GET", lock + "&sync=true&raw=true").body())
                     .isEqualTo("again");
         }
@@ -68,21 +59,7 @@ class ReleasedPlacedDataTest {
 
     @Test
     void backupIsRestoredWithEveryValueAndRevision() throws Exception {
-        String dataDir = "--data.dir=" + directory.resolve("n5");
-        List<String> restore = List.of(
-                "restore",
-                directory.resolve("backup.fkvb").toString(),
-                "--deployment=copy",
-                "--host.id=n5",
-                "--members=n5=127.0.0.1:" + ReleasedNodes.freePorts().get(0),
-                dataDir);
-        ByteArrayOutputStream output = new ByteArrayOutputStream();
-        PrintStream out = new PrintStream(output, true, UTF_8);
-
-        int exitCode = Cli.run(restore, Map.of(), out, out);
-
-        assertThat(exitCode).as(output.toString(UTF_8)).isZero();
-        try (ReleasedNodes nodes = new ReleasedNodes(List.of(List.of(dataDir, "--http.port=0")))) {
+        try (ReleasedNodes nodes = ReleasedNodes.fromBackup(directory)) {
             assertThat(scan(nodes, 0)).isEqualTo(expected);
         }
     }
