@@ -8,57 +8,86 @@ import io.flotilla.sim.RunReport;
 import io.flotilla.sim.Scenario;
 import io.flotilla.sim.Setup;
 import io.flotilla.sim.Simulation;
+import io.flotilla.sim.fleet.FleetCoverage;
 import io.flotilla.sim.fleet.FleetSimulation;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /**
  * The long campaign, run only by {@code -Psim}. It runs the requested number of seeds or minutes, from {@code
  * -Dsim.first} on. The default first seed comes from the clock, so that campaigns differ. It prints its totals even if
- * seeds fail. Half of the seeds run the fleet simulation.
+ * seeds fail. Half of the seeds run the fleet simulation. With {@code -Dsim.coverage}, further fleet seeds run until
+ * every situation of {@link FleetCoverage} was reached.
  */
 class SimulationCampaign {
     private static final long EVENTS = Long.getLong("sim.events", 20_000);
+    /** Coverage must be complete within this many seeds, half of them fleet seeds. */
+    private static final long COVERAGE_SEEDS = 600;
+
+    private final FleetCoverage coverage = new FleetCoverage();
 
     @Test
     void noSeedFails() throws InterruptedException {
         long first = Long.getLong("sim.first", TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis()) * 1_000);
         long maxNs = TimeUnit.MINUTES.toNanos(Long.getLong("sim.minutes", 10));
         try (Quiet quiet = new Quiet()) {
-            Campaign campaign = new Campaign(SimulationCampaign::run, 2);
+            Campaign campaign = new Campaign(this::run, 2);
             Campaign.Result result = campaign.seeds(first, Long.getLong("sim.seeds", Long.MAX_VALUE / 2), maxNs);
             System.out.println("simulation from seed " + first + ", " + EVENTS + " events a seed, "
                     + Replay.versionAndCommit() + ": " + result);
-            for (Campaign.Failure failure : result.failures()) {
-                if (isFleet(failure.seed())) {
-                    System.out.println(failure.cause().getMessage() + "\n  again: "
-                            + Replay.command("raft-core", "FleetSimulationTest#aSeedRepeatsItsRun") + " -Dsim.seed="
-                            + failure.seed());
-                    continue;
-                }
-                System.out.println(Replay.report(
-                        scenario(failure.seed()),
-                        failure.cause(),
-                        Setup.USUAL,
-                        Path.of("target", "sim-failures"),
-                        Replay.command(
-                                        "raft-core",
-                                        hasFeatures(failure.seed()) ? "FeatureSimulationTest" : "SimulationTest")
-                                + " -Dsim.events=" + EVENTS));
-            }
+            report(result.failures());
             assertThat(result.seeds()).as("seeds that were run").isPositive();
             assertThat(result.failures()).as("failed seeds").isEmpty();
+            if (Boolean.getBoolean("sim.coverage")) {
+                completeCoverage(first + result.seeds(), COVERAGE_SEEDS - result.seeds());
+            }
         }
     }
 
-    private static RunReport run(long seed) {
+    private void completeCoverage(long first, long count) throws InterruptedException {
+        RunReport skipped = new RunReport(0, 0, 0, 0, 0, true, 0);
+        Campaign campaign =
+                new Campaign(seed -> isFleet(seed) && !coverage.missing().isEmpty() ? run(seed) : skipped, 2);
+        List<Campaign.Failure> failures =
+                campaign.seeds(first, count, Long.MAX_VALUE).failures();
+        report(failures);
+        assertThat(failures).as("failed seeds").isEmpty();
+        assertThat(coverage.missing())
+                .as("situations that no fleet seed reached")
+                .isEmpty();
+    }
+
+    private static void report(List<Campaign.Failure> failures) {
+        for (Campaign.Failure failure : failures) {
+            if (isFleet(failure.seed())) {
+                System.out.println(failure.cause().getMessage() + "\n  again: "
+                        + Replay.command("raft-core", "FleetSimulationTest#aSeedRepeatsItsRun") + " -Dsim.seed="
+                        + failure.seed());
+                continue;
+            }
+            System.out.println(Replay.report(
+                    scenario(failure.seed()),
+                    failure.cause(),
+                    Setup.USUAL,
+                    Path.of("target", "sim-failures"),
+                    Replay.command(
+                                    "raft-core",
+                                    hasFeatures(failure.seed()) ? "FeatureSimulationTest" : "SimulationTest")
+                            + " -Dsim.events=" + EVENTS));
+        }
+    }
+
+    private RunReport run(long seed) {
         if (!isFleet(seed)) {
             return Simulation.run(scenario(seed));
         }
         FleetSimulation fleet = new FleetSimulation(seed);
         try {
-            return fleet.run();
+            RunReport report = fleet.run();
+            coverage.add(fleet);
+            return report;
         } catch (RuntimeException | AssertionError e) {
             throw new AssertionError(fleet.describe() + "\n" + e, e);
         }

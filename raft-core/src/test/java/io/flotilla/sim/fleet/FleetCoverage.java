@@ -1,0 +1,68 @@
+package io.flotilla.sim.fleet;
+
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListSet;
+
+/**
+ * The situations that a campaign's fleet seeds have yet to reach. A generator that stops reaching a situation would pass
+ * every seed without testing it. Thread safe.
+ */
+public final class FleetCoverage {
+    private final Set<String> missing = new ConcurrentSkipListSet<>(List.of(
+            "call during close",
+            "checkConsistency succeeded",
+            "compressed block stored",
+            "configure succeeded",
+            "create succeeded",
+            "createOnHosts succeeded",
+            "deleteReplica succeeded",
+            "destroy succeeded",
+            "disk filled",
+            "drain succeeded",
+            "fenced proposal applied",
+            "forceDestroy succeeded",
+            "frames lost",
+            "group repaired",
+            "group repaired again",
+            "group restored",
+            "host dropped",
+            "host wiped",
+            "invitation declined",
+            "lease read",
+            "log memory full",
+            "managed proposal applied",
+            "open failed",
+            "outage",
+            "proposal during a restore",
+            "read at an index",
+            "reconfigure succeeded",
+            "release learned from a peer",
+            "restore failed",
+            "result unavailable",
+            "session evicted",
+            "setCompression succeeded",
+            "enableTime succeeded",
+            "setLease succeeded",
+            "single fault STALLED_DISK",
+            "slow restore",
+            "snapshot imported",
+            "stall during a pending change",
+            "step worker hung",
+            "subscriber caught up",
+            "subscriber got LogCompacted",
+            "subscriber got SESSION_COMMAND",
+            "time recorded",
+            "timer fired",
+            "writes lost in a repair"));
+
+    /** Counts the situations of a finished run as reached. */
+    public void add(FleetSimulation finished) {
+        missing.removeAll(finished.reached().keySet());
+    }
+
+    /** The situations that no run has reached so far. */
+    public List<String> missing() {
+        return List.copyOf(missing);
+    }
+}
