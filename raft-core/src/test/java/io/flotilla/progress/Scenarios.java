@@ -91,7 +91,7 @@ final class Scenarios {
             var added = hosts.host(1).addMember(1, "h4", "", Deployment.TIMEOUT);
             boolean finished = hosts.runUntil(() -> added.isDone() && !added.isCompletedExceptionally(), 100_000);
             // The log that was written meanwhile crosses the line during the restore, which takes as long as the save.
-            long idealMs = 2L * saveMs + stateBytes * 1000L / (kbit * BYTES_PER_KBIT);
+            long idealMs = 2L * saveMs + stateBytes * 1000L / ((long) kbit * BYTES_PER_KBIT);
             return hosts.finish(finished, idealMs, stateBytes + hosts.writes.proposedBytes());
         }
     }
