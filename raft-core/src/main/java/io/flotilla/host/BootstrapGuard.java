@@ -30,8 +30,6 @@ public record BootstrapGuard(
         Engine engine, Transport transport, RequestIntake requests, ReplicaLifecycle lifecycle, HostCalls hostCalls) {
     public static final String SERVICE = "flotilla.groups.history";
 
-    private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(1);
-
     /**
      * @param knowsGroup whether the host has a replica or a tombstone of the group
      * @param pinnedBy the peers that have never seen an earlier store of the host
@@ -139,7 +137,11 @@ public record BootstrapGuard(
         }
         byte[] request = ByteBuffer.allocate(Long.BYTES).putLong(groupId).array();
         return hostCalls
-                .call(hostId, SERVICE, request, deadline.atMost(ANSWER_TIMEOUT))
+                .call(
+                        hostId,
+                        SERVICE,
+                        request,
+                        deadline.atMost(Duration.ofNanos(requests.timings().responseTimeoutNs())))
                 .thenApply(Report::decode);
     }
 }

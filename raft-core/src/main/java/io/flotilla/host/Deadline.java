@@ -2,17 +2,14 @@ package io.flotilla.host;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
-import io.flotilla.request.CallerFuture;
 import io.flotilla.request.Request;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The deadline of a call that consists of several requests, and the loop that retries such a call. Thread safe. */
+/** The deadline of a call that consists of several requests, and the policy for retrying such a call. Thread safe. */
 public final class Deadline {
-    /** The timeout of a request to a host that may never answer. */
-    public static final Duration STEP = Duration.ofSeconds(2);
 
     private static final long FIRST_PAUSE_NS = 20_000_000L;
     private static final long MAX_PAUSE_NS = 500_000_000L;
@@ -35,9 +32,9 @@ public final class Deadline {
         return left.compareTo(limit) < 0 ? left : limit;
     }
 
-    /** The remaining time, but at most {@link #STEP}. */
+    /** The remaining time, but at most {@link RequestIntake#attemptTimeout}. */
     public Duration step() {
-        return atMost(STEP);
+        return atMost(requests.attemptTimeout());
     }
 
     /** An error that {@link #retry} treats as temporary, and reports at the deadline. */
@@ -57,70 +54,66 @@ public final class Deadline {
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
         }
-        Retries<T> retries = new Retries<>(action, outcome, call);
-        retries.attempt();
-        return retries.result;
+        return new Retries<>(requests, action, outcome, call).start(remaining().toNanos());
     }
 
-    private final class Retries<T extends @Nullable Object> {
-        final CompletableFuture<T> result = new CallerFuture<>();
+    private static final class Retries<T extends @Nullable Object> extends RetryLoop<T> {
+        private static final int MAX_DOUBLINGS = 5;
+
         private final String action;
         private final Outcome outcome;
         private final Supplier<CompletableFuture<T>> call;
-        private long pauseNs = FIRST_PAUSE_NS;
         private @Nullable String reason;
+        private @Nullable FlotillaException lastAttempt;
 
-        Retries(String action, Outcome outcome, Supplier<CompletableFuture<T>> call) {
+        Retries(RequestIntake requests, String action, Outcome outcome, Supplier<CompletableFuture<T>> call) {
+            super(requests, 0);
             this.action = action;
             this.outcome = outcome;
             this.call = call;
         }
 
-        void attempt() {
+        @Override
+        protected void attempt(long timeoutNs, long nowNs) {
             var unused = CompletableFuture.completedFuture(call)
                     .thenCompose(Supplier::get)
-                    .whenComplete((value, cause) -> {
-                        if (cause == null) {
-                            result.complete(value);
-                        } else {
-                            onFailure(Futures.toFlotillaException(cause));
-                        }
-                    });
+                    .whenComplete(this::onDone);
         }
 
-        private void onFailure(FlotillaException failure) {
+        @Override
+        protected long pauseNs(int earlierFailures) {
+            return Math.min(FIRST_PAUSE_NS << Math.min(earlierFailures, MAX_DOUBLINGS), MAX_PAUSE_NS);
+        }
+
+        @Override
+        protected boolean shouldRetry(FlotillaException failure) {
+            lastAttempt = failure;
             // An attempt that the deadline cut short says less than the attempt before it.
-            if (reason == null || remaining().toNanos() > MAX_PAUSE_NS) {
+            if (reason == null || remainingNs() > MAX_PAUSE_NS) {
                 reason = failure.getMessage();
             }
-            FlotillaException hostFailure = requests.refusal(1);
-            if (failure instanceof FlotillaException.InvalidRequest
-                    || failure instanceof FlotillaException.GroupDestroyed
-                    || failure instanceof FlotillaException.Unsupported) {
-                result.completeExceptionally(failure);
-            } else if (hostFailure != null) {
-                abandon(hostFailure);
-            } else if (result.isDone() || remaining().toNanos() <= pauseNs) {
-                result.completeExceptionally(
-                        new FlotillaException.DeadlineExceeded(outcome, action + " timed out: " + reason));
-            } else {
-                requests.delay(0, pauseNs, (nothing, refusal) -> {
-                    pauseNs = Math.min(2 * pauseNs, MAX_PAUSE_NS);
-                    if (refusal == null) {
-                        attempt();
-                    } else {
-                        abandon(refusal);
-                    }
-                });
-            }
+            return !isPermanent(failure) && requests.refusal(1) == null;
         }
 
-        private void abandon(Throwable cause) {
-            String message = action + " was abandoned: " + cause.getMessage();
-            result.completeExceptionally(
-                    cause instanceof FlotillaException.Stopped
-                            ? new FlotillaException.Stopped(outcome, message)
-                            : new FlotillaException.Unavailable(outcome, message, cause));
+        private static boolean isPermanent(FlotillaException failure) {
+            return failure instanceof FlotillaException.InvalidRequest
+                    || failure instanceof FlotillaException.GroupDestroyed
+                    || failure instanceof FlotillaException.Unsupported;
+        }
+
+        @Override
+        protected FlotillaException finalError(FlotillaException last) {
+            if (isPermanent(last)) {
+                return last;
+            }
+            FlotillaException refusal = last.equals(lastAttempt) ? requests.refusal(1) : last;
+            if (refusal == null) {
+                return new FlotillaException.DeadlineExceeded(outcome, action + " timed out: " + reason);
+            }
+            String message = action + " was abandoned: " + refusal.getMessage();
+            return refusal instanceof FlotillaException.Stopped
+                    ? new FlotillaException.Stopped(outcome, message)
+                    : new FlotillaException.Unavailable(outcome, message, refusal);
         }
     }
 }

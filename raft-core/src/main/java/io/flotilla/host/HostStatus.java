@@ -2,23 +2,20 @@ package io.flotilla.host;
 
 import io.flotilla.HostHealth;
 import io.flotilla.engine.Engine;
+import io.flotilla.engine.flow.Timings;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.spi.Transport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** Computes a host's health and status messages. Thread safe. */
 public final class HostStatus {
     /** A log store commit that takes longer than this is reported as a problem. */
     public static final long SLOW_COMMIT_MS = 2_000;
-
-    /**
-     * After a log store commit has stalled for this long, leaders transfer their leadership, and the host is not ready.
-     */
-    private static final long STALLED_COMMIT_MS = 5_000;
 
     private static final String OK = "ok";
 
@@ -51,7 +48,7 @@ public final class HostStatus {
         boolean live = !lifecycle.isClosed() && engine.failure() == null;
         boolean ready = live
                 && !engine.isStoreFull()
-                && engine.pendingWriteAgeMs() < STALLED_COMMIT_MS
+                && engine.pendingWriteAgeMs() < TimeUnit.NANOSECONDS.toMillis(Timings.STORE_STALL_NS)
                 && lifecycle.failures().openFailures().isEmpty()
                 && joins.describePendingJoins().isEmpty()
                 && replicas.all().stream().allMatch(HostStatus::canServe);

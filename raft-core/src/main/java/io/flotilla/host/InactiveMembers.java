@@ -37,7 +37,6 @@ public final class InactiveMembers {
      */
     private static final String SERVICE = "flotilla.member.inactive";
 
-    private static final long ANSWER_TIMEOUT_NS = 1_000_000_000L;
     private static final long FINISH_NS = 60_000_000_000L;
     /** How long placement waits for a member to become active. */
     private static final long GRACE_NS = 30_000_000_000L;
@@ -134,7 +133,9 @@ public final class InactiveMembers {
                 .putLong(key.replicaId())
                 .array();
         Duration timeout = timeUntil(engine.clock().nanoTime()
-                + Math.min(ANSWER_TIMEOUT_NS, deadlineNs - engine.clock().nanoTime()));
+                + Math.min(
+                        engine.links().timings().responseTimeoutNs(),
+                        deadlineNs - engine.clock().nanoTime()));
         return hostCalls
                 .call(hostId, SERVICE, request, timeout)
                 .handle((answer, failure) -> failure == null && answer.length == 1 && answer[0] == 1);

@@ -58,7 +58,7 @@ final class ManualStarts {
                         .containsAll(engine.addresses().addresses().keySet())) {
             return;
         }
-        if (engine.await(found.isEnabled(Deadline.STEP), REGISTRY_TIMEOUT)) {
+        if (engine.await(found.isEnabled(attemptTimeout()), REGISTRY_TIMEOUT)) {
             lifecycle.onRegistryEnabled();
         }
         nextSearchNs = engine.clock().nanoTime() + SEARCH_VALID_NS;
@@ -81,7 +81,7 @@ final class ManualStarts {
         Membership members = soleMember(group);
         long groupUid =
                 SnapshotImport.uidOf(file, factory.kind(), engine.identity().deployment(), groupId, members);
-        engine.await(found.recordImport(groupId, groupUid, REGISTRY_TIMEOUT), REGISTRY_TIMEOUT.plus(Deadline.STEP));
+        engine.await(found.recordImport(groupId, groupUid, REGISTRY_TIMEOUT), REGISTRY_TIMEOUT.plus(attemptTimeout()));
         lifecycle.start(group, factory, file, members);
     }
 
@@ -99,5 +99,9 @@ final class ManualStarts {
                 group.replicaId(),
                 Member.of(hostId, MemberRole.VOTER).withStore(engine.identity().storeIncarnation()));
         return Membership.of(members, new TreeSet<>(), group.replicaId());
+    }
+
+    private Duration attemptTimeout() {
+        return Duration.ofNanos(engine.links().timings().attemptTimeoutNs());
     }
 }

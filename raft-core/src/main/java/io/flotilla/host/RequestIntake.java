@@ -7,6 +7,7 @@ import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.Engine;
+import io.flotilla.engine.flow.Timings;
 import io.flotilla.engine.routing.RoutingErrors;
 import io.flotilla.engine.worker.Inbox;
 import io.flotilla.model.EntryKind;
@@ -137,6 +138,15 @@ public final class RequestIntake {
         DelayRequest delay = new DelayRequest(groupId, delayNs);
         delay.observe(then);
         enqueue(delay);
+    }
+
+    Timings timings() {
+        return engine.links().timings();
+    }
+
+    /** The timeout of a request to a host that may never answer. */
+    public Duration attemptTimeout() {
+        return Duration.ofNanos(timings().attemptTimeoutNs());
     }
 
     /** False if this host or its replica has failed, so that a retry is pointless. */

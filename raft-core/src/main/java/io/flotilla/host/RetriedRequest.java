@@ -2,25 +2,14 @@ package io.flotilla.host;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
-import io.flotilla.config.Limits;
-import io.flotilla.request.CallerFuture;
 import io.flotilla.request.RoutedRequest;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The retry policy for a request that is safe to repeat until its deadline. This class has no timer: each attempt, and
- * each pause between attempts, is a request in the router. Every attempt is a new request, because an attempt that has
+ * The retry policy for a request that is safe to repeat until its deadline.  Every attempt is a new request, because an attempt that has
  * timed out may still be in the log.
  */
-abstract class RetriedRequest<T extends @Nullable Object> extends CallerFuture<T> implements CallerFuture.Observer<T> {
-    /**
-     * The timeout of the first attempt, doubled after each timeout. Attempts need a timeout because a partitioned
-     * leader never answers.
-     */
-    private static final long FIRST_ATTEMPT_NS = 2_000_000_000L;
-
-    private static final long PAUSE_NS = 10_000_000L;
+abstract class RetriedRequest<T extends @Nullable Object> extends RetryLoop<T> {
 
     /** What the attempts so far may have done. */
     enum Effect {
@@ -30,29 +19,13 @@ abstract class RetriedRequest<T extends @Nullable Object> extends CallerFuture<T
         POSSIBLE
     }
 
-    private final RequestIntake requests;
-    final long groupId;
     private Effect effect;
     private boolean mayHaveRunEarlier;
-    private long deadlineNs;
-    private long attemptNs = FIRST_ATTEMPT_NS;
 
     RetriedRequest(RequestIntake requests, long groupId, Effect effect) {
-        this.requests = requests;
-        this.groupId = groupId;
+        super(requests, groupId);
         this.effect = effect;
     }
-
-    /** Sends the first attempt, and returns this future. */
-    final CompletableFuture<T> start(long timeoutNs) {
-        long nowNs = requests.nowNs();
-        deadlineNs = nowNs + timeoutNs;
-        attempt(nowNs);
-        return this;
-    }
-
-    /** Called once after the last attempt, before the caller is answered. {@code failure} is null on success. */
-    void beforeAnswer(@Nullable Throwable failure) {}
 
     abstract RoutedRequest<T> newAttempt(long timeoutNs, long nowNs);
 
@@ -61,41 +34,20 @@ abstract class RetriedRequest<T extends @Nullable Object> extends CallerFuture<T
         return mayHaveRunEarlier;
     }
 
-    private void attempt(long nowNs) {
+    @Override
+    protected final void attempt(long timeoutNs, long nowNs) {
         mayHaveRunEarlier = effect == Effect.POSSIBLE;
-        RoutedRequest<T> attempt = newAttempt(Math.min(attemptNs, deadlineNs - nowNs), nowNs);
+        RoutedRequest<T> attempt = newAttempt(timeoutNs, nowNs);
         attempt.observe(this);
         requests.offer(attempt);
     }
 
     @Override
-    public final void onDone(@Nullable T result, @Nullable Throwable cause) {
-        if (cause == null) {
-            beforeAnswer(null);
-            complete(result);
-            return;
-        }
-        FlotillaException failure = Futures.toFlotillaException(cause);
+    protected final boolean shouldRetry(FlotillaException failure) {
         if (effect == Effect.NONE_YET && failure.outcome() != Outcome.NOT_APPLIED) {
             effect = Effect.POSSIBLE;
         }
-        if (isDone() || !isTransient(failure) || deadlineNs - requests.nowNs() <= PAUSE_NS) {
-            giveUp(failure);
-            return;
-        }
-        if (failure instanceof FlotillaException.DeadlineExceeded) {
-            attemptNs = Math.min(2 * attemptNs, Limits.MAX_TIMEOUT.toNanos());
-        }
-        requests.delay(groupId, PAUSE_NS, (nothing, refusal) -> {
-            long nowNs = requests.nowNs();
-            if (refusal != null) {
-                giveUp(Futures.toFlotillaException(refusal));
-            } else if (deadlineNs - nowNs <= 0) {
-                giveUp(failure);
-            } else {
-                attempt(nowNs);
-            }
-        });
+        return isTransient(failure);
     }
 
     private boolean isTransient(FlotillaException failure) {
@@ -110,8 +62,9 @@ abstract class RetriedRequest<T extends @Nullable Object> extends CallerFuture<T
                 || failure instanceof FlotillaException.DeadlineExceeded;
     }
 
-    /** Fails with an outcome that covers all attempts, not only the last. */
-    private void giveUp(FlotillaException last) {
+    /** Has an outcome that covers all attempts, not only the last. */
+    @Override
+    protected final FlotillaException finalError(FlotillaException last) {
         Outcome outcome = effect == Effect.POSSIBLE ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
         String message = String.valueOf(last.getMessage());
         FlotillaException failure;
@@ -127,7 +80,6 @@ abstract class RetriedRequest<T extends @Nullable Object> extends CallerFuture<T
         } else {
             failure = new FlotillaException.Unavailable(outcome, message, last);
         }
-        beforeAnswer(failure);
-        completeExceptionally(failure);
+        return failure;
     }
 }

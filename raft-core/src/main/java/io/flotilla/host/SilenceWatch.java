@@ -6,6 +6,7 @@ import io.flotilla.codec.HostRequest;
 import io.flotilla.engine.Engine;
 import io.flotilla.request.HostCallRequest;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Probes the target host during a call that has a long timeout, and fails the call as soon as that host stops
@@ -13,7 +14,6 @@ import java.util.concurrent.CompletableFuture;
  */
 final class SilenceWatch {
     private static final long PAUSE_NS = 500_000_000L;
-    private static final long SILENCE_SECONDS = 3;
 
     private final RequestIntake requests;
     private final String hostId;
@@ -48,11 +48,14 @@ final class SilenceWatch {
     }
 
     private void probe() {
-        HostCallRequest probe = HostCallRequest.probe(hostId, SILENCE_SECONDS * 1_000_000_000L);
+        long timeoutNs = requests.timings().probeTimeoutNs();
+        HostCallRequest probe = HostCallRequest.probe(hostId, timeoutNs);
         probe.observe((result, cause) -> {
             if (cause instanceof FlotillaException.DeadlineExceeded) {
                 answer.completeExceptionally(new FlotillaException.Unavailable(
-                        Outcome.UNKNOWN, "host " + hostId + " has not answered for " + SILENCE_SECONDS + " s", null));
+                        Outcome.UNKNOWN,
+                        "host " + hostId + " has not answered for " + TimeUnit.NANOSECONDS.toSeconds(timeoutNs) + " s",
+                        null));
             } else if (!answer.isDone()) {
                 probeLater();
             }

@@ -213,7 +213,7 @@ public final class PeerLink {
         awaitedSinceNs = nowNs;
         roundTrips.add(Math.min(-1, request.sentNs() - nowNs), ROUND_TRIP_PERIOD_NS, nowNs);
         roundTripNs = -roundTrips.get(nowNs);
-        window.onReceipt(receipt, host.maxWindowBytes(hostId), host.maxQueueingDelayNs(), nowNs);
+        window.onReceipt(receipt, host.maxWindowBytes(hostId), host.timings().maxQueueingDelayNs(), nowNs);
         boolean requested = advanceDrain(request.sentBytes(), nowNs);
         wakeSenders(nowNs);
         return requested;

@@ -3,7 +3,6 @@ package io.flotilla.engine.flow;
 import io.flotilla.PeerInfo;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.Receipt;
-import io.flotilla.config.GroupConfig;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.Transport;
@@ -24,6 +23,7 @@ public final class PeerLinks {
     private static final long REPORT_NS = 60_000_000_000L;
 
     private static final long MS = 1_000_000;
+    private static final long SUMMARY_NS = 100 * MS;
 
     private record Violation(String text, long atNs) {}
 
@@ -46,7 +46,9 @@ public final class PeerLinks {
     private final long windowBytes;
     private final long firstConnection;
     private final Map<String, Peer> peers = new ConcurrentSkipListMap<>();
-    private final AtomicLong shortestElectionNs = new AtomicLong(Long.MAX_VALUE);
+    private final Timings timings = new Timings();
+    private volatile long medianRoundTripNs;
+    private volatile long summarizedNs;
 
     /**
      * Creates a view without peers.
@@ -59,6 +61,7 @@ public final class PeerLinks {
         this.clock = clock;
         this.windowBytes = windowBytes;
         this.firstConnection = random;
+        this.summarizedNs = clock.nanoTime() - SUMMARY_NS;
     }
 
     public PeerLink link(String hostId) {
@@ -85,20 +88,8 @@ public final class PeerLinks {
         return Math.min(windowBytes, transport.sendQueueBytes(hostId) / 2);
     }
 
-    /** Heartbeats wait behind the data in a socket, and three are sent per election timeout. */
-    long maxQueueingDelayNs() {
-        return electionTimeoutNs() / 3;
-    }
-
-    /** Called for each replica that starts. */
-    public void onReplicaStarted(long electionTimeoutNs) {
-        shortestElectionNs.accumulateAndGet(electionTimeoutNs, Math::min);
-    }
-
-    /** The shortest election timeout of the replicas that this host has started, or the default if it has started none. */
-    public long electionTimeoutNs() {
-        long shortest = shortestElectionNs.get();
-        return shortest == Long.MAX_VALUE ? GroupConfig.DEFAULT_ELECTION_TIMEOUT_MS * MS : shortest;
+    public Timings timings() {
+        return timings;
     }
 
     // ---- events of the transport ------------------------------------------------------------------------------------
@@ -138,6 +129,9 @@ public final class PeerLinks {
                         new Receipt(Receipt.Request.decode(frame, offset, length), nowNs, windowBytes).encode()));
             } else if (type == FrameType.RECEIPT) {
                 flushIf(peer.link.onReceipt(Receipt.decode(frame, offset, length)));
+                if (nowNs - summarizedNs >= SUMMARY_NS) {
+                    summarizeRoundTrips(nowNs);
+                }
             } else if (!type.isControl() && peer.unconfirmedBytes.addAndGet(length) > 2 * windowBytes) {
                 throw new BadFrameException(
                         "sent " + peer.unconfirmedBytes + " bytes without a receipt, but its window is " + windowBytes);
@@ -164,21 +158,28 @@ public final class PeerLinks {
 
     /** The round trip within which half of the responsive peers answer; 0 if none is measured. */
     public long medianRoundTripNs() {
-        long nowNs = nowNs();
+        return medianRoundTripNs;
+    }
+
+    private void summarizeRoundTrips(long nowNs) {
         long[] sorted = peers.values().stream()
-                .filter(peer -> nowNs - peer.heardNs < electionTimeoutNs())
+                .filter(peer -> nowNs - peer.heardNs < 2 * timings.responseTimeoutNs())
                 .mapToLong(peer -> peer.link.roundTripNs())
                 .filter(ns -> ns > 0)
                 .sorted()
                 .toArray();
-        return sorted.length == 0 ? 0 : sorted[(sorted.length - 1) / 2];
+        if (sorted.length > 0) {
+            medianRoundTripNs = sorted[(sorted.length - 1) / 2];
+            timings.setLongestRoundTripNs(sorted[sorted.length - 1]);
+        }
+        summarizedNs = nowNs;
     }
 
     /** The credit that is about to return. It is 0 on an idle host, unless credit has leaked. */
     public long heldCreditBytes() {
         long nowNs = nowNs();
         return peers.values().stream()
-                .mapToLong(peer -> peer.link.heldBytes(nowNs - peer.heardNs < electionTimeoutNs()))
+                .mapToLong(peer -> peer.link.heldBytes(nowNs - peer.heardNs < timings.electionTimeoutNs()))
                 .sum();
     }
 
@@ -197,7 +198,7 @@ public final class PeerLinks {
     public List<String> describeProblems() {
         List<String> lines = new ArrayList<>();
         long nowNs = nowNs();
-        long electionNs = electionTimeoutNs();
+        long electionNs = timings.electionTimeoutNs();
         peers.forEach((hostId, peer) -> {
             Violation violation = peer.violation;
             if (violation != null && nowNs - violation.atNs < REPORT_NS) {

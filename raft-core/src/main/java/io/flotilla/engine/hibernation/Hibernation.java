@@ -404,7 +404,7 @@ public final class Hibernation implements SleepPolicy {
 
     @Override
     public void onStarted(Replica replica) {
-        links.onReplicaStarted(replica.electionTimeoutNs());
+        links.timings().onReplicaStarted(replica.electionTimeoutNs());
         pulses.limitTimeout(replica.handle().config().electionTimeoutMs());
     }
 

@@ -22,8 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class LeaderLookup {
     /** The interval at which a lookup is repeated, if the group has no leader or a peer does not answer. */
     private static final long REPEAT_NS = 100_000_000;
-    /** A group that no peer has reported within this time counts as unknown. */
-    private static final long UNKNOWN_AFTER_NS = 1_000_000_000;
+
     /** The cache is cleared when it holds this many leaders. */
     private static final int MAX_CACHED = 65_536;
 
@@ -110,7 +109,7 @@ final class LeaderLookup {
 
     /** Whether a host has sent nothing for an election timeout. If it is only idle, it answers the next lookup. */
     boolean isSilent(String hostId) {
-        return outbound.links().isSilent(hostId, outbound.links().electionTimeoutNs(), timers.nowNs());
+        return outbound.links().isSilent(hostId, outbound.links().timings().electionTimeoutNs(), timers.nowNs());
     }
 
     Result start(long groupId) {
@@ -140,7 +139,9 @@ final class LeaderLookup {
         if (lookup == null) {
             return Result.PENDING;
         }
-        if (!lookup.groupExists && timers.nowNs() - lookup.startedNs >= UNKNOWN_AFTER_NS) {
+        if (!lookup.groupExists
+                && timers.nowNs() - lookup.startedNs
+                        >= outbound.links().timings().responseTimeoutNs()) {
             return Result.UNKNOWN_GROUP;
         }
         return timers.nowNs() - lookup.sentNs >= REPEAT_NS ? send(groupId, lookup) : Result.PENDING;

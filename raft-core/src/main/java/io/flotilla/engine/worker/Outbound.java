@@ -109,7 +109,7 @@ public final class Outbound {
     public boolean waitsForSilentHost() {
         return lanes.stream()
                 .anyMatch(lane -> lane.sender.hasWaiters()
-                        && links.isSilent(lane.hostId, links.electionTimeoutNs(), clock.getAsLong()));
+                        && links.isSilent(lane.hostId, links.timings().electionTimeoutNs(), clock.getAsLong()));
     }
 
     public void removeObsoleteWaiters() {

@@ -1,6 +1,7 @@
 package io.flotilla.engine.worker;
 
 import io.flotilla.config.EngineConfig;
+import io.flotilla.engine.flow.Timings;
 import io.flotilla.model.LogWrite;
 import io.flotilla.replica.Replica;
 import java.util.concurrent.TimeUnit;
@@ -18,12 +19,6 @@ public final class Timers {
 
     /** The interval of the checks on requests that wait outside a replica. */
     private static final long DEADLINE_PERIOD_NS = 20_000_000L;
-
-    /**
-     * After a log store stall of this length, the host gives up its leaderships. A disk that is merely slow stays
-     * below this limit.
-     */
-    private static final long STORE_TIMEOUT_NS = 5_000_000_000L;
 
     /** State machines are synced and logs are compacted once per this many status periods. */
     static final int COMPACTION_PERIODS = 5;
@@ -167,7 +162,7 @@ public final class Timers {
     public int run(Tasks worker, ActiveReplicas groups) {
         if (nowNs - heartbeatAtNs >= 0) {
             heartbeatAtNs = heartbeatIntervalStart(nowNs) + heartbeatPeriodNs;
-            worker.beat(worker.storeStallNs() > STORE_TIMEOUT_NS);
+            worker.beat(worker.storeStallNs() > Timings.STORE_STALL_NS);
             groups.leaders().sendHeartbeats();
         }
         if (nowNs - deadlinesAtNs >= 0) {
@@ -180,7 +175,7 @@ public final class Timers {
             statusAtNs = statusPeriodEnd(nowNs);
             worker.runHousekeeping();
             long stallNs = worker.storeStallNs();
-            if (stallNs > STORE_TIMEOUT_NS) {
+            if (stallNs > Timings.STORE_STALL_NS) {
                 groups.leaders().stepDownOnStoreStall(stallNs, protocolNowNs, worker::awaitsStore);
             }
         }

@@ -9,7 +9,6 @@ import io.flotilla.host.GroupCreator;
 import io.flotilla.model.Membership;
 import io.flotilla.spi.Transport;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +27,7 @@ final class Creations {
 
     private static final int MAX_RUNNING = 512;
     private static final int MAX_WAITING = 65_536;
-    private static final Duration ATTEMPT_TIMEOUT = Deadline.STEP.multipliedBy(6);
+    private static final int STEPS_PER_ATTEMPT = 6;
 
     private final PlacementContext host;
     private final RegistryRequests registry;
@@ -100,7 +99,8 @@ final class Creations {
     }
 
     private CompletableFuture<RegistryRecord> run(long groupId) {
-        Deadline deadline = new Deadline(host.requests(), ATTEMPT_TIMEOUT);
+        Deadline deadline =
+                new Deadline(host.requests(), host.requests().attemptTimeout().multipliedBy(STEPS_PER_ATTEMPT));
         return registry.get(groupId, deadline.step())
                 .thenCompose(record -> record.state() == GroupState.ABSENT
                         ? register(groupId, deadline)

@@ -22,7 +22,7 @@ record HostRegistration(PlacementContext host, HostPlacement placement, Registry
     CompletableFuture<byte[]> serve(byte[] request) {
         long firstGroup = ByteBuffer.wrap(request).getLong();
         return placement
-                .read(Deadline.STEP)
+                .read(host.requests().attemptTimeout())
                 .thenCompose(config -> {
                     if (!RegistryClient.hasRegistry(config)) {
                         throw Deadline.notYet("the group registry is off");
@@ -54,15 +54,24 @@ record HostRegistration(PlacementContext host, HostPlacement placement, Registry
     /** Fetches and records the groups of a host from that group id on, and then registers the host. */
     CompletableFuture<ProposalResult> register(String hostId, long firstGroup) {
         byte[] request = ByteBuffer.allocate(Long.BYTES).putLong(firstGroup).array();
-        return host.hostCalls().call(hostId, SERVICE, request, Deadline.STEP).thenCompose(answer -> {
-            ByteBuffer in = ByteBuffer.wrap(answer);
-            long store = in.getLong();
-            List<RegistryRecord> page = RegistryRecord.decode(in);
-            return registry.propose(RegistryState.ADD_EXISTING, 0, RegistryRecord.encode(page), Deadline.STEP)
-                    .thenCompose(added -> page.size() < RegistryRecord.PAGE
-                            ? registry.propose(
-                                    RegistryState.REGISTER_HOST, store, hostId.getBytes(UTF_8), Deadline.STEP)
-                            : register(hostId, page.get(page.size() - 1).groupId() + 1));
-        });
+        return host.hostCalls()
+                .call(hostId, SERVICE, request, host.requests().attemptTimeout())
+                .thenCompose(answer -> {
+                    ByteBuffer in = ByteBuffer.wrap(answer);
+                    long store = in.getLong();
+                    List<RegistryRecord> page = RegistryRecord.decode(in);
+                    return registry.propose(
+                                    RegistryState.ADD_EXISTING,
+                                    0,
+                                    RegistryRecord.encode(page),
+                                    host.requests().attemptTimeout())
+                            .thenCompose(added -> page.size() < RegistryRecord.PAGE
+                                    ? registry.propose(
+                                            RegistryState.REGISTER_HOST,
+                                            store,
+                                            hostId.getBytes(UTF_8),
+                                            host.requests().attemptTimeout())
+                                    : register(hostId, page.get(page.size() - 1).groupId() + 1));
+                });
     }
 }

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  */
 final class PlacementDriver implements EngineAgent {
     private static final Logger LOG = LoggerFactory.getLogger(PlacementDriver.class);
-    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
     private static final long TICK_NS = 100_000_000L;
     private static final long IDLE_NS = 1_000_000_000L;
     /** The pause between idle rounds grows by this much per group, because a round visits every replica. */
@@ -113,7 +113,7 @@ final class PlacementDriver implements EngineAgent {
             reconciler.onNotLeader();
             placement.publishProblems(List.of());
             if (placement.beginRefreshIfDue(nowNs)) {
-                inFlight.add(placement.read(TIMEOUT));
+                inFlight.add(placement.read(timeout()));
             }
         } else if (finished != null) {
             planAndStartMoves(finished.join(), nowNs);
@@ -122,11 +122,11 @@ final class PlacementDriver implements EngineAgent {
             plannedVersion = placement.version();
             long version = plannedVersion;
             round = placement
-                    .readRegistry(TIMEOUT)
+                    .readRegistry(timeout())
                     .thenCompose(registry -> placement
-                            .pollHosts(version, TIMEOUT)
+                            .pollHosts(version, timeout())
                             .thenCompose(view ->
-                                    placement.read(TIMEOUT).thenApply(config -> new Round(registry, view, config))));
+                                    placement.read(timeout()).thenApply(config -> new Round(registry, view, config))));
             inFlight.add(round);
         }
     }
@@ -178,7 +178,7 @@ final class PlacementDriver implements EngineAgent {
             if (move.reason() == Move.Reason.LEADER) {
                 if (moving == 0 && inFlight.size() < limits.maxTransfers()) {
                     String target = move.to().get(0);
-                    trackTransfer(target, host.calls().transferIfResponsive(move.groupId(), target, TIMEOUT));
+                    trackTransfer(target, host.calls().transferIfResponsive(move.groupId(), target, timeout()));
                 }
                 continue;
             }
@@ -202,7 +202,7 @@ final class PlacementDriver implements EngineAgent {
             String successor = managed && group.isMoving() ? Obstacles.successorOfBlockedLeader(group, view) : null;
             if (successor != null
                     && transfers.size() < Math.max(1, config.balancing().maxTransfers())) {
-                trackTransfer(successor, host.calls().transfer(group.groupId(), successor, TIMEOUT));
+                trackTransfer(successor, host.calls().transfer(group.groupId(), successor, timeout()));
             }
         }
     }
@@ -224,14 +224,18 @@ final class PlacementDriver implements EngineAgent {
         // Run the change on the leader, because the plan uses the leader's view of lost members, which the local
         // replica may not share. A timeout leaves the change pending, and the next round sees it.
         inFlight.add(host.calls()
-                .changeOnLeader(move.groupId(), new MembershipEdit.Replace(target, move.membershipIndex()), TIMEOUT));
+                .changeOnLeader(move.groupId(), new MembershipEdit.Replace(target, move.membershipIndex()), timeout()));
     }
 
     private void dropHosts(PlacementConfig config, Set<String> empty) {
         if (!empty.isEmpty()) {
             Map<String, PlacementConfig.Host> remaining = new TreeMap<>(config.hosts());
             remaining.keySet().removeAll(empty);
-            inFlight.add(placement.replace(config.withHosts(remaining), TIMEOUT));
+            inFlight.add(placement.replace(config.withHosts(remaining), timeout()));
         }
+    }
+
+    private Duration timeout() {
+        return host.requests().attemptTimeout();
     }
 }

@@ -49,7 +49,7 @@ record RegistryClient(PlacementContext host, Placement placement, RegistryReques
                                 leader.hostId(),
                                 Creations.SERVICE,
                                 request,
-                                deadline.atMost(Deadline.STEP.multipliedBy(3))))
+                                deadline.atMost(host.requests().attemptTimeout().multipliedBy(3))))
                 .handle((answer, cause) -> {
                     if (cause != null) {
                         throw Deadline.notYet(String.valueOf(

@@ -77,7 +77,8 @@ final class RegistryReconciler {
                     + " have reported their existing groups; start or upgrade them");
         }
         if (!state.open) {
-            var unused = registry.propose(RegistryState.OPEN, 0, new byte[0], Deadline.STEP);
+            var unused = registry.propose(
+                    RegistryState.OPEN, 0, new byte[0], host.requests().attemptTimeout());
         }
         creations.setChooser(new HostChooser(config, view, state.stores));
         if (groupWork.isDone()) {
@@ -170,15 +171,17 @@ final class RegistryReconciler {
         for (RegistryRecord record : batch(state.inState(GroupState.CREATING))) {
             work.add(
                     led.contains(record.groupId())
-                            ? registry.advance(record, GroupState.ACTIVE, Deadline.STEP)
+                            ? registry.advance(
+                                    record, GroupState.ACTIVE, host.requests().attemptTimeout())
                             : resumeCreation(record.groupId()));
         }
         for (RegistryRecord record :
                 batch(state.inState(GroupState.FAILED).filter(each -> led.contains(each.groupId())))) {
             // The group had replaced its initial members before it was marked as active.
             work.add(host.calls()
-                    .findLeader(record.groupId(), Deadline.STEP)
-                    .thenCompose(leader -> registry.advance(record, GroupState.ACTIVE, Deadline.STEP)));
+                    .findLeader(record.groupId(), host.requests().attemptTimeout())
+                    .thenCompose(leader -> registry.advance(
+                            record, GroupState.ACTIVE, host.requests().attemptTimeout())));
         }
         for (RegistryRecord record :
                 batch(state.inState(GroupState.ACTIVE).filter(each -> !running.contains(each.groupId())))) {
@@ -209,9 +212,14 @@ final class RegistryReconciler {
 
     private CompletableFuture<?> recordIfDestroyed(RegistryRecord record, List<String> hosts) {
         return host.creator()
-                .probe(record.groupId(), record.groupUid(), hosts, new Deadline(host.requests(), Deadline.STEP))
+                .probe(
+                        record.groupId(),
+                        record.groupUid(),
+                        hosts,
+                        new Deadline(host.requests(), host.requests().attemptTimeout()))
                 .thenCompose(answers -> answers.count(BootstrapService.Status.DESTROYED) > 0
-                        ? registry.advance(record, GroupState.DESTROYED, Deadline.STEP)
+                        ? registry.advance(
+                                record, GroupState.DESTROYED, host.requests().attemptTimeout())
                         : CompletableFuture.completedFuture(record));
     }
 

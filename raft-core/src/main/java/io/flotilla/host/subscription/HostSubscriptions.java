@@ -12,6 +12,7 @@ import io.flotilla.host.HostReads;
 import io.flotilla.host.ReplicaRegistry;
 import io.flotilla.host.RequestIntake;
 import io.flotilla.request.ReadRequest;
+import io.flotilla.request.Request;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.spi.LogDb;
 import java.nio.ByteBuffer;
@@ -106,7 +107,7 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
         if (host.requests().hasData(groupId)) {
             return localNextIndex(groupId, timeout);
         }
-        return new RemoteNextIndex(host, groupId, timeout).start();
+        return new RemoteNextIndex(host, groupId).start(Request.timeoutNs(timeout));
     }
 
     private CompletableFuture<Long> localNextIndex(long groupId, Duration timeout) {

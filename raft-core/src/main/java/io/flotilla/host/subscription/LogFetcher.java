@@ -8,7 +8,6 @@ import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.replica.ReplicaHandle;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,7 +28,7 @@ import org.slf4j.LoggerFactory;
 final class LogFetcher {
     private static final Logger LOG = LoggerFactory.getLogger(LogFetcher.class);
     private static final int LONG_POLL_MS = 5_000;
-    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
+
     private static final long FIRST_PAUSE_MS = 100;
     /** The pause doubles this many times. After that, an unreachable member no longer postpones LogCompacted. */
     private static final int BACKOFF_ROUNDS = 5;
@@ -144,7 +143,11 @@ final class LogFetcher {
             localFetch = host.server().fetch(request);
             return localFetch;
         }
-        return host.call(source, LogFetch.SERVICE, request.encode(), CALL_TIMEOUT.plusMillis(waitMs))
+        return host.call(
+                        source,
+                        LogFetch.SERVICE,
+                        request.encode(),
+                        host.requests().attemptTimeout().plusMillis(waitMs))
                 .thenApply(request::decodeBatch);
     }
 
@@ -210,7 +213,7 @@ final class LogFetcher {
     private void readMembership() {
         host.loop()
                 .whenComplete(
-                        host.calls().membershipOnLeader(groupId, CALL_TIMEOUT),
+                        host.calls().membershipOnLeader(groupId, host.requests().attemptTimeout()),
                         this::onMembership,
                         this::onMembershipFailure);
     }

@@ -179,7 +179,19 @@ class PeerLinksTest {
         confirm(lastRequest(), WINDOW_BYTES);
         assertThat(links.describeProblems()).isEmpty();
 
-        links.onReplicaStarted(500 * MS);
+        links.timings().onReplicaStarted(500 * MS);
         assertThat(links.describeProblems()).singleElement().asString().contains("250 ms", "timeout of 500 ms");
+    }
+
+    @Test
+    void timeoutsGrowWithTheRoundTripAndTheElectionTimeout() throws BadFrameException {
+        assertThat(links.timings().responseTimeoutNs()).isEqualTo(1_000 * MS);
+        sender.probe();
+        nowNs += 399 * MS;
+        confirm(lastRequest(), WINDOW_BYTES);
+        assertThat(links.timings().responseTimeoutNs()).isEqualTo(1_600 * MS);
+
+        links.timings().onReplicaStarted(5_000 * MS);
+        assertThat(links.timings().responseTimeoutNs()).isEqualTo(5_000 * MS);
     }
 }

@@ -74,7 +74,9 @@ class SimulationCampaign {
                     Path.of("target", "sim-failures"),
                     Replay.command(
                                     "raft-core",
-                                    hasFeatures(failure.seed()) ? "FeatureSimulationTest" : "SimulationTest")
+                                    isFinite(failure.seed())
+                                            ? "FiniteResourcesTest"
+                                            : hasFeatures(failure.seed()) ? "FeatureSimulationTest" : "SimulationTest")
                             + " -Dsim.events=" + EVENTS));
         }
     }
@@ -101,7 +103,15 @@ class SimulationCampaign {
         return seed % 2 != 0;
     }
 
+    /** One in three of the seeds that run no fleet. A fleet decides by itself. */
+    private static boolean isFinite(long seed) {
+        return seed % 3 == 0;
+    }
+
     private static Scenario scenario(long seed) {
+        if (isFinite(seed)) {
+            return Scenario.ofSeedWithFiniteResources(seed, EVENTS);
+        }
         return hasFeatures(seed) ? Scenario.ofSeedWithFeatures(seed, EVENTS) : Scenario.ofSeed(seed, EVENTS);
     }
 }
