@@ -60,7 +60,8 @@ public record PlacementConfig(
     }
 
     /**
-     * Limits on automatic moves.
+     * Limits on automatic moves. Within them, a host gains or loses at most about 256 MiB of replicas at a time, or two
+     * replicas of any size.
      *
      * @param maxMoves groups that change their members at the same time, up to 10,000; 0 pauses moves
      * @param maxMovesPerHost replicas that one host gains or loses at the same time, at least 1
@@ -68,8 +69,8 @@ public record PlacementConfig(
      * @param replaceAfter how long a host is down before its replicas are rebuilt elsewhere, 1 s to 365 days; zero for never
      */
     public record Balancing(int maxMoves, int maxMovesPerHost, int maxTransfers, Duration replaceAfter) {
-        /** 16 moves, 2 per host, 4 transfers, and no replacement. */
-        public static final Balancing DEFAULT = new Balancing(16, 2, 4, Duration.ZERO);
+        /** 128 moves, 64 per host, 4 transfers, and no replacement. */
+        public static final Balancing DEFAULT = new Balancing(128, 64, 4, Duration.ZERO);
 
         public Balancing {
             require(maxMoves >= 0 && maxMoves <= 10_000, "maxMoves must be within 0..10000, not " + maxMoves);
