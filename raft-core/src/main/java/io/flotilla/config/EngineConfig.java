@@ -21,8 +21,8 @@ import io.flotilla.FlotillaException;
  * @param stuckAfterMs milliseconds, at least 1, after which a call into user code is reported as STUCK and its thread
  *     is replaced, up to {@link Limits#MAX_REPLACED_THREADS}
  * @param maxBytesInMemory the limit on bytes of unapplied proposals across all groups, at least 2 MiB; further
- *     proposals fail with {@link FlotillaException.Busy}. The limits on other log entries, received frames and cached
- *     results derive from it; together they take up to four times this much heap
+ *     proposals fail with {@link FlotillaException.Busy}. The limits on other log entries, received frames, snapshot chunks and
+ *     results derive from it; together they take up to five times this much heap
  * @param hibernation whether groups rely on the liveness of hosts in place of heartbeats, and sleep when idle; a
  *     group sleeps only if all its hosts allow it
  * @param maxElections the limit on concurrent elections per step worker, at least 1; other groups wait for their turn,

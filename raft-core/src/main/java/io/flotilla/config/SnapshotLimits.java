@@ -4,7 +4,7 @@ import io.flotilla.FlotillaException;
 
 /**
  * A host's limits on snapshot transfers, which serve members that need compacted entries. Groups take turns. The
- * chunks of incoming transfers take at most half of {@link EngineConfig#maxBytesInMemory}, and at most 64 MiB.
+ * chunks of incoming transfers take a quarter of {@link EngineConfig#maxBytesInMemory}, from 4 to 64 MiB.
  *
  * @param sent the maximum number of concurrent outgoing transfers, 1 to 64; others queue
  * @param taken the maximum number of concurrent incoming transfers, and of state machines concurrently recovering from

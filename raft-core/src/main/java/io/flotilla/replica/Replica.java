@@ -499,7 +499,8 @@ public final class Replica extends Scheduled {
             String role = installing ? "installing" : active;
             String text = statusOverride == null && clock != null ? clock.problem() : statusOverride;
             handle.publishRole(role, text != null ? text : raft.status(nowNs));
-            handle.publishMatched(raft.matched()); handle.publishLogBytes(snapshots.bytesSinceSnapshot());
+            handle.publishMatched(raft.matched());
+            handle.publishLogBytes(snapshots.bytesSinceSnapshot());
         }
     }
 

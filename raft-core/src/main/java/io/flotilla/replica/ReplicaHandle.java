@@ -54,7 +54,8 @@ public final class ReplicaHandle {
 
     private volatile @Nullable SnapshotRecord snapshot;
 
-    private volatile long fetchedBytes; private volatile long logBytes;
+    private volatile long fetchedBytes;
+    private volatile long logBytes;
     /** Why the latest attempt to take or to fetch a snapshot failed; null if it did not. */
     private volatile @Nullable String snapshotFailure;
     /**
@@ -128,11 +129,16 @@ public final class ReplicaHandle {
     }
 
     /** The bytes that a new member would have to receive, estimated as the newest snapshot and the entries after it. */
-public long estimatedBytes() { SnapshotRecord newest = snapshot(); return logBytes + (newest == null ? 0 : newest.length()); }
+    public long estimatedBytes() {
+        SnapshotRecord newest = snapshot();
+        return logBytes + (newest == null ? 0 : newest.length());
+    }
 
-void publishLogBytes(long bytes) { logBytes = bytes; }
+    void publishLogBytes(long bytes) {
+        logBytes = bytes;
+    }
 
-/** Bytes received so far of the snapshot that was last fetched from another host. */
+    /** Bytes received so far of the snapshot that was last fetched from another host. */
     public long fetchedBytes() {
         return fetchedBytes;
     }

@@ -1,12 +1,12 @@
 package io.flotilla.replica;
 
-import io.flotilla.config.Limits;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.SnapshotInfo;
 import io.flotilla.codec.StoredRecord.RetainedLogRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.config.Limits;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.MembershipEntry;
@@ -72,8 +72,8 @@ public final class Snapshots {
     private final boolean automatic;
     private final long dueEntries;
     private final long dueBytes;
-/** The applied index at the start. An on-disk state machine may have entries of unknown size up to there. */
-private final long startIndex;
+    /** The applied index at the start. An on-disk state machine may have entries of unknown size up to there. */
+    private final long startIndex;
 
     private final RetainedLog retained = new RetainedLog();
     /** Null unless the replica is configured to retain log. */
@@ -120,7 +120,8 @@ private final long startIndex;
         GroupConfig config = handle.config();
         this.automatic = handle.machine().kind() != StateMachineKind.ON_DISK;
         this.dueEntries = scaled(config.snapshotAfterEntries(), share());
-        this.startIndex = feed.appliedIndex(); this.dueBytes = scaled(config.snapshotAfterBytes(), share());
+        this.startIndex = feed.appliedIndex();
+        this.dueBytes = scaled(config.snapshotAfterBytes(), share());
         RetainedLogRecord stored = handle.retainedLog();
         this.retention = config.retainLogBytes() == 0 || handle.isWitness()
                 ? null
@@ -436,10 +437,10 @@ private final long startIndex;
         return fetched == null ? index : Math.min(index, fetched.index());
     }
 
-/** The bytes of the applied entries after the newest snapshot. Entries of unknown size count as the largest. */
-long bytesSinceSnapshot() {
-SnapshotRecord newest = handle.snapshot();
-long unknown = Math.max(0, startIndex - (newest == null ? 0 : newest.index()));
-return feed.appliedBytes() - savedBytes + Math.min(unknown, Integer.MAX_VALUE) * Limits.MAX_PAYLOAD_BYTES;
-}
+    /** The bytes of the applied entries after the newest snapshot. Entries of unknown size count as the largest. */
+    long bytesSinceSnapshot() {
+        SnapshotRecord newest = handle.snapshot();
+        long unknown = Math.max(0, startIndex - (newest == null ? 0 : newest.index()));
+        return feed.appliedBytes() - savedBytes + Math.min(unknown, Integer.MAX_VALUE) * Limits.MAX_PAYLOAD_BYTES;
+    }
 }

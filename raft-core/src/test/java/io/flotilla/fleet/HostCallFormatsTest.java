@@ -143,6 +143,11 @@ class HostCallFormatsTest {
     }
 
     @Test
+    void replicaSizes() {
+        assertAnswer("h1", "flotilla.placement.sizes", i64(8) + i64(9), i64(-1) + i64(-1));
+    }
+
+    @Test
     void registry() {
         String activeWithoutMembers = "02" + "00000000";
         enableRegistry();

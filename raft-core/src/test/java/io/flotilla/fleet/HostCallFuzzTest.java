@@ -23,6 +23,7 @@ class HostCallFuzzTest {
             "registry.create",
             "registry.existing",
             "placement.report",
+            "placement.sizes",
             "placement.deleted");
     private static final int MAX_CALLS = 8;
     private static final int MAX_BYTES = 128;

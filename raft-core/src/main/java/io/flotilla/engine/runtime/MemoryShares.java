@@ -27,12 +27,12 @@ public final class MemoryShares {
 
     /** Byte limit for the snapshot chunks that the host has requested and not yet stored. */
     public static long snapshotChunks(EngineConfig config) {
-        return Math.min(MAX_CHUNK_BYTES, Math.max(MIN_BYTES, config.maxBytesInMemory() / 2));
+        return Math.min(MAX_CHUNK_BYTES, Math.max(MIN_BYTES, config.maxBytesInMemory() / 4));
     }
 
     /** Byte limit for one step worker's responses that wait for credit. */
     public static long waitingResponses(EngineConfig config) {
-        return Math.max(MIN_BYTES, config.maxBytesInMemory() / 2 / config.stepWorkers());
+        return Math.max(MIN_BYTES, config.maxBytesInMemory() / config.stepWorkers());
     }
 
     /** Byte limit for the cached results of all sessions on the host. */

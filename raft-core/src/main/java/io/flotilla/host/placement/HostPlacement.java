@@ -68,7 +68,7 @@ public final class HostPlacement implements Placement {
                 .forEach((group, failure) -> LOG.error("the metadata replica cannot be started", failure));
         host.hostCalls().register(Survey.SERVICE, request -> report(ByteBuffer.wrap(request)));
         host.hostCalls().register(ReplicaSizes.SERVICE, request -> ReplicaSizes.serve(host.replicas(), request));
-host.hostCalls().register(Survey.DELETED_SERVICE, request -> reportDeleted(ByteBuffer.wrap(request)));
+        host.hostCalls().register(Survey.DELETED_SERVICE, request -> reportDeleted(ByteBuffer.wrap(request)));
         Creations creations = new Creations(host, registry);
         HostRegistration registration = new HostRegistration(host, this, registry);
         host.hostCalls().register(Creations.SERVICE, creations::serve);

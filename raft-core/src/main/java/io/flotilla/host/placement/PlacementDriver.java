@@ -1,6 +1,5 @@
 package io.flotilla.host.placement;
 
-import java.util.Objects;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.host.PreferredHosts;
 import io.flotilla.model.MemberSpec;
@@ -16,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -48,9 +48,10 @@ final class PlacementDriver implements EngineAgent {
             @Nullable PlacementConfig config) {}
 
     /** Membership changes, and the groups whose changes are in progress. */
-private record Plan(long version, List<Move> moves, List<ClusterView.Group> moving, ClusterView view, MoveBudget budget) {}
+    private record Plan(
+            long version, List<Move> moves, List<ClusterView.Group> moving, ClusterView view, MoveBudget budget) {}
 
-private record Transfer(String toHost, CompletableFuture<?> result) {}
+    private record Transfer(String toHost, CompletableFuture<?> result) {}
 
     private final PlacementContext host;
     private final HostPlacement placement;
@@ -63,9 +64,9 @@ private record Transfer(String toHost, CompletableFuture<?> result) {}
 
     private @Nullable CompletableFuture<Round> round;
     /** The moves of the last round, which wait for the sizes of their groups. */
-private @Nullable CompletableFuture<Plan> plan;
+    private @Nullable CompletableFuture<Plan> plan;
 
-private long tickAtNs;
+    private long tickAtNs;
     private long roundAtNs;
     private long plannedVersion;
 
@@ -108,7 +109,9 @@ private long tickAtNs;
     private void advance(long nowNs) {
         ReplicaHandle metadata = host.replicas().get(Placement.METADATA_GROUP);
         CompletableFuture<Round> finished = round;
-        round = null; Plan sized = plan == null ? null : plan.join(); plan = null;
+        round = null;
+        Plan sized = plan == null ? null : plan.join();
+        plan = null;
         transfers.stream()
                 .filter(transfer -> transfer.result.isCompletedExceptionally())
                 .forEach(transfer -> obstacles.onTransferFailed(transfer.toHost, nowNs));
@@ -122,7 +125,10 @@ private long tickAtNs;
             if (placement.beginRefreshIfDue(nowNs)) {
                 inFlight.add(placement.read(timeout()));
             }
-        } else if (sized != null && sized.version == placement.version()) { startMovesWithinBudget(sized); scheduleRound(sized.view, nowNs); } else if (finished != null) {
+        } else if (sized != null && sized.version == placement.version()) {
+            startMovesWithinBudget(sized);
+            scheduleRound(sized.view, nowNs);
+        } else if (finished != null) {
             planAndStartMoves(finished.join(), nowNs);
         } else if (reconciler.takeChanged() || nowNs - roundAtNs >= 0 || plannedVersion != placement.version()) {
             roundAtNs = nowNs + IDLE_NS;
@@ -159,43 +165,65 @@ private long tickAtNs;
         // A view taken before a host was marked as leaving may lack a group that has since been created on that
         // host.
         if (config.version() == plannedVersion) {
-            dropHosts(config, departures.droppableHosts()); } scheduleRound(view, nowNs);
+            dropHosts(config, departures.droppableHosts());
+        }
+        scheduleRound(view, nowNs);
     }
 
-private void startMoves(List<Move> moves, Set<Long> planned, PlacementConfig config, ClusterView view) {
-PlacementConfig.Balancing limits = config.balancing();
-// Moves that are stuck, or are about to be replaced, must not count against the limits on concurrent moves.
-List<ClusterView.Group> moving = view.groups().stream().filter(group -> group.isMoving() && !planned.contains(group.groupId()) && Obstacles.moveProblem(group, view) == null).toList();
-if (planned.isEmpty()) {
-for (Move move : moves) {
-if (moving.isEmpty() && inFlight.size() < limits.maxTransfers()) {
-String target = move.to().get(0);
-trackTransfer(target, host.calls().transferIfResponsive(move.groupId(), target, timeout()));
-}
-}
-} else if (moving.size() < limits.maxMoves()) {
-Map<Long, ClusterView.Group> groups = new TreeMap<>();
-view.groups().forEach(group -> groups.put(group.groupId(), group));
-List<ClusterView.Group> measured = new ArrayList<>(moving);
-moves.forEach(move -> measured.add(Objects.requireNonNull(groups.get(move.groupId()))));
-plan = ReplicaSizes.fetch(host, measured).thenApply(sizes -> new Plan(config.version(), moves, moving, view, new MoveBudget(limits, sizes)));
-inFlight.add(plan);
-}
-}
+    private void startMoves(List<Move> moves, Set<Long> planned, PlacementConfig config, ClusterView view) {
+        PlacementConfig.Balancing limits = config.balancing();
+        // Moves that are stuck, or are about to be replaced, must not count against the limits on concurrent moves.
+        List<ClusterView.Group> moving = view.groups().stream()
+                .filter(group -> group.isMoving()
+                        && !planned.contains(group.groupId())
+                        && Obstacles.moveProblem(group, view) == null)
+                .toList();
+        if (planned.isEmpty()) {
+            for (Move move : moves) {
+                if (moving.isEmpty() && inFlight.size() < limits.maxTransfers()) {
+                    String target = move.to().get(0);
+                    trackTransfer(target, host.calls().transferIfResponsive(move.groupId(), target, timeout()));
+                }
+            }
+        } else if (moving.size() < limits.maxMoves()) {
+            Map<Long, ClusterView.Group> groups = new TreeMap<>();
+            view.groups().forEach(group -> groups.put(group.groupId(), group));
+            List<ClusterView.Group> measured = new ArrayList<>(moving);
+            moves.forEach(move -> measured.add(Objects.requireNonNull(groups.get(move.groupId()))));
+            plan = ReplicaSizes.fetch(host, measured)
+                    .thenApply(sizes -> new Plan(config.version(), moves, moving, view, new MoveBudget(limits, sizes)));
+            inFlight.add(plan);
+        }
+    }
 
-private void startMovesWithinBudget(Plan sized) {
-for (ClusterView.Group group : sized.moving) {
-sized.budget.add(group.groupId(), group.replicas().stream().filter(ClusterView.Replica::isMoving).map(ClusterView.Replica::hostId).distinct().toList());
-}
-for (Move move : sized.moves) {
-List<String> working = move.changedHosts().stream().filter(id -> sized.view.hosts().getOrDefault(id, ClusterView.Host.UP).up()).toList();
-if (sized.budget.tryAdd(move.groupId(), working)) { reconfigure(move); }
-}
-}
+    private void startMovesWithinBudget(Plan sized) {
+        for (ClusterView.Group group : sized.moving) {
+            sized.budget.add(
+                    group.groupId(),
+                    group.replicas().stream()
+                            .filter(ClusterView.Replica::isMoving)
+                            .map(ClusterView.Replica::hostId)
+                            .distinct()
+                            .toList());
+        }
+        for (Move move : sized.moves) {
+            List<String> working = move.changedHosts().stream()
+                    .filter(id -> sized.view
+                            .hosts()
+                            .getOrDefault(id, ClusterView.Host.UP)
+                            .up())
+                    .toList();
+            if (sized.budget.tryAdd(move.groupId(), working)) {
+                reconfigure(move);
+            }
+        }
+    }
 
-private void scheduleRound(ClusterView view, long nowNs) {
-roundAtNs = inFlight.isEmpty() ? nowNs + IDLE_NS + IDLE_NS_PER_GROUP * view.groups().size() : nowNs;
-}
+    private void scheduleRound(ClusterView view, long nowNs) {
+        roundAtNs = inFlight.isEmpty()
+                ? nowNs + IDLE_NS + IDLE_NS_PER_GROUP * view.groups().size()
+                : nowNs;
+    }
 
     /** Transfers leadership away from leaders that block a move, for example because they cannot take a snapshot. */
     private void replaceBlockedLeaders(PlacementConfig config, ClusterView view) {
