@@ -2,6 +2,7 @@ package io.flotilla.codec;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.StoredRecord.AddressRecord;
+import io.flotilla.codec.StoredRecord.ClockRecord;
 import io.flotilla.codec.StoredRecord.GroupRecord;
 import io.flotilla.codec.StoredRecord.HostRecord;
 import io.flotilla.codec.StoredRecord.MembershipsRecord;
@@ -51,6 +52,8 @@ import org.agrona.concurrent.UnsafeBuffer;
  *          15 RetainedLog i64 replicaId, i64 groupUid, i64 skippedFrom, i64 appliedIndex,
  *                      i32 count, count × (i64 first, i64 last), i32 count, count × (i64 lastIndex, i64 bytes)
  *          16 FeatureReport name hostId, i64 storeIncarnation, i64 opening, i64 feature bits
+ *          17 Clock      i64 groupId, i64 replicaId, i64 groupUid, i64 commandIndex, i64 timeMs, i64 elapsedMs,
+ *                      i32 graceCount, i64 graceEndMs
  * </pre>
  */
 public final class RecordCodec {
@@ -77,6 +80,7 @@ public final class RecordCodec {
     private static final int SESSIONS = 14;
     private static final int RETAINED_LOG = 15;
     private static final int FEATURE_REPORT = 16;
+    private static final int CLOCK = 17;
 
     private RecordCodec() {}
 
@@ -200,8 +204,36 @@ public final class RecordCodec {
         } else if (value instanceof RetainedLogRecord retained) {
             putRetainedLog(body, retained);
             return RETAINED_LOG;
+        } else if (value instanceof ClockRecord clock) {
+            putClock(body, clock);
+            return CLOCK;
         }
         throw new AssertionError("no encoding for record type " + value.getClass());
+    }
+
+    private static void putClock(FrameBuffer body, ClockRecord clock) {
+        body.appendLong(clock.groupId());
+        body.appendLong(clock.replicaId());
+        body.appendLong(clock.groupUid());
+        body.appendLong(clock.commandIndex());
+        body.appendLong(clock.timeMs());
+        body.appendLong(clock.elapsedMs());
+        body.appendInt(clock.graceCount());
+        body.appendLong(clock.graceEndMs());
+    }
+
+    private static ClockRecord readClock(PayloadReader body) throws BadFrameException {
+        ClockRecord clock = new ClockRecord(
+                body.readLong(),
+                body.readLong(),
+                body.readLong(),
+                body.readLong(),
+                body.readLong(),
+                body.readLong(),
+                body.readInt(),
+                body.readLong());
+        body.requireEnd();
+        return clock;
     }
 
     private static void putSettings(FrameBuffer body, GroupConfig config) {
@@ -388,6 +420,7 @@ public final class RecordCodec {
             case FEATURE_REPORT -> readFeatureReport(body);
             case SESSIONS ->
                 new StoredRecord.SessionsRecord(body.readLong(), body.readLong(), body.readBytes(body.remaining()));
+            case CLOCK -> readClock(body);
             case SETTINGS -> readSettings(body);
             case RETAINED_LOG -> readRetainedLog(body);
             case MEMBERSHIPS -> readMemberships(body, buffer);

@@ -71,6 +71,26 @@ public sealed interface StoredRecord {
     record SessionsRecord(long index, long commandIndex, byte[] table) implements StoredRecord {}
 
     /**
+     * The part of a replica's group clock that its log does not hold. An outdated record only makes timers later.
+     *
+     * @param commandIndex the last applied command or timer
+     * @param timeMs the group time of that entry
+     * @param elapsedMs at least this much time has passed since that entry was applied
+     * @param graceCount the number of grace periods in a row that have delayed one deadline
+     * @param graceEndMs the group time at which the last of them ends
+     */
+    record ClockRecord(
+            long groupId,
+            long replicaId,
+            long groupUid,
+            long commandIndex,
+            long timeMs,
+            long elapsedMs,
+            int graceCount,
+            long graceEndMs)
+            implements StoredRecord {}
+
+    /**
      * Describes the applied part of a replica's log, which a restart may not replay.
      *
      * @param skippedFrom the first index that {@code skipped} describes

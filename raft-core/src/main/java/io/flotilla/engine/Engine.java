@@ -462,7 +462,8 @@ public final class Engine {
         EngineShutdown shutdown =
                 new EngineShutdown(context, threads, ActiveReplicas.stoppedError("host " + identity.hostId()));
         shutdown.awaitStarts(starts);
-        shutdown.awaitDrain(workers.drain(Limits.MAX_TIMEOUT.toNanos(), false));
+        shutdown.awaitDrain(
+                CompletableFuture.allOf(workers.saveClocks(), workers.drain(Limits.MAX_TIMEOUT.toNanos(), false)));
         boolean ended = shutdown.stopAgents(stepRuns);
         shutdown.closeTransport();
         shutdown.stopUserCode(lastWork);

@@ -46,7 +46,7 @@ final class EngineShutdown {
 
     void awaitDrain(CompletableFuture<?> drained) {
         if (!await(drained, DRAIN_TIMEOUT_MS)) {
-            LOG.info("some leadership transfers did not finish before shutdown");
+            LOG.info("some leadership transfers or writes of group clocks did not finish before shutdown");
         }
     }
 

@@ -10,6 +10,7 @@ import io.flotilla.engine.worker.InboundBatch;
 import io.flotilla.engine.worker.Inbox;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.engine.worker.WorkerEvent;
+import io.flotilla.replica.GroupClock;
 import io.flotilla.replica.Replica;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.request.Request;
@@ -236,6 +237,8 @@ public final class StepWorker implements EngineAgent {
             parts.lifecycle.installer().onReleased(released.handle());
         } else if (control instanceof Control.Save save) {
             parts.records.save(save);
+        } else if (control instanceof Control.SaveClocks save) {
+            saveClocks(save.durable());
         } else if (control instanceof Control.Drain drain) {
             parts.drainer.begin(drain);
         } else if (control instanceof Control.Undrain) {
@@ -248,6 +251,18 @@ public final class StepWorker implements EngineAgent {
     }
 
     // ---- shutdown ---------------------------------------------------------------------------------------------------
+
+    private void saveClocks(CompletableFuture<@Nullable Void> durable) {
+        boolean any = false;
+        for (Replica replica : groups.all()) {
+            any |= GroupClock.saveBeforeStop(replica);
+        }
+        if (any) {
+            parts.records.save(new Control.Save(null, durable));
+        } else {
+            durable.complete(null);
+        }
+    }
 
     /** Handles a crash of the worker: disables its replicas and fails all pending requests. */
     void onCrash(String reason, FlotillaException cause) {

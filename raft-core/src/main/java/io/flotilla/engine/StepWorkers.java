@@ -64,6 +64,17 @@ public final class StepWorkers {
         return all;
     }
 
+    /** Stores the clocks of the replicas that have a deadline. Completes when they are durable or the store has failed. */
+    CompletableFuture<?> saveClocks() {
+        List<CompletableFuture<?>> all = new ArrayList<>();
+        for (StepWorker worker : workers) {
+            CompletableFuture<@Nullable Void> durable = new CompletableFuture<>();
+            all.add(durable.handle((saved, failure) -> true));
+            worker.submit(new Control.SaveClocks(durable));
+        }
+        return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new));
+    }
+
     public void undrain() {
         draining = false;
         workers.forEach(worker -> worker.submit(new Control.Undrain()));

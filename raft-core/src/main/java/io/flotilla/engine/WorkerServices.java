@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
+import io.flotilla.codec.StoredRecord.ClockRecord;
 import io.flotilla.codec.StoredRecord.RetainedLogRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.engine.identity.RecordKeys;
@@ -294,6 +295,11 @@ final class WorkerServices implements ReplicaServices {
     @Override
     public void reschedule(GroupClock clock) {
         groupTimers.reschedule(clock);
+    }
+
+    @Override
+    public void recordClock(ClockRecord record) {
+        writes.add(new WriteBatch.RecordWrite(RecordKeys.clockKey(record.groupId()), RecordCodec.encode(record)));
     }
 
     @Override

@@ -18,6 +18,7 @@ import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.rsm.TimerState;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.RecoveredLog;
@@ -64,6 +65,8 @@ public final class ReplicaCatalog {
         /** The latest description of the log that a restart does not replay. */
         @Nullable
         RetainedLogRecord retainedLog;
+        /** The latest record of the group clock. */
+        StoredRecord.@Nullable ClockRecord clock;
 
         Entry(GroupRecord group) {
             this.group = group;
@@ -128,6 +131,7 @@ public final class ReplicaCatalog {
         entry.snapshot = read(records, RecordKeys.snapshotKey(groupId), SnapshotRecord.class);
         entry.sessions = read(records, RecordKeys.sessionsKey(groupId), StoredRecord.SessionsRecord.class);
         entry.retainedLog = read(records, RecordKeys.retainedLogKey(groupId), RetainedLogRecord.class);
+        entry.clock = read(records, RecordKeys.clockKey(groupId), StoredRecord.ClockRecord.class);
         QuarantineRecord quarantine = read(records, RecordKeys.quarantineKey(groupId), QuarantineRecord.class);
         entry.quarantine = quarantine == null ? null : quarantine.reason();
         SettingsRecord settings = read(records, RecordKeys.settingsKey(groupId), SettingsRecord.class);
@@ -324,6 +328,10 @@ public final class ReplicaCatalog {
             }
             if (handle.retainedLog() != null) {
                 entry.retainedLog = handle.retainedLog();
+            }
+            TimerState timers = handle.machine().timers();
+            if (timers != null) {
+                entry.clock = timers.clockRecord();
             }
             entry.restart = restart;
             entry.failed = restart == null;

@@ -34,6 +34,7 @@ import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.rsm.NoMachine;
 import io.flotilla.rsm.ReplicaMachine;
+import io.flotilla.rsm.TimerState;
 import io.flotilla.rsm.WitnessMachine;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -424,6 +425,10 @@ public final class ReplicaStarter {
             ReplicaCatalog.Entry entry, ReplicaHandle handle, InitialState state, @Nullable LogWrite firstWrite) {
         long groupId = entry.group.groupId();
         handle.restoreRetainedLog(entry.retainedLog);
+        TimerState timers = handle.machine().timers();
+        if (timers != null) {
+            timers.setClockRecord(entry.clock);
+        }
         handle.restoreTerm(state.hardState().term());
         List<RecordWrite> records = new ArrayList<>();
         if (firstWrite != null) {

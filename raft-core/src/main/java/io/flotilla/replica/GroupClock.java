@@ -1,12 +1,14 @@
 package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.codec.StoredRecord.ClockRecord;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
 import io.flotilla.model.EntryKind;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Membership;
+import io.flotilla.model.Message;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.request.FencedProposal;
@@ -19,14 +21,15 @@ import org.jspecify.annotations.Nullable;
  * The group time of a replica whose state machine is a {@link TimedStateMachine}. On the leader, it puts timestamps
  * into entries and decides when a timer entry is due. Owned by the step worker.
  *
- * <p>A leader starts its clock once it has applied that commands whole log, and appends no command until then. For the
+ * <p>A leader starts its clock once it has applied its whole log, and appends no command until then. For the
  * rest of its term, the group time is the timestamp of the last command applied before the clock started, plus the
  * monotonic time since this replica applied it.
  *
  * <p>Safety. Time never goes back, because each term starts at the time of the last earlier command. It never runs
  * fast, because a command is applied after it got its timestamp: the leader counts only time that has passed since
  * then. By induction over the terms, two timestamps differ by at most the real time between them, apart from the rate
- * error of the clocks and 1 ms of rounding. A restored replica counts from its start, which is later still. A command
+ * error of the clocks and 1 ms of rounding. A restored replica counts from its start, which is later still. It adds the
+ * time that it had counted for the same command before it stopped, and those intervals do not overlap. A command
  * without a timestamp has the time of its predecessor, and the same argument holds.
  */
 public final class GroupClock {
@@ -60,6 +63,14 @@ public final class GroupClock {
     private final RaftNode raft;
     private final TimerState state;
     private final ReplicaServices services;
+    private final TimerGrace grace;
+    private final long startedNs;
+
+    /** The record from this replica's previous run; null if there is none. */
+    private final @Nullable ClockRecord restored;
+
+    /** Whether the state machine has reported its time and deadline, which it first does after an apply task. */
+    private boolean hasReported;
 
     // These fields hold the state machine's time, deadline and last command as of the last apply task, and the time
     // when that command was applied.
@@ -90,13 +101,73 @@ public final class GroupClock {
 
     private long featureCheckNs;
 
-    GroupClock(Replica replica, TimerState state, ReplicaServices services) {
+    private GroupClock(Replica replica, TimerState state, ReplicaServices services) {
         this.replica = replica;
         this.raft = replica.raft();
         this.state = state;
         this.services = services;
         this.commandIndex = replica.handle().machine().commandIndex();
-        this.appliedNs = services.clockNs();
+        this.startedNs = services.clockNs();
+        this.appliedNs = startedNs;
+        ClockRecord stored = state.clockRecord();
+        this.restored = stored != null
+                        && stored.replicaId() == replica.key().replicaId()
+                        && stored.groupUid() == replica.groupUid()
+                ? stored
+                : null;
+        this.grace = new TimerGrace(state.graceMs(), restored);
+        this.lastTimeMs = restored == null ? 0 : restored.timeMs();
+    }
+
+    /** Returns null unless the replica's state machine uses group time. */
+    static @Nullable GroupClock of(Replica replica, ReplicaServices services) {
+        TimerState state = replica.handle().machine().timers();
+        return state == null ? null : new GroupClock(replica, state, services);
+    }
+
+    /**
+     * Stores the time since the last timestamp if the replica has a deadline, and returns whether it did. A timer entry
+     * cannot do that, because it does not commit when all hosts close.
+     */
+    public static boolean saveBeforeStop(Replica replica) {
+        GroupClock clock = replica.clock();
+        if (clock == null || replica.failure() != null || replica.isInstalling() || !clock.hasTimeToSave()) {
+            return false;
+        }
+        clock.save();
+        return true;
+    }
+
+    /** A replica that is still replaying its log keeps the record of its previous run. */
+    private boolean hasTimeToSave() {
+        return hasReported
+                ? hasDeadline() && (restored == null || commandIndex >= restored.commandIndex())
+                : restored != null && commandIndex == restored.commandIndex();
+    }
+
+    private void save() {
+        ClockRecord record = new ClockRecord(
+                groupId(),
+                replica.key().replicaId(),
+                replica.groupUid(),
+                commandIndex,
+                lastTimeMs,
+                elapsedMs(services.clockNs()),
+                grace.count(),
+                grace.endMs());
+        state.setClockRecord(record);
+        services.recordClock(record);
+    }
+
+    /** When this replica first applied its last command, as if it had not been stopped since. */
+    private long firstAppliedNs() {
+        return restored != null && restored.commandIndex() == commandIndex && restored.timeMs() == lastTimeMs
+                ? startedNs - restored.elapsedMs() * NS_PER_MS
+                : appliedNs;
+    }
+
+    private long elapsedMs(long nowNs) {
+        return (nowNs - firstAppliedNs()) / NS_PER_MS;
     }
 
     public long groupId() {
@@ -142,7 +213,7 @@ public final class GroupClock {
         } else if (replica.appliedIndex() == raft.lastIndex()) {
             term = raft.term();
             anchorMs = lastTimeMs;
-            anchorNs = appliedNs;
+            anchorNs = firstAppliedNs();
             timerIndex = 0;
             proposed = null;
             repeats = 0;
@@ -186,6 +257,22 @@ public final class GroupClock {
         }
         lastTimeMs = state.lastTimeMs();
         deadlineMs = state.deadlineMs();
+        hasReported = true;
+        if (state.graceMs() > 0 && raft.leaderId() != 0 && raft.termAt(replica.appliedIndex()) == raft.term()) {
+            long nowNs = services.clockNs();
+            if (grace.onApplied(raft.term(), deadlineMs, lastTimeMs + elapsedMs(nowNs), nowNs)) {
+                save();
+            }
+        }
+    }
+
+    /** Notes the messages of a leadership transfer, which starts no grace period. */
+    void onMessage(Message message) {
+        if (message instanceof Message.TimeoutNow) {
+            grace.onTransfer(message.term() + 1, services.clockNs() + replica.electionTimeoutNs());
+        } else if (message instanceof Message.RequestVote vote && vote.transfer()) {
+            grace.onTransfer(vote.term(), services.clockNs() + replica.electionTimeoutNs());
+        }
     }
 
     private long nowMs() {
@@ -207,10 +294,14 @@ public final class GroupClock {
 
     /**
      * Appends a timer entry before a transfer, because a successor that has restarted would lose the time since the
-     * last timestamp.
+     * last timestamp. During a grace period, that entry would fire the waiting timers.
      */
     void recordTime(long protocolNowNs) {
-        if (needsTimer() && proposed == null && raft.canPropose() && nowMs() - lastTimeMs > TRANSFER_CHECKPOINT_MS) {
+        if (needsTimer()
+                && proposed == null
+                && services.clockNs() >= grace.endNs()
+                && raft.canPropose()
+                && nowMs() - lastTimeMs > TRANSFER_CHECKPOINT_MS) {
             raft.step(new LocalInput.Propose(nextBlock(EntryKind.TIMER, List.of(NO_PAYLOAD))), protocolNowNs);
         }
     }
@@ -231,7 +322,7 @@ public final class GroupClock {
         if (repeats == MAX_REPEATS) {
             dueMs = Math.max(dueMs, timerMs + RETRY_MS);
         }
-        long dueNs = anchorNs + (dueMs - anchorMs) * NS_PER_MS;
+        long dueNs = Math.max(grace.endNs(), anchorNs + (dueMs - anchorMs) * NS_PER_MS);
         return proposed == null ? dueNs : Math.max(dueNs, retryNs);
     }
 

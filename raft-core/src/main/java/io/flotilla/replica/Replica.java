@@ -16,7 +16,6 @@ import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReadyRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
-import io.flotilla.rsm.TimerState;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -75,8 +74,7 @@ public final class Replica extends Scheduled {
         this.batcher = batcher;
         this.lastReadId = firstReadId;
         this.feed = new ApplyFeed(this, raft, handle.machine(), services);
-        TimerState timers = handle.machine().timers();
-        this.clock = timers == null ? null : new GroupClock(this, timers, services);
+        this.clock = GroupClock.of(this, services);
         this.snapshots = new Snapshots(this, raft, feed, services);
         this.status = new StatusPublisher(this, raft, handle, services);
         publish();
@@ -194,6 +192,9 @@ public final class Replica extends Scheduled {
     }
 
     public void onMessage(Message message, long nowNs) {
+        if (clock != null) {
+            clock.onMessage(message);
+        }
         observeClock();
         raft.step(message, nowNs);
     }

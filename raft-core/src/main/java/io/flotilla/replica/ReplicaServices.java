@@ -3,6 +3,7 @@ package io.flotilla.replica;
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.StoredRecord;
+import io.flotilla.codec.StoredRecord.ClockRecord;
 import io.flotilla.codec.StoredRecord.RetainedLogRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.model.KnownStores;
@@ -137,6 +138,9 @@ public interface ReplicaServices {
 
     /** Called when the time of the next timer entry may have changed. */
     void reschedule(GroupClock clock);
+
+    /** Writes the record of a group clock with the next batch. */
+    void recordClock(ClockRecord record);
 
     /** Reads the real monotonic clock. */
     long clockNs();

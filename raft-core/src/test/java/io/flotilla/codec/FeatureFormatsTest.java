@@ -138,6 +138,7 @@ class FeatureFormatsTest {
                         "FeatureReport",
                         new StoredRecord.FeatureReportRecord(new HostMessage.PeerFeatures("b", UID, 3, 0xf35)),
                         0),
+                stored("Clock", new StoredRecord.ClockRecord(1, 2, 7, 9, 400, 30, 1, 500), 0),
                 stored("Sessions", new StoredRecord.SessionsRecord(9, 8, TAIL), TAIL.length),
                 stored(
                         "RetainedLog",

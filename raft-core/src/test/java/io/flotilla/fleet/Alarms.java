@@ -40,6 +40,7 @@ final class Alarms {
     /** Runs in the failing call, before it throws. */
     Runnable beforeFailure = () -> {};
 
+    long graceMs;
     boolean keepsDeadlines;
     boolean startsTimeAutomatically = true;
     /** Whether snapshots omit the time, as those of a version without timers do. */
@@ -113,6 +114,11 @@ final class Alarms {
         @Override
         public boolean startsTimeAutomatically() {
             return startsTimeAutomatically;
+        }
+
+        @Override
+        public long timerGraceMs() {
+            return graceMs;
         }
 
         @Override

@@ -50,4 +50,17 @@ public interface TimedStateMachine {
     default boolean startsTimeAutomatically() {
         return true;
     }
+
+    /**
+     * How long timers wait once the group has a leader again after an election or a restart, so that clients can renew
+     * their deadlines. Commands and group time continue meanwhile. A leadership transfer neither starts nor ends such a
+     * grace period, and a replica grants at most two for one deadline. A leader of release 0.4 grants none.
+     *
+     * <p>Called once per replica, on the thread that starts it. A value out of range fails the start.
+     *
+     * @return milliseconds, from 0 (no grace period) to 3,600,000
+     */
+    default long timerGraceMs() {
+        return 0;
+    }
 }

@@ -82,7 +82,13 @@ public final class RecordKeys {
                 settingsKey(groupId),
                 sessionsKey(groupId),
                 retainedLogKey(groupId),
+                clockKey(groupId),
                 initialStoresKey(groupId));
+    }
+
+    /** Key of the record of a replica's group clock. */
+    public static String clockKey(long groupId) {
+        return "clock/" + groupId;
     }
 
     /** Key of a replica's session checkpoint. */

@@ -25,6 +25,7 @@ import io.flotilla.raft.ProtocolError;
 import io.flotilla.raft.RaftConfig;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RaftObserver;
+import io.flotilla.replica.GroupClock;
 import io.flotilla.replica.ProposalBatcher;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
@@ -407,6 +408,7 @@ public final class Lifecycle {
             finishStop(stop, false, () -> early == null ? null : early.start());
             return;
         }
+        GroupClock.saveBeforeStop(replica);
         replica.failPending(ActiveReplicas.stoppedError(replica.key().toString()));
         replica.handle().retire();
         replica.handle().machine().stopSaving();

@@ -52,6 +52,9 @@ public sealed interface Control {
      */
     record Drain(long timeoutNs, CompletableFuture<List<Long>> done) implements Control {}
 
+    /** Stores the group clocks before the host closes. {@code durable} is completed on the step worker. */
+    record SaveClocks(CompletableFuture<@Nullable Void> durable) implements Control {}
+
     /** Ends a drain. */
     record Undrain() implements Control {}
 

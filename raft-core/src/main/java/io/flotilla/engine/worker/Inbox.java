@@ -195,6 +195,8 @@ public final class Inbox {
                     stop.done().completeExceptionally(cause);
                 } else if (control instanceof Control.Save save) {
                     save.durable().completeExceptionally(cause);
+                } else if (control instanceof Control.SaveClocks save) {
+                    save.durable().completeExceptionally(cause);
                 } else if (control instanceof Control.Drain drain) {
                     drain.done().complete(List.of());
                 } else if (control instanceof Control.Delete delete) {

@@ -95,4 +95,9 @@ final class OptionalCalls implements LeaderAware, TimedStateMachine {
     public boolean startsTimeAutomatically() {
         return ((TimedStateMachine) machine).startsTimeAutomatically();
     }
+
+    @Override
+    public long timerGraceMs() {
+        return ((TimedStateMachine) machine).timerGraceMs();
+    }
 }
