@@ -125,4 +125,34 @@ class TtlTest extends NodesTestBase {
         nodes.succeeds(2, "backup", file);
         assertThat(nodes.succeeds(2, "verify", file, "--output=json")).contains("\"keyTags\":true", "\"keys\":121");
     }
+
+    @Test
+    void restartedFollowerLearnsTheRemainingTime() {
+        nodes.start(nodes.members(1, 2, 3) + " --groups=1", 1, 2, 3);
+        nodes.put(1, "key=a&val=v&ttl=1h");
+        TestNodes.await(() -> assertThat(ttlMs(1)).isLessThan(HOUR.toMillis() - 1_500));
+        int follower = nodes.status(1).nodes().get(0).leaders() == 0 ? 1 : 2;
+        nodes.stop(follower);
+        nodes.start("", follower);
+        // The later read of the same clock is lower.
+        TestNodes.await(() -> assertThat(ttlMs(3) + 200).isGreaterThan(ttlMs(follower)));
+    }
+
+    @Test
+    void cleanRestartLosesNoRunningTime() {
+        nodes.start(nodes.members(1) + " --groups=1", 1);
+        nodes.put(1, "key=a&val=v&ttl=1h");
+        TestNodes.await(() -> assertThat(ttlMs(1)).isLessThan(HOUR.toMillis() - 2_500));
+        nodes.stop(1);
+        nodes.start("", 1);
+        nodes.put(1, "key=b&val=v");
+        assertThat(ttlMs(1)).isLessThan(HOUR.toMillis() - 2_000);
+    }
+
+    private long ttlMs(int node) {
+        return nodes.result(node, "/raft/key?key=a&sync=true")
+                .getAsJsonObject()
+                .get("ttlMs")
+                .getAsLong();
+    }
 }

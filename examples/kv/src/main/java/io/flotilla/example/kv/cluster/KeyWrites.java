@@ -18,6 +18,7 @@ import io.flotilla.example.kv.store.KvPage;
 import io.flotilla.example.kv.store.KvQuery;
 import io.flotilla.example.kv.store.KvTxn;
 import io.flotilla.example.kv.store.KvValue;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Puts, deletes, conditional writes, batches and transactions. Thread safe. */
@@ -37,12 +39,14 @@ public final class KeyWrites {
     private final KeyReads reads;
     private final KeyGroups groups;
     private final UpgradeGate gate;
+    private final Acquisitions acquisitions;
 
-    public KeyWrites(SessionWriter writer, KeyReads reads, KeyGroups groups, UpgradeGate gate) {
+    public KeyWrites(SessionWriter writer, KeyReads reads, KeyGroups groups, UpgradeGate gate, Duration timeout) {
         this.writer = writer;
         this.reads = reads;
         this.groups = groups;
         this.gate = gate;
+        this.acquisitions = new Acquisitions(reads, timeout);
     }
 
     /** Completes with the revision. */
@@ -59,9 +63,15 @@ public final class KeyWrites {
     public CompletableFuture<Swap> putWithTtl(byte[] key, byte[] value, long ttlMs, long ifRevision) {
         long group = groups.groupOf(key);
         KvBatch batch = new KvBatch(List.of(new KvBatch.Op(KvBatch.Kind.PUT, key, value, ttlMs)), ifRevision, 0);
-        CompletableFuture<ProposalResult> result =
-                gate.prepare(group).thenCompose(ready -> writer.proposeBatch(group, batch));
-        return (ifRevision == KvBatch.ANY_REVISION ? result : unknownIfResultLost(result)).thenApply(KeyWrites::toSwap);
+        Supplier<CompletableFuture<Swap>> put = () -> {
+            CompletableFuture<ProposalResult> result = writer.proposeBatch(group, batch);
+            return (ifRevision == KvBatch.ANY_REVISION ? result : unknownIfResultLost(result))
+                    .thenApply(KeyWrites::toSwap);
+        };
+        return gate.prepare(group)
+                .thenCompose(ready -> ifRevision == 0 && value.length <= Acquisitions.MAX_VALUE_BYTES
+                        ? acquisitions.putIfAbsent(key, put)
+                        : put.get());
     }
 
     private static Swap toSwap(ProposalResult result) {

@@ -18,6 +18,7 @@ import io.flotilla.example.kv.cluster.KvMetrics;
 import io.flotilla.example.kv.cluster.LocalNode;
 import io.flotilla.example.kv.cluster.PlacedMembers;
 import io.flotilla.example.kv.cluster.SessionWriter;
+import io.flotilla.example.kv.cluster.TimeRefresh;
 import io.flotilla.example.kv.cluster.UpgradeGate;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.members.AddressBook;
@@ -70,6 +71,7 @@ public final class NodeParts implements AutoCloseable {
 
     private final BackupViews backups;
     private final LocalNode local;
+    private final TimeRefresh timeRefresh;
     private final FailureWatch failures;
     private final @Nullable Joining joining;
     private final ScheduledExecutorService housekeeping =
@@ -94,7 +96,9 @@ public final class NodeParts implements AutoCloseable {
         keyGroups = config.keyGroups();
         responseMemory = new ResponseMemory(
                 Runtime.getRuntime().maxMemory(), config.clients().timeout(), readers);
-        writes = new KeyWrites(writer, reads, keyGroups, gate);
+        writes = new KeyWrites(writer, reads, keyGroups, gate, config.clients().timeout());
+        timeRefresh = new TimeRefresh(
+                host, store.groupsNeedingTime(), config.clients().timeout());
         ClusterId clusterId = new ClusterId(reads, writer);
         scans = new KeyScans(keyGroups, reads, clusterId, gate);
         store.history().setRepairCounts(group -> host.leader(group).repairCount());
@@ -143,6 +147,7 @@ public final class NodeParts implements AutoCloseable {
             joining.start();
         }
         schedulePeriodically(failures);
+        schedulePeriodically(timeRefresh);
         schedulePeriodically(access::reload);
         schedulePeriodically(backups::expire);
         schedulePeriodically(cluster::reconcile);

@@ -21,6 +21,9 @@ import java.util.concurrent.TimeUnit;
  * KvCommand}s, {@link KvBatch}es and {@link KvTxn}s; queries are {@link KvQuery}s.
  */
 public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot>, TimedStateMachine {
+    /** How long expiry waits after a time without a leader, so that clients can renew their keys. */
+    private static final long GRACE_MS = 5_000;
+
     private final KvStore store;
     private final long groupId;
 
@@ -36,6 +39,7 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot>, Tim
     private final Deadlines deadlines;
     private volatile Timestamp last = new Timestamp(0, System.nanoTime());
     private volatile boolean closed;
+    private boolean hasRequestedTime;
 
     /** The group time of an entry, and the local time at which it was applied. */
     private record Timestamp(long timeMs, long appliedNs) {}
@@ -57,12 +61,23 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot>, Tim
         last = new Timestamp(record.timeMs(), System.nanoTime());
         deadlines.load();
         store.history().ofReplica(groupId).reset(record.changedIndex(), record.appliedIndex());
+        hasRequestedTime = false;
+        requestTimeOnce();
+    }
+
+    /** A timestamp that was loaded or replayed can be of any age, so {@link #nowMs} needs a new one. */
+    private void requestTimeOnce() {
+        if (!hasRequestedTime && !deadlines.isEmpty()) {
+            hasRequestedTime = true;
+            store.groupsNeedingTime().add(groupId);
+        }
     }
 
     @Override
     public void update(CommandBatch batch) throws KvStoreException {
         synchronized (updating) {
             last = new Timestamp(new CommandRun(store, groupId, deadlines).apply(batch), System.nanoTime());
+            requestTimeOnce();
         }
     }
 
@@ -82,6 +97,11 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot>, Tim
     @Override
     public long nextDeadlineMs() {
         return deadlines.nextMs();
+    }
+
+    @Override
+    public long timerGraceMs() {
+        return GRACE_MS;
     }
 
     /** A group stays compatible with release 0.3 until its first TTL or transaction. */
@@ -222,6 +242,7 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot>, Tim
     @Override
     public void close() {
         closed = true;
+        store.groupsNeedingTime().remove(groupId);
         store.history().ofReplica(groupId).clear();
         prepared.forEach(store::release);
         prepared.clear();

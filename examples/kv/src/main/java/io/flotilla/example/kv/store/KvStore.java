@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -73,6 +74,7 @@ public final class KvStore implements AutoCloseable {
     private final LayerFlusher flusher;
     private final ChangeHistory history = new ChangeHistory();
     private final LongAdder expiredKeys = new LongAdder();
+    private final Set<Long> groupsNeedingTime = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Throwable failure;
     /** Whether the last write failed for lack of space. */
     private volatile boolean full;
@@ -136,6 +138,11 @@ public final class KvStore implements AutoCloseable {
     /** The number of keys that this store's replicas have deleted at the end of their TTL, since it was opened. */
     public LongAdder expiredKeys() {
         return expiredKeys;
+    }
+
+    /** The groups whose replica has TTLs, and has not had a fresh timestamp since its state was opened or installed. */
+    public Set<Long> groupsNeedingTime() {
+        return groupsNeedingTime;
     }
 
     /** Applies writes atomically with the group's new record. {@link KvValue#ABSENT} deletes a key. */
