@@ -5,13 +5,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.example.kv.client.KvClient;
 import io.flotilla.example.kv.client.KvLock;
+import io.flotilla.example.kv.thrift.KeyValueException;
+import io.flotilla.example.kv.thrift.Outcome;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -106,5 +111,56 @@ class LockTest extends NodesTestBase {
         assertThat(holder.join()).contains("could not be renewed");
         assertThat(ProcessHandle.of(Long.parseLong(Files.readString(pid).strip())))
                 .isEmpty();
+    }
+
+    @Test
+    void callerThatGivesUpHoldsNothing() throws Exception {
+        Duration ttl = Duration.ofHours(1);
+        try (KvClient client = nodes.client(1)) {
+            try (KvLock held = client.tryLock("l", ttl, Duration.ZERO).orElseThrow()) {
+                assertThat(client.tryLock("l", ttl, Duration.ZERO)).isEmpty();
+                assertThatThrownBy(() -> client.withLock("l", ttl, Duration.ofMillis(50), KvLock::token))
+                        .isInstanceOf(TimeoutException.class);
+                Thread.currentThread().interrupt();
+                assertThatThrownBy(() -> client.tryLock("l", ttl, ttl)).isInstanceOf(InterruptedException.class);
+                assertThat(held.isHeld()).isTrue();
+            }
+            assertThatThrownBy(() -> client.withLock("l", ttl, TestNodes.TIMEOUT, lock -> {
+                        throw new IOException("from the task");
+                    }))
+                    .hasMessage("from the task");
+            assertThat(client.withLock("l", ttl, TestNodes.TIMEOUT, KvLock::token))
+                    .isPositive();
+            assertThatThrownBy(() -> client.withLock(
+                            "l",
+                            TTL,
+                            TestNodes.TIMEOUT,
+                            lock -> client.remove("l")
+                                    .thenCompose(removed -> lock.lost())
+                                    .join()))
+                    .isInstanceOfSatisfying(
+                            KeyValueException.class,
+                            lost -> assertThat(lost.getOutcome()).isEqualTo(Outcome.UNKNOWN));
+            assertThatThrownBy(() -> client.tryLock("l", ttl, Duration.ofMillis(-1)))
+                    .hasMessageContaining("at least 0");
+        }
+    }
+
+    @Test
+    void handoverAmong200WaitersCostsFewLogEntries() {
+        try (KvClient client = nodes.client(1)) {
+            List<CompletableFuture<KvLock>> waiters = new ArrayList<>();
+            IntStream.range(0, 200).forEach(i -> waiters.add(client.lock("l", Duration.ofHours(1))));
+            long token = 0;
+            for (int turn = 0; turn < 5; turn++) {
+                try (KvLock lock = (KvLock) CompletableFuture.anyOf(waiters.toArray(CompletableFuture[]::new))
+                        .join()) {
+                    waiters.removeIf(CompletableFuture::isDone);
+                    assertThat(waiters).hasSize(199 - turn);
+                    assertThat(lock.token() - token).isBetween(1L, 19L);
+                    token = lock.token();
+                }
+            }
+        }
     }
 }

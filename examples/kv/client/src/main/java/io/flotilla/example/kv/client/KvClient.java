@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An asynchronous client over Thrift. It keeps one pipelined connection per node, sends each key to the leader of its
- * group, and fails over to other nodes. Thread safe; no method blocks.
+ * group, and fails over to other nodes. Thread safe; only {@link #tryLock} and {@link #withLock} block.
  *
  * <p>Futures fail with {@link KeyValueException}. Reads, and writes that certainly had no effect, are retried until the
  * timeout. A write whose connection breaks is not retried: it fails with the outcome {@code UNKNOWN}. Calls that are in
@@ -299,7 +300,42 @@ public final class KvClient implements AutoCloseable, LockStore {
         return withUtf8(prefix, bytes -> KvWatch.start(dispatcher, bytes, cursor, listener));
     }
 
-    /** Waits for a lock; see {@link KvLock#acquire}. */
+    /**
+     * Blocks until it has a lock, which the caller must close. See {@link KvLock#tryAcquire} for the ranges and errors.
+     *
+     * @return empty if another holder still has the lock after {@code wait}
+     */
+    public Optional<KvLock> tryLock(String name, Duration ttl, Duration wait)
+            throws KeyValueException, InterruptedException {
+        return KvLock.tryAcquire(this, name, "", ttl, wait);
+    }
+
+    /**
+     * Acquires a lock as {@link #tryLock} does, runs a task on this thread, and releases the lock however the task ends.
+     *
+     * @return the task's result
+     * @throws TimeoutException if another holder still has the lock after {@code wait}; the task has not run
+     * @throws KeyValueException with the outcome {@code NOT_APPLIED} if the task has not run, or {@code UNKNOWN} if the lock was
+     *     lost before the task returned
+     */
+    public <T extends @Nullable Object, E extends Exception> T withLock(
+            String name, Duration ttl, Duration wait, KvLock.Task<T, E> task)
+            throws E, KeyValueException, InterruptedException, TimeoutException {
+        try (KvLock lock = tryLock(name, ttl, wait)
+                .orElseThrow(() -> new TimeoutException("the lock " + name + " is still taken after " + Ops.millis(wait)
+                        + "ms; try again, or wait longer"))) {
+            T result = task.run(lock);
+            if (!lock.isHeld()) {
+                throw new KeyValueException(
+                        Outcome.UNKNOWN,
+                        "the lock " + name
+                                + " was lost while its task ran; another holder may have run too, so check the task's effects");
+            }
+            return result;
+        }
+    }
+
+    /** Waits for a lock without a time limit; see {@link KvLock#acquire}. Prefer {@link #withLock} or {@link #tryLock}. */
     public CompletableFuture<KvLock> lock(String name, Duration ttl) {
         return campaign(name, "", ttl);
     }

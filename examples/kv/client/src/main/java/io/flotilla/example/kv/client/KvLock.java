@@ -7,14 +7,18 @@ import io.flotilla.example.kv.thrift.Outcome;
 import io.flotilla.example.kv.thrift.Value;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A held lock: a key with a TTL, which is renewed in the background. Thread safe.
@@ -24,6 +28,16 @@ import java.util.function.Consumer;
  * learns of the loss late, so protect other systems with {@link #token}.
  */
 public final class KvLock implements AutoCloseable {
+    /** Work that runs under a lock; see {@link KvClient#withLock}. */
+    @FunctionalInterface
+    public interface Task<T extends @Nullable Object, E extends Exception> {
+        /** Runs on the caller's thread. It should stop when {@link KvLock#lost} completes, and must not release the lock. */
+        T run(KvLock lock) throws E;
+    }
+
+    /** The time for the cluster's answer, if the waiting time is shorter. */
+    private static final long MIN_ANSWER_NS = 5_000_000_000L;
+
     private static final Duration MIN_TTL = Duration.ofMillis(500);
     private static final Duration MAX_TTL = Duration.ofDays(365);
     private static final Duration WAIT = Duration.ofSeconds(2);
@@ -49,6 +63,12 @@ public final class KvLock implements AutoCloseable {
     private final CompletableFuture<KvLock> acquired = new CompletableFuture<>();
     private final CompletableFuture<String> lost = new CompletableFuture<>();
 
+    /** Completes when the acquisition has ended, or has found another holder. */
+    private final CompletableFuture<Boolean> answered = new CompletableFuture<>();
+
+    /** Why the latest request of the acquisition failed; null if it was answered. */
+    private volatile @Nullable KeyValueException lastFailure;
+
     // Guarded by this.
     private long token;
     private long revision;
@@ -64,8 +84,9 @@ public final class KvLock implements AutoCloseable {
     }
 
     /**
-     * Waits for a lock, also while the cluster is unavailable. To give up, cancel the future or call its {@code orTimeout}. Locks
-     * are not reentrant, and waiters are not served in order.
+     * Waits for a lock, also while the cluster is unavailable. To give up, cancel the future or call its {@code orTimeout}.
+     * {@code get(timeout)} does not give up: the lock is still acquired and renewed later. So prefer {@link #tryAcquire}.
+     * Locks are not reentrant, and waiters are not served in order.
      *
      * @param name the lock's key
      * @param holder a text that others can read with {@link #holderOf}
@@ -73,13 +94,77 @@ public final class KvLock implements AutoCloseable {
      * @return fails with {@link KeyValueException} if the request is invalid or not allowed
      */
     public static CompletableFuture<KvLock> acquire(LockStore store, String name, String holder, Duration ttl) {
+        try {
+            return start(store, name, holder, ttl).acquired;
+        } catch (KeyValueException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    /**
+     * As {@link #acquire}, but blocks for a limited time. Unless it returns a lock, nothing is renewed, and a write that is still
+     * in flight is undone. Do not call it from a callback of {@link KvClient}.
+     *
+     * @param wait 0 for a single attempt, or longer. The cluster always gets 5 s for its first answer
+     * @return the lock, which the caller must close; empty if another holder still has it
+     * @throws KeyValueException if the request is invalid or not allowed; retryable if the cluster is unavailable
+     */
+    public static Optional<KvLock> tryAcquire(LockStore store, String name, String holder, Duration ttl, Duration wait)
+            throws KeyValueException, InterruptedException {
+        if (wait.isNegative()) {
+            throw new KeyValueException(Outcome.NOT_APPLIED, "a lock's waiting time must be at least 0, not " + wait);
+        }
+        return start(store, name, holder, ttl).await(TimeUnit.NANOSECONDS.convert(wait));
+    }
+
+    private static KvLock start(LockStore store, String name, String holder, Duration ttl) throws KeyValueException {
         if (ttl.compareTo(MIN_TTL) < 0 || ttl.compareTo(MAX_TTL) > 0) {
-            return CompletableFuture.failedFuture(new KeyValueException(
-                    Outcome.NOT_APPLIED, "a lock's ttl must be within 500ms..365d, not " + Ops.millis(ttl) + "ms"));
+            throw new KeyValueException(
+                    Outcome.NOT_APPLIED, "a lock's ttl must be within 500ms..365d, not " + Ops.millis(ttl) + "ms");
+        }
+        if (!UTF_8.newEncoder().canEncode(holder)) {
+            throw new KeyValueException(
+                    Outcome.NOT_APPLIED, "the holder's text has an unpaired surrogate; pass valid Unicode");
         }
         KvLock lock = new KvLock(store, name, holder, ttl);
-        lock.tryAcquire(0);
-        return lock.acquired;
+        var unused = lock.acquired.whenComplete((held, failure) -> lock.answered.complete(true));
+        lock.writeKey(0);
+        return lock;
+    }
+
+    private Optional<KvLock> await(long waitNs) throws KeyValueException, InterruptedException {
+        long startNs = System.nanoTime();
+        try {
+            answered.get(Math.max(waitNs, MIN_ANSWER_NS), TimeUnit.NANOSECONDS);
+            return Optional.of(acquired.get(waitNs - (System.nanoTime() - startNs), TimeUnit.NANOSECONDS));
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof KeyValueException known) {
+                throw known;
+            }
+            throw new CompletionException(e.getCause());
+        } catch (InterruptedException e) {
+            giveUp();
+            throw e;
+        } catch (TimeoutException e) {
+            KeyValueException failure = lastFailure;
+            boolean taken = answered.isDone() && failure == null;
+            giveUp();
+            if (taken) {
+                return Optional.empty();
+            }
+            throw new KeyValueException(
+                            Outcome.NOT_APPLIED,
+                            "the lock " + name + " was not acquired: "
+                                    + (failure == null
+                                            ? "the cluster has not answered in time; try again"
+                                            : failure.getMessage()))
+                    .setRetryable(true);
+        }
+    }
+
+    private void giveUp() {
+        acquired.cancel(false);
+        var unused = acquired.thenCompose(KvLock::release); // it may have been acquired just now
     }
 
     /** Returns the holder's text from the value of a lock's key. */
@@ -88,11 +173,11 @@ public final class KvLock implements AutoCloseable {
         return text.substring(text.indexOf(' ') + 1);
     }
 
-    private void tryAcquire(long ifRevision) {
+    private void writeKey(long ifRevision) {
         long sentNs = System.nanoTime();
         continueAcquiring(store.putIf(name, value, ifRevision, ttl), written -> {
             if (System.nanoTime() - sentNs > validNs / 2) {
-                tryAcquire(written); // too little time is left
+                writeKey(written); // too little time is left
                 return;
             }
             synchronized (this) {
@@ -110,8 +195,9 @@ public final class KvLock implements AutoCloseable {
 
     private void onRead(Value found) {
         if (found.getRevision() == 0 || isOwn(found)) {
-            tryAcquire(found.getRevision());
+            writeKey(found.getRevision());
         } else {
+            answered.complete(true);
             continueAcquiring(store.awaitChange(name, found.getRevision(), WAIT), this::onRead);
         }
     }
@@ -122,11 +208,13 @@ public final class KvLock implements AutoCloseable {
                     if (acquired.isDone()) {
                         var unusedRelease = release(); // the caller has given up, but a write may have succeeded
                     } else if (failure == null) {
+                        lastFailure = null;
                         then.accept(result);
                     } else if (unwrap(failure) instanceof KeyValueException known
                             && (known.isSetRevision()
                                     || known.isRetryable()
                                     || known.getOutcome() != Outcome.NOT_APPLIED)) {
+                        lastFailure = known.isSetRevision() ? null : known;
                         after(
                                 known.isSetRevision() ? 0 : RETRY_NS,
                                 () -> continueAcquiring(store.get(name), this::onRead));
