@@ -22,6 +22,7 @@ final class EventReader implements AutoCloseable {
     private final Socket socket;
     private final BufferedReader in;
     private String cursor = "";
+    private int cursorEvents;
 
     /** Returns when the watch has started. */
     EventReader(String address, String query, String... headers) throws IOException {
@@ -41,6 +42,10 @@ final class EventReader implements AutoCloseable {
         in = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
         assertThat(in.readLine()).isEqualTo("HTTP/1.1 200 OK");
         assertThat(burst()).isEmpty();
+    }
+
+    int cursorEvents() {
+        return cursorEvents;
     }
 
     String cursor() {
@@ -63,6 +68,10 @@ final class EventReader implements AutoCloseable {
                 JsonObject data = JsonParser.parseString(value).getAsJsonObject();
                 if (name.equals("error")) {
                     return List.of("error " + data.get("code"));
+                }
+                if (name.equals("cursor")) {
+                    cursorEvents++;
+                    continue;
                 }
                 events.add(name + " " + data.get("key").getAsString()
                         + (name.equals("put") ? "=" + data.get("value").getAsString() : ""));

@@ -191,11 +191,24 @@ class WatchTest extends NodesTestBase {
         assertThat(nodes.send(1, "GET", "/raft/watch?cursor=" + cursor.substring(1)))
                 .startsWith("400")
                 .contains("damaged");
+        String ofOneGroup = new WatchCursor(WatchCursor.parse(cursor).clusterId(), 0, new long[1]).encode();
+        assertThat(nodes.send(1, "GET", "/raft/watch?cursor=" + ofOneGroup))
+                .startsWith("400")
+                .contains("key tag");
         nodes.wipe(1);
         nodes.start(nodes.members(1), 1);
-        assertThat(nodes.send(1, "GET", "/raft/watch?cursor=" + cursor))
-                .startsWith("400")
-                .contains("another cluster");
+        for (String foreign : List.of(cursor, ofOneGroup)) {
+            assertThat(nodes.send(1, "GET", "/raft/watch?cursor=" + foreign, "", "Accept", "text/event-stream"))
+                    .startsWith("410")
+                    .contains("another cluster");
+            nodes.fails(7, 1, "watch", "--cursor=" + foreign);
+            try (KvClient client = nodes.client(1)) {
+                assertThatThrownBy(
+                                () -> client.watch("", foreign, ignored -> {}).join())
+                        .cause()
+                        .matches(cause -> ((KeyValueException) cause).isHistoryGone());
+            }
+        }
     }
 
     @Test
@@ -259,6 +272,49 @@ class WatchTest extends NodesTestBase {
         try (EventReader events = new EventReader(nodes.http(1), "", "Authorization: Bearer 0123456789abcdef")) {
             Files.writeString(file, "read token reader fedcba9876543210");
             assertThat(events.take(1)).containsExactly("error 401");
+        }
+    }
+
+    @Test
+    void onlyAnEventSourceGetsCursorsAsEvents() throws IOException {
+        nodes.start(nodes.members(1) + " --groups=1", 1);
+        try (EventReader plain = new EventReader(nodes.http(1), "prefix=a", "Accept: */*");
+                EventReader source = new EventReader(nodes.http(1), "prefix=a", "Accept: text/event-stream")) {
+            nodes.put(1, "key=b&val=1");
+            assertThat(plain.burst()).isEmpty();
+            assertThat(source.burst()).isEmpty();
+            assertThat(plain.cursorEvents()).isZero();
+            assertThat(source.cursorEvents()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void blockedListenerOutlastsWritesUnderAnotherPrefix() {
+        nodes.start(nodes.members(1) + " --groups=1 --watch.history.bytes=8000000", 1);
+        List<Long> seen = new CopyOnWriteArrayList<>();
+        CompletableFuture<Boolean> resume = new CompletableFuture<>();
+        try (KvClient client = nodes.client(1);
+                KvWatch watch = client.watch("a", events -> {
+                            requireNonNull(events.getEvents()).forEach(event -> seen.add(event.getRevision()));
+                            resume.join();
+                        })
+                        .join()) {
+            List<Long> written =
+                    new ArrayList<>(List.of(client.put("a", new byte[1]).join()));
+            TestNodes.await(() -> assertThat(seen).hasSize(1));
+            String cursor = watch.cursor();
+            for (int i = 0; i < 10; i++) {
+                TestNodes.await(() -> assertThat(nodes.metric(1, "watchers")).isPositive());
+                client.put("b", new byte[1_000_000]).join();
+            }
+            for (int i = 0; i < 6; i++) { // more than the client reads ahead
+                written.add(client.put("a", new byte[1_000_000]).join());
+            }
+            assertThat(watch.cursor()).isEqualTo(cursor);
+            resume.complete(true);
+            TestNodes.await(() -> assertThat(seen).isEqualTo(written));
+        } finally {
+            resume.complete(true);
         }
     }
 }

@@ -13,4 +13,9 @@ public final class HistoryGoneException extends RuntimeException {
     public static HistoryGoneException afterRepair(long group) {
         return new HistoryGoneException("group " + group + " was repaired, and may have lost writes");
     }
+
+    /** A restore creates a new cluster, so it cannot be told from a cursor of an unrelated one. */
+    public static HistoryGoneException ofAnotherCluster() {
+        return new HistoryGoneException("the cursor belongs to another cluster, or to this one before a restore");
+    }
 }

@@ -15,7 +15,10 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +28,10 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection
 final class EventStream {
     static final String CONTENT_TYPE = "text/event-stream";
+    static final String PATH = "/raft/watch";
+
+    private static final Set<Integer> TEMPORARY_STATUSES = Set.of(429, 503, 504);
+    private static final Pattern CURSOR_TEXT = Pattern.compile("[A-Za-z0-9_-]+");
 
     /** An idle stream gets its cursor, or a comment if that is unchanged, at this interval. */
     private static final Duration HEARTBEAT = Duration.ofSeconds(2);
@@ -44,6 +51,7 @@ final class EventStream {
     private final WatchGuard guard;
     private final Watch watch;
     private final boolean chunked;
+    private final boolean isEventSource;
     private final Consumer<ByteBuf> finish;
     private String cursor = "";
 
@@ -54,18 +62,48 @@ final class EventStream {
             WatchGuard guard,
             Watch watch,
             boolean chunked,
+            boolean isEventSource,
             Consumer<ByteBuf> finish) {
         this.ctx = ctx;
         this.timeouts = timeouts;
         this.guard = guard;
         this.watch = watch;
         this.chunked = chunked;
+        this.isEventSource = isEventSource;
         this.finish = finish;
     }
 
-    /** Encodes a burst. Its last event has the cursor as its id. Without events, the id stands alone. */
-    static byte[] encode(Watch.Burst burst) {
+    /**
+     * Turns a temporary refusal of a watch into a stream with one error event, if the client is an EventSource. That
+     * reconnects when a stream ends, but stops permanently at any status other than 200.
+     */
+    static Response adaptRefusal(Request request, Response response) {
+        if (!request.sender().isEventSource()
+                || !request.path().equals(PATH)
+                || !TEMPORARY_STATUSES.contains(response.status())) {
+            return response;
+        }
+        // An event without an id would make some clients forget the id from their previous connection.
+        String id = request.sender().lastEventId();
+        String text = (CURSOR_TEXT.matcher(id).matches() ? "id: " + id + "\n" : "") + errorEvent(response);
+        return Response.content(CONTENT_TYPE, text.getBytes(UTF_8)).withHeader("cache-control", "no-store");
+    }
+
+    private static String errorEvent(Response error) {
+        return "event: error\ndata: " + new String(error.body(), UTF_8) + "\n\n";
+    }
+
+    /**
+     * Encodes a burst. Its last event has the cursor as its id. Without changes, an EventSource gets a cursor event, because
+     * some ignore an id without data. Other clients get the id alone: the command of release 0.4 takes all data for a change.
+     */
+    static byte[] encode(Watch.Burst burst, boolean isEventSource) {
         StringBuilder text = new StringBuilder();
+        if (isEventSource && burst.changes().isEmpty()) {
+            text.append("retry: 1000\nevent: cursor\ndata: ")
+                    .append(Json.write(Map.of("cursor", burst.cursor())))
+                    .append('\n');
+        }
         for (Change change : burst.changes()) {
             text.append(text.isEmpty() ? "" : "\n").append(change.value() == null ? "event: delete" : "event: put");
             text.append("\ndata: ")
@@ -82,7 +120,7 @@ final class EventStream {
     private static byte[] encodeOnce(Watch.Burst burst) {
         Encoded last = LAST_ENCODED.get().get();
         if (last == null || !last.burst.equals(burst)) {
-            last = new Encoded(burst, encode(burst));
+            last = new Encoded(burst, encode(burst, false));
             LAST_ENCODED.set(new WeakReference<>(last));
         }
         return last.bytes;
@@ -115,13 +153,13 @@ final class EventStream {
     private void onBurst(Watch.Burst burst, @Nullable Throwable failure) {
         if (failure != null || guard.isRevoked()) {
             Response error = Failures.ofRead(failure != null ? failure : new AccessRevokedException());
-            byte[] event = ("event: error\ndata: " + new String(error.body(), UTF_8) + "\n\n").getBytes(UTF_8);
+            byte[] event = errorEvent(error).getBytes(UTF_8);
             finish.accept(Unpooled.wrappedBuffer(chunk(event), chunk(new byte[0])));
         } else if (burst.changes().isEmpty() && burst.cursor().equals(cursor)) {
             send(chunk(":\n\n".getBytes(UTF_8)));
         } else {
             cursor = burst.cursor();
-            send(chunk(encodeOnce(burst)));
+            send(chunk(burst.changes().isEmpty() ? encode(burst, isEventSource) : encodeOnce(burst)));
         }
     }
 

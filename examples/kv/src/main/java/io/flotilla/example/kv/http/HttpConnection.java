@@ -131,9 +131,17 @@ final class HttpConnection extends ClientConnection {
         if (watch != null) {
             markLongRequest(ctx, guard::release);
         }
-        serve(ctx, result, response -> {
-            if (watch != null && response.contentType().equals(EventStream.CONTENT_TYPE)) {
-                new EventStream(ctx, timeouts, guard, watch, !isOld, last -> respondAndClose(ctx, last))
+        serve(ctx, result, routed -> {
+            Response response = EventStream.adaptRefusal(whole, routed);
+            if (watch != null && routed.contentType().equals(EventStream.CONTENT_TYPE)) {
+                new EventStream(
+                                ctx,
+                                timeouts,
+                                guard,
+                                watch,
+                                !isOld,
+                                whole.sender().isEventSource(),
+                                last -> respondAndClose(ctx, last))
                         .start(response, isHead);
             } else if (isKept && !closesAfterNextResponse()) {
                 respond(ctx, ResponseCodec.encode(response, kept, isHead), response.release());

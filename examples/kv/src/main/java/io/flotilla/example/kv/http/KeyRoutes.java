@@ -44,7 +44,7 @@ final class KeyRoutes {
                 new Route("POST", "/raft/batch", Role.READ, this::batch),
                 new Route("GET", "/raft/keys", Role.READ, this::scan),
                 new Route("POST", "/raft/txn", Role.READ, this::transact),
-                new Route("GET", "/raft/watch", Role.READ, this::watch));
+                new Route("GET", EventStream.PATH, Role.READ, this::watch));
     }
 
     private CompletableFuture<Response> get(Request request) throws BadRequestException {
@@ -86,7 +86,10 @@ final class KeyRoutes {
                 RequestLimits.checkedPrefix(parameters.orEmpty("prefix")),
                 cursor.isEmpty() ? null : WatchCursor.parse(cursor));
         request.sender().watchOwner().accept(watch);
-        return watch.start().thenApply(first -> Response.content(EventStream.CONTENT_TYPE, EventStream.encode(first)));
+        return watch.start()
+                .thenApply(first -> Response.content(
+                        EventStream.CONTENT_TYPE,
+                        EventStream.encode(first, request.sender().isEventSource())));
     }
 
     private CompletableFuture<Response> transact(Request request) throws BadRequestException {

@@ -7,6 +7,7 @@ import io.netty.channel.Channel;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import java.net.SocketAddress;
+import java.util.Locale;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param crossOrigin whether a browser sent the request on behalf of another site's page
  * @param host the Host header; null if there is none
  * @param lastEventId the Last-Event-ID header; empty if there is none
+ * @param isEventSource whether the Accept header names server-sent events, as that of every EventSource does
  * @param watchOwner takes ownership of a watch that the request opens
  */
 record Sender(
@@ -24,6 +26,7 @@ record Sender(
         boolean crossOrigin,
         @Nullable String host,
         String lastEventId,
+        boolean isEventSource,
         Consumer<Watch> watchOwner) {
     static Sender of(HttpHeaders headers, Channel channel, AccessControl access, Consumer<Watch> watchOwner) {
         return new Sender(
@@ -32,7 +35,14 @@ record Sender(
                 isCrossOrigin(headers),
                 headers.get(HttpHeaderNames.HOST),
                 headers.get("last-event-id", ""),
+                acceptsEvents(headers),
                 watchOwner);
+    }
+
+    private static boolean acceptsEvents(HttpHeaders headers) {
+        return String.join(",", headers.getAll(HttpHeaderNames.ACCEPT))
+                .toLowerCase(Locale.ROOT)
+                .contains(EventStream.CONTENT_TYPE);
     }
 
     /** Browsers send Sec-Fetch-Site to secure origins, and Origin with every write. Other clients send neither. */

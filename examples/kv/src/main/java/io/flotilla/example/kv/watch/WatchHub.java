@@ -72,10 +72,7 @@ public final class WatchHub implements AutoCloseable {
                     "a watch can cover at most " + WatchCursor.MAX_GROUPS + " groups, but this prefix covers "
                             + range.size() + "; watch a prefix with a key tag, or wait for single keys");
         }
-        if (cursor != null && (!cursor.covers(range) || cursor.positions().length > groups.count())) {
-            throw new FlotillaException.InvalidRequest(
-                    "the cursor belongs to another cluster or another key tag; scan this prefix to get a new one");
-        }
+
         if (open.incrementAndGet() > limits.watchers()) {
             open.decrementAndGet();
             throw new FlotillaException.Busy(
@@ -99,6 +96,10 @@ public final class WatchHub implements AutoCloseable {
 
     public long evictionCount() {
         return evictions.get();
+    }
+
+    int groupCount() {
+        return groups.count();
     }
 
     /** Runs a task on the hub's thread. Thread safe. */

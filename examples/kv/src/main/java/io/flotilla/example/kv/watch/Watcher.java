@@ -90,9 +90,12 @@ final class Watcher implements Watch {
         // A wait for one key shows no cursor to its client, so it need not depend on the group that stores the id.
         whileOpen(filter.exact() ? CompletableFuture.completedFuture(0L) : source.clusterId(), id -> {
             if (cursor != null && cursor.clusterId() != id) {
-                end(
-                        new FlotillaException.InvalidRequest(
-                                "the cursor belongs to another cluster, or to this one before a restore; scan again to get a new one"));
+                end(HistoryGoneException.ofAnotherCluster());
+                return;
+            }
+            if (cursor != null && (!cursor.covers(range) || cursor.positions().length > hub.groupCount())) {
+                end(new FlotillaException.InvalidRequest(
+                        "the cursor belongs to another key tag; pass a cursor from a scan or watch of this prefix"));
                 return;
             }
             clusterId = id;

@@ -1,23 +1,35 @@
 package io.flotilla.example.kv.client;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
 
+import io.flotilla.example.kv.thrift.Event;
 import io.flotilla.example.kv.thrift.Events;
 import io.flotilla.example.kv.thrift.KeyValue;
 import io.flotilla.example.kv.thrift.KeyValueException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A watch on a prefix, from {@link KvClient#watch}. It delivers each change once, in order per group. It resumes on another
  * node by itself, and keeps trying while the cluster is unavailable. Thread safe.
+ *
+ * <p>While the listener blocks, the watch reads ahead by up to 4 MiB of matching changes. So its position keeps up with
+ * writes to other keys, which would otherwise push it out of the nodes' history.
  */
 public final class KvWatch implements AutoCloseable {
     /** The longest time for which a node holds one call. */
     static final int POLL_MS = 2_000;
+
+    private static final long MAX_QUEUED_BYTES = 4 << 20;
+
+    /** The estimated memory of a queued call or an event, without its text. */
+    private static final int OVERHEAD_BYTES = 128;
 
     private static final Executor LISTENERS =
             Executors.newCachedThreadPool(task -> Connection.daemon("kv-client-watch", task));
@@ -41,10 +53,18 @@ public final class KvWatch implements AutoCloseable {
     private final CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
     private volatile String cursor;
 
+    /** The estimated memory of the listener calls that have not started. */
+    private final AtomicLong queuedBytes = new AtomicLong();
+
+    // Owned by the polls, which run one after another: the cursor of the next poll, and the last queued listener call.
+    private String pollCursor;
+    private CompletableFuture<?> lastCall = CompletableFuture.completedFuture(true);
+
     private KvWatch(Dispatcher dispatcher, byte[] prefix, String cursor, Listener listener) {
         this.dispatcher = dispatcher;
         this.prefix = prefix;
         this.cursor = cursor;
+        this.pollCursor = cursor;
         this.listener = listener;
     }
 
@@ -63,7 +83,10 @@ public final class KvWatch implements AutoCloseable {
                 "watch",
                 null,
                 false,
-                new KeyValue.watch_args().setPrefix(prefix).setCursor(cursor).setWaitMs(waitMs),
+                new KeyValue.watch_args()
+                        .setPrefix(prefix)
+                        .setCursor(pollCursor)
+                        .setWaitMs(waitMs),
                 Call.reader(KeyValue.watch_result::new, KeyValue.watch_result::getSuccess));
         call.waitNs = TimeUnit.MILLISECONDS.toNanos(waitMs);
         call.node = node;
@@ -72,15 +95,43 @@ public final class KvWatch implements AutoCloseable {
                 .handleAsync(
                         (events, failure) -> {
                             if (failure == null) {
-                                deliver(events);
-                                poll(call.node, POLL_MS);
+                                pollCursor = requireNonNull(events.getCursor());
+                                enqueue(sizeOf(events), () -> deliver(events), () -> poll(call.node, POLL_MS));
                             } else {
-                                onFailure(failure);
+                                onFailure(failure, waitMs == 0);
                             }
                             return true;
                         },
                         LISTENERS)
                 .exceptionally(done::completeExceptionally);
+    }
+
+    private static long sizeOf(Events events) {
+        long bytes = OVERHEAD_BYTES + requireNonNull(events.getCursor()).length();
+        for (Event event : requireNonNullElse(events.getEvents(), List.<Event>of())) {
+            bytes += OVERHEAD_BYTES + event.getKey().length + (event.isSetValue() ? event.getValue().length : 0);
+        }
+        return bytes;
+    }
+
+    /** Queues a call behind the earlier ones. If the queue is full, the next poll waits until that call starts. */
+    private void enqueue(long bytes, Runnable call, Runnable nextPoll) {
+        CompletableFuture<?> earlier = lastCall;
+        boolean full = queuedBytes.addAndGet(bytes) > MAX_QUEUED_BYTES;
+        lastCall = earlier.thenRunAsync(
+                        () -> {
+                            queuedBytes.addAndGet(-bytes);
+                            if (!done.isDone()) {
+                                call.run();
+                            }
+                        },
+                        LISTENERS)
+                .handle((nothing, failure) -> failure != null && done.completeExceptionally(failure));
+        if (full) {
+            var unused = earlier.thenRun(nextPoll);
+        } else {
+            nextPoll.run();
+        }
     }
 
     private void deliver(Events events) {
@@ -97,16 +148,17 @@ public final class KvWatch implements AutoCloseable {
         }
     }
 
-    private void onFailure(Throwable failure) {
-        started.completeExceptionally(failure);
-        if (!started.isCompletedExceptionally()
-                && !done.isDone()
-                && failure instanceof KeyValueException known
-                && known.isRetryable()) {
-            listener.onUnavailable(known);
-            AFTER_PAUSE.execute(() -> poll("", POLL_MS));
-        } else {
+    private void onFailure(Throwable failure, boolean isFirstPoll) {
+        if (isFirstPoll) {
+            started.completeExceptionally(failure);
             done.completeExceptionally(failure);
+        } else if (failure instanceof KeyValueException known && known.isRetryable()) {
+            enqueue(
+                    OVERHEAD_BYTES,
+                    () -> listener.onUnavailable(known),
+                    () -> AFTER_PAUSE.execute(() -> poll("", POLL_MS)));
+        } else {
+            enqueue(0, () -> done.completeExceptionally(failure), () -> {}); // the listener first gets what was read
         }
     }
 
