@@ -165,11 +165,11 @@ public final class KvNode implements AutoCloseable {
         }
         if (arguments.contains("--help")) {
             System.out.print(KvConfigReader.USAGE);
-            return 0;
+            return Cli.checkOutput(0, System.out, System.err);
         }
         if (arguments.contains("--version")) {
             System.out.println("flotilla-kv " + Release.VERSION);
-            return 0;
+            return Cli.checkOutput(0, System.out, System.err);
         }
         try {
             KvNode node = start(KvConfigReader.read(arguments, System.getenv()));

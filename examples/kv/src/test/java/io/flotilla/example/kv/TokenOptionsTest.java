@@ -49,6 +49,7 @@ class TokenOptionsTest extends NodesTestBase {
             strings = {
                 "status --tokn=SECRET",
                 "status --tokn SECRET",
+                "status --token=-hSECRET --tokn",
                 "--token SECRET completion",
                 "completion --token=SECRET",
                 "status --output --token=SECRET",

@@ -3,11 +3,14 @@ package io.flotilla.example.kv.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.example.kv.config.KvConfigException;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -84,6 +87,10 @@ public final class Cli {
             "--data.dir",
             "FLOTILLA_DATA_DIR");
 
+    // The file type in a POSIX mode, and the type of a pipe.
+    private static final int S_IFMT = 0xF000;
+    private static final int S_IFIFO = 0x1000;
+
     final PrintStream out;
     final PrintStream err;
 
@@ -114,7 +121,18 @@ public final class Cli {
     public static int run(List<String> arguments, Map<String, String> environment, PrintStream out, PrintStream err) {
         List<String> ordered = new ArrayList<>(arguments);
         ordered.add(0, ordered.remove(commandPosition(arguments)));
-        return new CommandLine(new Cli(out, err))
+        String undecodable = UsageErrors.findUndecodable(arguments);
+        if (undecodable != null) {
+            err.println("flotilla-kv: " + undecodable);
+            return CommandFailure.USAGE;
+        }
+        int exitCode = new CommandLine(new Cli(out, err))
+                .setPosixClusteredShortOptionsAllowed(false)
+                .setInterpolateVariables(false)
+                .setExecutionStrategy(parsed -> {
+                    UsageErrors.refuseAmbiguousHelp(parsed);
+                    return new CommandLine.RunLast().execute(parsed);
+                })
                 .setExpandAtFiles(false)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setOut(new PrintWriter(out, true, UTF_8))
@@ -133,6 +151,27 @@ public final class Cli {
                             : e instanceof KvConfigException ? CommandFailure.USAGE : CommandFailure.FAILED;
                 })
                 .execute(ordered.toArray(String[]::new));
+        // A watch has no end of its own, so closing its pipe is the usual way to stop it.
+        return ordered.get(0).equals("watch") && isPipe(out) ? exitCode : checkOutput(exitCode, out, err);
+    }
+
+    /** Returns the exit code, but reports a failed write to {@code out}, and then never returns 0. */
+    public static int checkOutput(int exitCode, PrintStream out, PrintStream err) {
+        if (!out.checkError()) {
+            return exitCode;
+        }
+        err.println(
+                "flotilla-kv: the command has run, but its output is incomplete; check standard output for a full disk or a closed pipe");
+        return exitCode == 0 ? CommandFailure.FAILED : exitCode;
+    }
+
+    private static boolean isPipe(PrintStream out) {
+        try {
+            return out.equals(System.out)
+                    && ((int) Files.getAttribute(Path.of("/dev/stdout"), "unix:mode") & S_IFMT) == S_IFIFO;
+        } catch (IOException | UnsupportedOperationException e) {
+            return false;
+        }
     }
 
     /** Returns the value of an option's environment variable. Called after the arguments are parsed. */

@@ -20,10 +20,13 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.StringJoiner;
 import java.util.concurrent.Flow;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +38,9 @@ import picocli.CommandLine.Option;
  */
 final class Endpoints {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
+
+    /** Enough to pass over a frozen endpoint and get one answer. */
+    private static final Duration MIN_TOTAL_TIME = Duration.ofSeconds(5);
 
     /** Requests that are not GETs, but that do no harm if they are applied twice. */
     private static final Pattern REPEATABLE = Pattern.compile("/raft/(backup|check|del|drain|transfer)\\?.*");
@@ -75,8 +81,12 @@ final class Endpoints {
     @Nullable
     Path key;
 
-    /** The timeout of one request. */
+    /** The timeout of one request, up to the last byte of its response. */
     Duration timeout = Duration.ofSeconds(40);
+
+    // The limit on all requests together, and when it was set.
+    private Duration totalTime = ChronoUnit.FOREVER.getDuration();
+    private long limitedNs = System.nanoTime();
 
     private @Nullable NodeHttpClient http;
     private int current;
@@ -116,6 +126,12 @@ final class Endpoints {
         return copy;
     }
 
+    /** Makes all further requests end within this time from now, or 5 s if that is longer. Copies are not limited. */
+    void limitTotalTime(Duration limit) {
+        totalTime = Collections.max(List.of(limit, MIN_TOTAL_TIME));
+        limitedNs = System.nanoTime();
+    }
+
     /** Sends a request that has no body, and returns the response's result. */
     JsonElement result(String method, String target) throws IOException {
         return envelope(send(method, target, new byte[0])).get("result");
@@ -132,21 +148,39 @@ final class Endpoints {
 
     /** As {@link #send(String, String, byte[])}, trying at most this many endpoints. */
     HttpResponse<byte[]> send(String method, String target, byte[] body, int attempts) throws IOException {
+        return send(method, () -> target, body, attempts);
+    }
+
+    /** Sends a GET request whose target is built again for each endpoint. */
+    HttpResponse<byte[]> get(Supplier<String> targets) throws IOException {
+        return send("GET", targets, new byte[0], addresses.size());
+    }
+
+    private HttpResponse<byte[]> send(String method, Supplier<String> targets, byte[] body, int attempts)
+            throws IOException {
         List<String> failures = new ArrayList<>();
-        boolean repeatable = method.equals("GET") || REPEATABLE.matcher(target).matches();
+        boolean repeatable =
+                method.equals("GET") || REPEATABLE.matcher(targets.get()).matches();
         int exitCode = CommandFailure.UNAVAILABLE;
         chooseEndpoint();
         for (int i = 0; i < attempts; i++, current++, chosen = false) {
             String address = addresses.get(current % addresses.size());
+            String target = targets.get();
+            Duration limit = Collections.min(List.of(timeout, totalTime.minusNanos(System.nanoTime() - limitedNs)));
+            if (limit.toMillis() <= 0) {
+                failures.add("no time is left to ask " + address + "; give a longer --wait");
+                break;
+            }
             try {
                 if (i > 0 && !repeatable && watch.isUnresponsive(address)) {
                     failures.add("no answer from " + address);
                     continue;
                 }
                 HttpResponse<byte[]> response = addresses.size() == 1
-                        ? exchange(address, method, target, body, timeout)
-                        : watch.callWhileResponsive(address, () -> exchange(address, method, target, body, timeout));
+                        ? exchange(address, method, target, body, limit)
+                        : watch.callWhileResponsive(address, () -> exchange(address, method, target, body, limit));
                 if (response.statusCode() < 300) {
+                    requireNode(response);
                     chosen = true;
                     return response;
                 }
@@ -228,21 +262,46 @@ final class Endpoints {
     }
 
     static JsonObject envelope(HttpResponse<byte[]> response) {
-        try {
-            if (JsonParser.parseString(new String(response.body(), UTF_8)) instanceof JsonObject envelope
-                    && envelope.has("msg")) {
-                return envelope;
-            }
-        } catch (JsonParseException e) { // reported below
+        JsonObject envelope = parseEnvelope(response);
+        if (envelope == null) {
+            throw notANode(response);
         }
-        throw new CommandFailure(
+        return envelope;
+    }
+
+    private static @Nullable JsonObject parseEnvelope(HttpResponse<byte[]> response) {
+        try {
+            return JsonParser.parseString(new String(response.body(), UTF_8)) instanceof JsonObject envelope
+                            && envelope.has("msg")
+                    ? envelope
+                    : null;
+        } catch (JsonParseException e) {
+            return null;
+        }
+    }
+
+    /** A proxy's default page also has the status 200. The callers of a GET check its body themselves. */
+    private static void requireNode(HttpResponse<byte[]> response) {
+        if (!response.request().method().equals("GET") && parseEnvelope(response) == null) {
+            throw notANode(response);
+        }
+    }
+
+    static CommandFailure notANode(HttpResponse<?> response) {
+        return new CommandFailure(
                 CommandFailure.FAILED,
                 response.uri().getAuthority() + " is not a flotilla-kv node (HTTP status " + response.statusCode()
-                        + ")");
+                        + "); check --endpoints and any proxy");
     }
 
     private static CommandFailure failure(HttpResponse<byte[]> response) {
-        return failure(response.statusCode(), envelope(response));
+        if (!NodeHttpClient.isGatewayFailure(response.statusCode()) || parseEnvelope(response) != null) {
+            return failure(response.statusCode(), envelope(response));
+        }
+        String message = "a proxy got no answer from a node (HTTP status " + response.statusCode() + ")";
+        return response.request().method().equals("GET")
+                ? new CommandFailure(CommandFailure.UNAVAILABLE, message + "; try again")
+                : new CommandFailure(CommandFailure.UNKNOWN, message + "; the request may have been applied");
     }
 
     static CommandFailure failure(int status, JsonObject error) {

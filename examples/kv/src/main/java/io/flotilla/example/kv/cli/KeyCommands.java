@@ -13,9 +13,11 @@ import io.flotilla.example.kv.store.KvCommand;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -32,6 +34,9 @@ final class KeyCommands {
             footerHeading = "%nExample:%n",
             footer = "  flotilla-kv get greeting")
     static final class Get extends ClusterAction {
+        /** The time for the read that ends a wait: twice a node's default timeout. */
+        private static final Duration ANSWER_TIME = Duration.ofSeconds(10);
+
         @Parameters(paramLabel = "KEY")
         String key = "";
 
@@ -55,32 +60,34 @@ final class KeyCommands {
         @Nullable
         String wait;
 
+        private HttpResponse<byte[]> read() throws IOException {
+            String target = Endpoints.target(
+                    "/raft/key", "key", key, "sync", !stale, "raw", true, "afterRevision", afterRevision);
+            if (wait == null && afterRevision == null) {
+                return cluster.get(() -> target);
+            }
+            Duration limit = duration("--wait", wait == null ? "30s" : wait);
+            cluster.timeout = limit.plus(ANSWER_TIME);
+            cluster.limitTotalTime(cluster.timeout);
+            long startNs = System.nanoTime();
+            // After a failover, the next node waits only for the rest of the time.
+            return cluster.get(() -> target + "&wait="
+                    + Math.max(0, limit.toMillis() - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNs))
+                    + "ms");
+        }
+
         @Override
         int run() throws IOException {
-            if (wait != null) {
-                cluster.timeout = cluster.timeout.plus(duration("--wait", wait));
-            }
             HttpResponse<byte[]> response;
             try {
-                response = cluster.send(
-                        "GET",
-                        Endpoints.target(
-                                "/raft/key",
-                                "key",
-                                key,
-                                "sync",
-                                !stale,
-                                "raw",
-                                true,
-                                "afterRevision",
-                                afterRevision,
-                                "wait",
-                                wait),
-                        new byte[0]);
+                response = read();
             } catch (CommandFailure e) {
                 throw "key not found".equals(e.getMessage())
                         ? new CommandFailure(CommandFailure.NO_MATCH, "key not found: " + key)
                         : e;
+            }
+            if (!response.headers().firstValue("content-type").orElse("").startsWith("application/octet-stream")) {
+                throw Endpoints.notANode(response);
             }
             String text = Json.text(response.body());
             Map<String, @Nullable Object> json = new LinkedHashMap<>();
@@ -167,10 +174,14 @@ final class KeyCommands {
             footerHeading = "%nExample:%n",
             footer = "  flotilla-kv scan --prefix=user/ --all --output=json")
     static final class Scan extends ClusterAction {
-        @Option(names = "--prefix", paramLabel = "TEXT")
+        @Option(names = "--prefix", preprocessor = LiteralValue.class, paramLabel = "TEXT")
         String prefix = "";
 
-        @Option(names = "--after", paramLabel = "KEY", description = "Start after this key.")
+        @Option(
+                names = "--after",
+                preprocessor = LiteralValue.class,
+                paramLabel = "KEY",
+                description = "Start after this key.")
         String after = "";
 
         @Option(names = "--limit", paramLabel = "N", description = "Keys per page, up to 1000 (default: 100).")

@@ -11,7 +11,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Stack;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -84,19 +83,23 @@ final class LockCommand extends ClusterAction {
         if (waitMs < 1_000) {
             throw new CommandFailure(CommandFailure.USAGE, "--wait must be at least 1s, not " + wait);
         }
+        long startNs = System.nanoTime();
+        cluster.limitTotalTime(Duration.ofMillis(waitMs));
         cluster.result("GET", "/raft/whoami"); // reports wrong endpoints and credentials
         HttpLockStore store = new HttpLockStore(cluster);
+        Duration left =
+                Duration.ofMillis(Math.max(0, waitMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNs)));
         try {
-            return KvLock.acquire(store, name, "pid " + ProcessHandle.current().pid(), lifetime)
-                    .orTimeout(waitMs, TimeUnit.MILLISECONDS)
-                    .get();
-        } catch (ExecutionException e) {
+            return KvLock.tryAcquire(
+                            store, name, "pid " + ProcessHandle.current().pid(), lifetime, left)
+                    .orElseThrow(() -> new CommandFailure(
+                            CommandFailure.NO_MATCH, "the lock " + name + " was not acquired within " + wait));
+        } catch (KeyValueException e) {
             throw requireNonNullElse(
                     store.lastFailure(),
-                    e.getCause() instanceof KeyValueException invalid
-                            ? new CommandFailure(CommandFailure.USAGE, String.valueOf(invalid.getMessage()))
-                            : new CommandFailure(
-                                    CommandFailure.NO_MATCH, "the lock " + name + " was not acquired within " + wait));
+                    new CommandFailure(
+                            e.isRetryable() ? CommandFailure.UNAVAILABLE : CommandFailure.USAGE,
+                            String.valueOf(e.getMessage())));
         }
     }
 

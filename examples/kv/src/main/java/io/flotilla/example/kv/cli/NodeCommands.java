@@ -3,10 +3,11 @@ package io.flotilla.example.kv.cli;
 import com.google.gson.JsonObject;
 import io.flotilla.example.kv.api.ClusterStatus;
 import io.flotilla.example.kv.api.Deployment;
-import io.flotilla.example.kv.api.Durations;
 import java.io.IOException;
 import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import me.tongfei.progressbar.ProgressBar;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -52,8 +53,9 @@ final class NodeCommands {
 
         @Override
         int run() throws IOException, InterruptedException {
-            long deadlineNs =
-                    System.nanoTime() + Durations.parse("--wait", wait).toNanos();
+            Duration limit = duration("--wait", wait);
+            long deadlineNs = System.nanoTime() + TimeUnit.NANOSECONDS.convert(limit);
+            cluster.limitTotalTime(limit);
             try (ProgressBar bar = progressBar("remove " + node, replicas())) {
                 String progress = requestRemoval();
                 while (progress != null) {
@@ -71,7 +73,9 @@ final class NodeCommands {
                             throw e;
                         }
                         // The removal was accepted, and continues.
-                        progress = "its progress is unknown: " + e.getMessage();
+                        if (System.nanoTime() - deadlineNs < 0) {
+                            progress = "its progress is unknown: " + e.getMessage();
+                        }
                     }
                 }
                 bar.stepTo(bar.getMax());

@@ -27,7 +27,7 @@ final class WatchCommand extends ClusterAction {
 
     private static final long PAUSE_MS = 200;
 
-    @Option(names = "--prefix", paramLabel = "TEXT")
+    @Option(names = "--prefix", preprocessor = LiteralValue.class, paramLabel = "TEXT")
     String prefix = "";
 
     @Option(

@@ -14,10 +14,15 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Raw settings from a properties file and overriding {@code --name=value} flags. Collects validation errors. */
 public final class Settings {
+    /** Allows the escapes that {@link Properties#store} writes, and a continued line. */
+    private static final Pattern TOKEN_WITH_LOST_BACKSLASH =
+            Pattern.compile("(?m)^\\h*auth\\.token(?:[^\\\\\\r\\n]++|\\\\[\\\\:=#!])*+\\\\.");
+
     private final Map<String, String> values = new TreeMap<>();
     private final Set<String> known;
     private final List<String> problems;
@@ -151,7 +156,12 @@ public final class Settings {
     private void readFile(String file) {
         Map<String, String> read = new TreeMap<>();
         try {
-            new Collected(file, read).load(new StringReader(TextFile.read(Path.of(file))));
+            String text = TextFile.read(Path.of(file));
+            if (TOKEN_WITH_LOST_BACKSLASH.matcher(text).find()) {
+                problems.add("auth.token in " + file
+                        + " has a single backslash, which a properties file drops; write each backslash twice");
+            }
+            new Collected(file, read).load(new StringReader(text));
         } catch (IOException | IllegalArgumentException e) {
             isRead = false;
             problems.add("the properties file " + file + " cannot be read: " + reason(e));

@@ -4,6 +4,7 @@ import io.flotilla.example.kv.api.Deployment;
 import io.flotilla.example.kv.api.HostPort;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.config.NodeRecord;
+import io.flotilla.example.kv.security.NodeHttpClient;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.time.Duration;
@@ -183,7 +184,7 @@ public final class Joining implements AutoCloseable {
                 return;
             }
             reportProblem(
-                    response.statusCode() == 503,
+                    NodeHttpClient.isGatewayFailure(response.statusCode()),
                     "the node at " + asked + " has not accepted the join request yet, retrying: " + response.body());
         } catch (IOException e) {
             reportProblem(false, String.valueOf(e.getMessage()));

@@ -72,7 +72,7 @@ final class MemberClient {
                     "the node at " + member
                             + " refuses this node's credentials; set auth.token to an admin token, or use http.tls with a node certificate of that cluster");
         }
-        if (response.statusCode() == 503) {
+        if (NodeHttpClient.isGatewayFailure(response.statusCode())) {
             throw new JoinException(
                     "the node at " + member + " cannot list the cluster's members: " + response.body(), true);
         }

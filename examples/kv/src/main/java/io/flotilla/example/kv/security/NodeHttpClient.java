@@ -10,12 +10,17 @@ import java.net.UnknownHostException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 public final class NodeHttpClient {
     /** The key in {@link #clients} for the shared client, which serves all host names that the JDK accepts. */
     private static final String ORDINARY = "";
+
+    /** Lets the JDK's own timeout come first, because that tells whether the request was sent. */
+    private static final long TIMEOUT_MARGIN_MS = 200;
 
     private final Duration connectTimeout;
     private final @Nullable Path ca;
@@ -71,10 +79,32 @@ public final class NodeHttpClient {
         }
     }
 
-    /** Sends a request whose URI is from {@link #uri} for the same node. Blocks, and fails as {@link HttpClient#send}. */
+    /** Whether a proxy answers with this status while it reaches no node. The request may still have reached one. */
+    public static boolean isGatewayFailure(int status) {
+        return status == 502 || status == 503 || status == 504;
+    }
+
+    /**
+     * Sends a request whose URI is from {@link #uri} for the same node. Blocks, and fails as {@link HttpClient#send}. The
+     * request's timeout also covers the response's body, which the JDK's client would await without a limit.
+     */
     public <T> HttpResponse<T> send(HostPort node, HttpRequest request, HttpResponse.BodyHandler<T> body)
             throws IOException, InterruptedException {
-        return client(ca != null && needsLookup(node) ? node.host() : ORDINARY).send(request, body);
+        HttpClient client = client(ca != null && needsLookup(node) ? node.host() : ORDINARY);
+        Duration timeout = request.timeout().orElse(null);
+        if (timeout == null) {
+            return client.send(request, body);
+        }
+        Future<HttpResponse<T>> response = client.sendAsync(request, body);
+        try {
+            return response.get(timeout.toMillis() + TIMEOUT_MARGIN_MS, TimeUnit.MILLISECONDS);
+        } catch (TimeoutException e) {
+            throw new HttpTimeoutException("the response was incomplete after " + timeout.toMillis() + " ms");
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
+        } finally {
+            response.cancel(true);
+        }
     }
 
     private static boolean needsLookup(HostPort node) {
