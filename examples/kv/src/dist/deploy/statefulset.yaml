@@ -99,24 +99,39 @@ spec:
             - --bootstrap.expect=3
             - --replicas=3
             - --tls.ca=/secret/ca.pem
-            - --tls.cert=/secret/$(POD).pem
-            - --tls.key=/secret/$(POD).key
+            - --tls.cert=/identity/node.pem
+            - --tls.key=/identity/node.key
             - --http.tls
             - --auth.file=/secret/auth.conf
+          # A node opens its stores before it serves HTTP. This allows an hour for that.
+          startupProbe:
+            httpGet: { path: /healthz, port: 7002, scheme: HTTPS }
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 720
           readinessProbe:
             httpGet: { path: /readyz, port: 7002, scheme: HTTPS }
           livenessProbe:
             httpGet: { path: /healthz, port: 7002, scheme: HTTPS }
-            initialDelaySeconds: 60
             timeoutSeconds: 5
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: secret, mountPath: /secret, readOnly: true }
+            # Only this pod's own key. Kubernetes updates these two files only when the pod is replaced.
+            - { name: identities, mountPath: /identity/node.pem, subPathExpr: $(POD).pem, readOnly: true }
+            - { name: identities, mountPath: /identity/node.key, subPathExpr: $(POD).key, readOnly: true }
             # The JVM unpacks native libraries here.
             - { name: tmp, mountPath: /tmp }
       volumes:
         - { name: tmp, emptyDir: {} }
         - name: secret
+          secret:
+            secretName: kv
+            defaultMode: 0440
+            items:
+              - { key: ca.pem, path: ca.pem }
+              - { key: auth.conf, path: auth.conf }
+        - name: identities
           secret: { secretName: kv, defaultMode: 0440 }
   volumeClaimTemplates:
     - metadata:

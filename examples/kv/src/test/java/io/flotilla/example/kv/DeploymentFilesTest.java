@@ -58,6 +58,16 @@ class DeploymentFilesTest extends NodesTestBase {
     }
 
     @Test
+    void aPodMayStartSlowlyAndMountsOnlyItsOwnKey() throws IOException {
+        assertThat(manifest()).contains("startupProbe:");
+        assertThat(manifest().lines().filter(line -> line.contains("name: identities, mountPath")))
+                .hasSize(2)
+                .allMatch(line -> line.contains("subPathExpr: $(POD)."));
+        assertThat(manifest().lines().map(String::strip).filter(line -> line.startsWith("- { key:")))
+                .containsExactly("- { key: ca.pem, path: ca.pem }", "- { key: auth.conf, path: auth.conf }");
+    }
+
+    @Test
     void statPanelsShowOnlyCurrentValues() throws IOException {
         assertThat(JsonParser.parseString(Files.readString(FILES.resolve("monitoring/dashboard.json")))
                         .getAsJsonObject()

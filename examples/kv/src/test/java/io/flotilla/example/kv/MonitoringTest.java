@@ -1,8 +1,8 @@
 package io.flotilla.example.kv;
 
+import static io.flotilla.example.kv.Programs.require;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
@@ -10,9 +10,6 @@ import io.flotilla.example.kv.api.Release;
 import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -23,13 +20,6 @@ import org.junit.jupiter.api.Test;
 class MonitoringTest extends NodesTestBase {
     private static final Path FILES = Path.of(System.getProperty("project.basedir", "."), "src/dist/monitoring")
             .toAbsolutePath();
-
-    private static void require(String program) {
-        assumeTrue(
-                Arrays.stream(System.getenv().getOrDefault("PATH", "").split(":", -1))
-                        .anyMatch(place -> Files.isExecutable(Path.of(place, program))),
-                program + " is not installed");
-    }
 
     private String run(String input, String... command) throws Exception {
         Path out = directory.resolve("out");
@@ -113,6 +103,7 @@ class MonitoringTest extends NodesTestBase {
             for (const answer of [
               async () => ({ ok: true, json: async () => ({ result: 'still leads 2 groups', msg: 'no other voter' }) }),
               async () => { throw new Error('timeout'); },
+              async () => new Response('<html>', { status: 502 }),
             ]) {
               globalThis.fetch = answer;
               await action('Drain', 'Drain n2', '/raft/drain', {}).onclick();
@@ -123,7 +114,8 @@ class MonitoringTest extends NodesTestBase {
         assertThat(run(script, "node", "--input-type=module").lines())
                 .containsExactly(
                         "Drain n2: still leads 2 groups; no other voter",
-                        "Drain n2: no answer (timeout); it may have been applied");
+                        "Drain n2: no answer (timeout); it may have been applied",
+                        "Drain n2: no answer (HTTP status 502 from a proxy); it may have been applied");
     }
 
     @Test
@@ -161,23 +153,13 @@ class MonitoringTest extends NodesTestBase {
         require("chromium");
         nodes.start(nodes.members(1) + " --groups=25", 1);
         nodes.succeeds(1, "put", "<b>key</b>", "<img src=x onerror=alert(1)>");
-        List<String> command = new ArrayList<>(List.of(
-                "chromium",
-                "--headless",
-                "--disable-gpu",
-                "--disable-quic",
-                "--no-first-run",
-                "--disable-background-networking",
-                "--disable-component-update",
-                "--disable-sync",
-                "--user-data-dir=" + directory.resolve("browser"),
-                "--virtual-time-budget=4000",
-                "--dump-dom",
-                "http://" + nodes.http(1) + "/ui/"));
-        if ("root".equals(System.getProperty("user.name"))) {
-            command.add(1, "--no-sandbox");
-        }
-        assertThat(run("", command.toArray(String[]::new)))
+        assertThat(run(
+                        "",
+                        Programs.chromium(
+                                directory,
+                                "--virtual-time-budget=4000",
+                                "--dump-dom",
+                                "http://" + nodes.http(1) + "/ui/")))
                 .contains(
                         ">healthy<",
                         "<td>" + Release.VERSION + "</td>",

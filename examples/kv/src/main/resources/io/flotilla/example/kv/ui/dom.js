@@ -24,8 +24,12 @@ export async function request(method, path, parameters, signal) {
     headers: token ? { Authorization: `Bearer ${token}` } : {},
     signal,
   });
-  if (!response.ok) throw Object.assign(new Error((await response.json()).msg), { status: response.status });
-  return response;
+  if (response.ok) return response;
+  const { status } = response;
+  const { msg, outcome } = await response.json().catch(() => ({}));
+  // A proxy's error page says nothing about the outcome.
+  const notApplied = msg ? outcome !== 'unknown' : status < 500;
+  throw Object.assign(new Error(msg ?? `HTTP status ${status} from a proxy`), { status, notApplied });
 }
 
 const send = async (method, path, parameters = {}) =>
@@ -41,7 +45,7 @@ export function action(label, question, path, parameters) {
     notify(`${question}: waiting for the answer`);
     return send('POST', path, parameters).then(
       ({ result, msg }) => notify(`${question}: ${result}${msg ? `; ${msg}` : ''}`),
-      error => notify(error.status ? `${question} failed: ${error.message}` :
+      error => notify(error.notApplied ? `${question} failed: ${error.message}` :
         `${question}: no answer (${error.message}); it may have been applied`));
   };
   return element('button', { onclick, title: question }, label);
