@@ -63,6 +63,7 @@ public enum Invariant {
     LEASE("a lease ends before another leader is elected"),
     WITNESS("a witness never stores payloads or state, leads, or serves reads"),
     GROUP_TIME("group time never goes back or runs fast, and every timer fires without a request"),
+    TIMER_RESTART("a restarted leader continues from the time that it stored, and first grants the grace period"),
     COMPRESSION(
             "only full replicas of a group that has opted in store compressed blocks, and each is smaller and intact"),
     LEADER_TASKS(

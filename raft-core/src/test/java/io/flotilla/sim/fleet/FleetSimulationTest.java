@@ -70,11 +70,13 @@ class FleetSimulationTest {
                 "snapshot imported",
                 "stall during a pending change",
                 "step worker hung",
+                "stored time resumed",
                 "subscriber caught up",
                 "subscriber got LogCompacted",
                 "subscriber got SESSION_COMMAND",
                 "time recorded",
                 "timer fired",
+                "timer fired after its grace period",
                 "writes lost in a repair"));
         try (Quiet quiet = new Quiet()) {
             for (long seed = 1; seed <= 300 && !missing.isEmpty(); seed++) {

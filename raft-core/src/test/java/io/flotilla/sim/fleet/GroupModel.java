@@ -1,8 +1,11 @@
 package io.flotilla.sim.fleet;
 
+import io.flotilla.codec.StoredRecord.ClockRecord;
 import io.flotilla.placement.Placement;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** What the simulation knows about one group. */
 final class GroupModel {
@@ -12,6 +15,8 @@ final class GroupModel {
     final History history;
     final Leaderships leaderships;
     final Copies copies;
+    /** The clock records that have become durable, by host id and oldest first. */
+    final Map<String, List<ClockRecord>> clocks = new TreeMap<>();
 
     boolean destroyRequested;
     boolean destroyForced;

@@ -17,6 +17,7 @@ import io.flotilla.spi.RecoveredLog;
 import io.flotilla.spi.StoreInfo;
 import io.flotilla.spi.StoredReplica;
 import io.flotilla.spi.WriteBatch;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
@@ -105,6 +106,11 @@ final class ObservedStore implements LogDb {
             cluster.onMembershipSaved.accept(cluster.group(changed.groupId()), host);
         } else if (record instanceof StoredRecord.SnapshotRecord snapshot) {
             copy(snapshot.groupId()).restoring = snapshot.installing();
+        } else if (record instanceof StoredRecord.ClockRecord clock) {
+            cluster.group(clock.groupId())
+                    .clocks
+                    .computeIfAbsent(host.id, id -> new ArrayList<>())
+                    .add(clock);
         }
     }
 

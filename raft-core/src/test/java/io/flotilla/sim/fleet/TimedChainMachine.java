@@ -1,18 +1,76 @@
 package io.flotilla.sim.fleet;
 
+import io.flotilla.codec.StoredRecord.ClockRecord;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.LeaderAware;
 import io.flotilla.statemachine.TimedStateMachine;
 import java.io.IOException;
+import java.util.List;
 
 /** A {@link ChainMachine} with a timer and leader callbacks. A timer entry counts as a command with a negative id. */
 final class TimedChainMachine extends ChainMachine implements TimedStateMachine, LeaderAware {
     /** 0 unless a leadership has started and not stopped. */
     private long leaderTerm;
 
+    private final long openedMs;
+    /** The deadline that was pending without a leader when this state machine was opened, if any. */
+    private final long deadlineInOutageMs;
+    /** The clock records that this host had stored by then. */
+    private final List<ClockRecord> storedClocks;
+
     TimedChainMachine(Cluster cluster, FleetHost host, GroupModel group) throws IOException {
         super(cluster, host, group);
+        openedMs = cluster.nowMs();
+        deadlineInOutageMs =
+                group.leaderships.running().isEmpty() ? group.history.latest().deadlineMs() : NO_DEADLINE;
+        storedClocks = List.copyOf(group.clocks.getOrDefault(host.id, List.of()));
+    }
+
+    @Override
+    public long timerGraceMs() {
+        return group.id % 3 == 0 ? 0 : 3_000;
+    }
+
+    @Override
+    void apply(long commandId, Command command) {
+        if (command.term() == leaderTerm) {
+            checkStoredTime(command);
+            if (commandId < 0 && state.deadlineMs() == deadlineInOutageMs && deadlineInOutageMs <= command.timeMs()) {
+                checkGrace();
+            }
+        }
+        super.apply(commandId, command);
+    }
+
+    private void checkStoredTime(Command command) {
+        Copies.Copy copy = group.copies.on(host.id);
+        for (ClockRecord stored : storedClocks) {
+            if (copy != null
+                    && stored.replicaId() == copy.replicaId
+                    && stored.commandIndex() == state.index()
+                    && command.timeMs() != 0) {
+                cluster.reach("stored time resumed");
+                cluster.require(
+                        command.timeMs() >= stored.timeMs() + stored.elapsedMs(),
+                        Invariant.TIMER_RESTART,
+                        () -> host + " continues " + group + " at time " + command.timeMs() + " after storing "
+                                + stored);
+            }
+        }
+    }
+
+    private void checkGrace() {
+        boolean usedUp = storedClocks.stream()
+                .anyMatch(stored -> stored.graceCount() == 2 && stored.graceEndMs() >= deadlineInOutageMs);
+        if (timerGraceMs() > 0 && !usedUp) {
+            long waitedMs = cluster.nowMs() - openedMs;
+            cluster.reach("timer fired after its grace period");
+            cluster.require(
+                    waitedMs >= timerGraceMs(),
+                    Invariant.TIMER_RESTART,
+                    () -> host + " fires the timer of " + group + " only " + waitedMs + " ms after an outage");
+        }
     }
 
     @Override
