@@ -34,7 +34,7 @@ public final class TimeRefresh implements Runnable {
 
     @Override
     public void run() {
-        for (long group : pending) {
+        for (long group : List.copyOf(pending)) {
             if (inFlight.size() < MAX_IN_FLIGHT
                     && host.reads().hasActiveVoter(group)
                     && host.leader(group).replicaId() != 0

@@ -29,7 +29,7 @@ public final class KvWatch implements AutoCloseable {
     private static final long MAX_QUEUED_BYTES = 4 << 20;
 
     /** The estimated memory of a queued call or an event, without its text. */
-    private static final int OVERHEAD_BYTES = 128;
+    private static final long OVERHEAD_BYTES = 128;
 
     private static final Executor LISTENERS =
             Executors.newCachedThreadPool(task -> Connection.daemon("kv-client-watch", task));
