@@ -23,6 +23,8 @@ public final class FleetCoverage {
             "fenced proposal applied",
             "forceDestroy succeeded",
             "frames lost",
+            "stored time resumed",
+            "timer fired after its grace period",
             "group repaired",
             "group repaired again",
             "group restored",
