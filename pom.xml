@@ -285,7 +285,7 @@
           <overview>${maven.multiModuleProjectDirectory}/raft-core/src/main/javadoc/overview.html</overview>
           <!-- Internal packages. -->
           <excludePackageNames>io.flotilla.codec:io.flotilla.engine:io.flotilla.engine.*:io.flotilla.host:io.flotilla.host.*:io.flotilla.logdb.journal:io.flotilla.logdb.store:io.flotilla.logdb.wal:io.flotilla.raft:io.flotilla.replica:io.flotilla.request:io.flotilla.rsm:io.flotilla.snapshot:io.flotilla.statemachine.managed:io.flotilla.example.*</excludePackageNames>
-          <skippedModules>flotilla-bom,flotilla-testkit,flotilla-raft-transport-shaded,flotilla-examples,hello,client,kv,demo,ledger,jobs,ondisk,benchmark,chaos,compatibility</skippedModules>
+          <skippedModules>flotilla-bom,flotilla-testkit,flotilla-raft-transport-shaded,flotilla-examples,hello,client,kv,demo,ledger,jobs,ondisk,infrastructure,benchmark,chaos,compatibility</skippedModules>
         </configuration>
         <executions><execution><id>javadoc</id><phase>verify</phase><goals><goal>jar</goal></goals></execution></executions>
       </plugin>

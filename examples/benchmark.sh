@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # benchmark.sh write|read|idle [--name=value ...]: runs one workload on three hosts in one JVM; prints one JSON line.
+#   --round-trip-ms, --bandwidth-mbit and --flush-ms slow its links and log stores.
 # benchmark.sh build: builds without running.
 # benchmark.sh save [--name=value ...]: compares log store commits with a plain LMDB layout; one JSON line per case.
 # benchmark.sh snapshots [--name=value ...]: measures how snapshots affect concurrent writes; one JSON line.
@@ -15,7 +16,7 @@
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
-use_example benchmark "the benchmark" ondisk
+use_example benchmark "the benchmark" ondisk infrastructure
 [ "${1:-}" != build ] || exit 0
 read -r -a extra <<< "${JOPTS:-}"
 ulimit -n "$(ulimit -Hn)" 2>/dev/null || true

@@ -9,6 +9,7 @@
 # expire but not early, and watchers must get each change once and in order. "rescans" counts their 410 answers.
 # --coordination adds the same load and checks to the other workloads. For a long run with all faults:
 #   chaos.sh --coordination --nodes=5 --replicas=3 --seconds=1800
+# --round-trip-ms, --bandwidth-mbit and --flush-ms slow the links between the nodes, and their log stores.
 # The last line is JSON: "good" is the verdict. On failure, "wrong" gives the reason and "kept" the directory with the
 # nodes' data, their logs and the history.
 # chaos.sh build: builds without running. chaos.sh check-history FILE: same as examples/check-history.
@@ -16,7 +17,7 @@
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
-use_example chaos "chaos" kv demo
+use_example chaos "chaos" kv demo infrastructure
 [ "${1:-}" != build ] || exit 0
 if [ "${1:-}" = check-history ]; then
   shift

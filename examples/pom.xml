@@ -23,6 +23,7 @@
     <module>kv</module>
     <module>demo</module>
     <module>ondisk</module>
+    <module>infrastructure</module>
     <module>benchmark</module>
     <module>chaos</module>
     <module>compatibility</module>

@@ -11,6 +11,7 @@
     <!-- The nodes, and the classes that start and query them. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-demo</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-infrastructure</artifactId><version>${project.version}</version></dependency>
     <!-- The history format and the linearizability checker, from the test kit. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId><version>${project.version}</version><type>test-jar</type><scope>compile</scope></dependency>
   </dependencies>

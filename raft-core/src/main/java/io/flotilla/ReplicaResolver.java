@@ -17,6 +17,14 @@ public interface ReplicaResolver {
     @Nullable
     StateMachineFactory factory(long groupId);
 
+    /**
+     * Returns the election timeout of placement's metadata group in milliseconds. Raise it with that of the other groups on
+     * long links; a value below the default has no effect. Called on any thread, each time that group's replica starts.
+     */
+    default int placementElectionTimeoutMs() {
+        return GroupConfig.DEFAULT_ELECTION_TIMEOUT_MS;
+    }
+
     /** Returns the settings of a new replica. Only its timeouts and limits may differ from {@code defaults}. */
     default GroupConfig settings(GroupConfig defaults) {
         return defaults;

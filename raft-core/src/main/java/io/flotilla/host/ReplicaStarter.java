@@ -2,6 +2,7 @@ package io.flotilla.host;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.ReplicaResolver;
 import io.flotilla.codec.GroupUid;
 import io.flotilla.codec.MembershipCodec;
 import io.flotilla.codec.RecordCodec;
@@ -30,6 +31,7 @@ import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.MemoryBudget;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.TermRuns;
+import io.flotilla.placement.Placement;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.rsm.NoMachine;
@@ -413,12 +415,20 @@ public final class ReplicaStarter {
 
     private ReplicaHandle createHandle(GroupConfig group, GroupRecord record, ReplicaMachine machine) {
         return new ReplicaHandle(
-                group.withoutFounders().withReplicaId(record.replicaId()),
+                withPlacementTimeout(group).withoutFounders().withReplicaId(record.replicaId()),
                 record.groupUid(),
                 engine.workers().numberOf(group.groupId()),
                 record.initialMembership(),
                 machine,
                 engine.memory());
+    }
+
+    private GroupConfig withPlacementTimeout(GroupConfig group) {
+        ReplicaResolver resolver = config.resolver();
+        return resolver != null && config.placement() && group.groupId() == Placement.METADATA_GROUP
+                ? group.withElectionTimeoutMs(
+                        Math.max(GroupConfig.DEFAULT_ELECTION_TIMEOUT_MS, resolver.placementElectionTimeoutMs()))
+                : group;
     }
 
     private Prepared buildStart(

@@ -55,7 +55,8 @@ public final class Benchmark {
                 .withWorkers(options.stepWorkers, options.applyWorkers)
                 .withApplyWithStep(options.applyWithStep)
                 .withHostOnEventLoop(options.eventLoop);
-        try (Cluster cluster = Cluster.start(options, engine, Wiring.real())) {
+        try (Cluster cluster =
+                Cluster.start(options, engine, Wiring.real().withFlushMs(options.infrastructure.flushMs))) {
             line.put("start_ms", millisSince(begin));
             boolean led = Leaders.await(cluster, options.groups, LEADERS_MS);
             line.put("all_leaders_ms", led ? millisSince(begin) : null);
@@ -138,7 +139,10 @@ public final class Benchmark {
                 .put("machine", options.onDisk() ? "disk" : "memory")
                 .put("sessions", options.sessions)
                 .put("metrics", options.metrics)
-                .put("lease", options.lease);
+                .put("lease", options.lease)
+                .put("round_trip_ms", options.infrastructure.roundTripMs)
+                .put("bandwidth_mbit", options.infrastructure.bandwidthMbit)
+                .put("flush_ms", options.infrastructure.flushMs);
         putEnvironment(line);
     }
 

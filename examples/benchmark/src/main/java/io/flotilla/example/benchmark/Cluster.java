@@ -7,8 +7,12 @@ import io.flotilla.client.Session;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
+import io.flotilla.example.infrastructure.Infrastructure;
+import io.flotilla.example.infrastructure.Link;
 import io.flotilla.model.Compression;
 import io.flotilla.statemachine.StateMachineFactory;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,6 +42,8 @@ final class Cluster implements Target, AutoCloseable {
 
     private boolean leaseReads;
     private boolean placement;
+    private Infrastructure infrastructure = new Infrastructure();
+    private final List<Link> links = new ArrayList<>();
 
     private Cluster(@Nullable ScrapedMetrics metrics) {
         this.metrics = metrics;
@@ -47,6 +53,7 @@ final class Cluster implements Target, AutoCloseable {
     static Cluster start(Options options, EngineConfig engine, Wiring wiring) {
         Path directory = options.directory;
         Cluster cluster = new Cluster(options.metrics ? new ScrapedMetrics() : null);
+        cluster.infrastructure = options.infrastructure;
         try {
             cluster.openHosts(directory, REPLICAS, engine, wiring);
             cluster.startGroups(
@@ -215,11 +222,15 @@ final class Cluster implements Target, AutoCloseable {
         for (int i = hosts.size() - 1; i >= 0; i--) {
             hosts.get(i).close();
         }
+        links.forEach(Link::close);
     }
 
     private void openHosts(Path directory, int count, EngineConfig engine, Wiring wiring) {
         for (int i = 0; i < count; i++) {
             NodeHostConfig.Builder config = config(i, directory, engine, wiring);
+            if (infrastructure.slowsLinks()) {
+                config.advertisedAddress(""); // peers must not bypass their proxies
+            }
             if (placement) {
                 config.placement(true).resolver(group -> inMemory());
             }
@@ -236,11 +247,29 @@ final class Cluster implements Target, AutoCloseable {
     }
 
     private void exchangeAddresses() {
-        Map<String, String> addresses = new TreeMap<>();
-        for (int i = 0; i < hosts.size(); i++) {
-            addresses.put(hostId(i), hosts.get(i).localAddress());
+        for (int from = 0; from < hosts.size(); from++) {
+            Map<String, String> addresses = new TreeMap<>();
+            for (int to = 0; to < hosts.size(); to++) {
+                addresses.put(hostId(to), addressOf(from, to));
+            }
+            hosts.get(from).setAddresses(addresses);
         }
-        hosts.forEach(host -> host.setAddresses(addresses));
+    }
+
+    /** The address at which one host reaches another: that of a new proxy, if links are slow. */
+    private String addressOf(int from, int to) {
+        String direct = hosts.get(to).localAddress();
+        if (from == to || !infrastructure.slowsLinks()) {
+            return direct;
+        }
+        try {
+            Link link = infrastructure.link(
+                    hostId(from), hostId(to), 0, Integer.parseInt(direct.substring(direct.lastIndexOf(':') + 1)));
+            links.add(link);
+            return "127.0.0.1:" + link.port();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Returns a factory of counting state machines that each have a file in their host's directory. */

@@ -5,11 +5,13 @@ import static io.flotilla.example.benchmark.Flags.requireWithin;
 import static picocli.CommandLine.Help.Visibility.ALWAYS;
 
 import io.flotilla.config.Limits;
+import io.flotilla.example.infrastructure.Infrastructure;
 import io.flotilla.model.Compression;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options of {@link Benchmark}. */
@@ -93,6 +95,9 @@ final class Options {
             description = "Read with a 500 ms leader lease.")
     boolean lease;
 
+    @Mixin
+    Infrastructure infrastructure = new Infrastructure();
+
     @Option(names = "--dir", description = Flags.DIRECTORY)
     Path directory = Path.of("examples/target/benchmark").toAbsolutePath();
 
@@ -115,6 +120,7 @@ final class Options {
     }
 
     private void validate() {
+        infrastructure.validate();
         requireWithin("--groups", groups, 1, 1_000_000);
         requireWithin("--payload", payloadBytes, 0, 1 << 20);
         requireWithin("--window", window, 1, 1 << 20);

@@ -1,5 +1,6 @@
 package io.flotilla.example.benchmark;
 
+import io.flotilla.example.infrastructure.SlowLogStore;
 import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.spi.LogDbFactory;
 import io.flotilla.spi.Transport;
@@ -22,6 +23,10 @@ public record Wiring(LogDbFactory logDb, TransportFactory transport) {
             created.add(next);
             return next;
         });
+    }
+
+    Wiring withFlushMs(int flushMs) {
+        return new Wiring(SlowLogStore.factory(logDb, flushMs), transport);
     }
 
     static TransportFactory tcp() {

@@ -43,7 +43,12 @@ public final class Chaos {
         Path named = options.history;
         this.history = named == null ? directory.resolve("history.jsonl") : named.toAbsolutePath();
         this.deployment = new Deployment(
-                directory, options.nodes(), options.replicas(), options.operator(), options.coordination());
+                directory,
+                options.nodes(),
+                options.replicas(),
+                options.operator(),
+                options.coordination(),
+                options.infrastructure);
     }
 
     /** See {@link ChaosOptions}. */

@@ -4,11 +4,13 @@ import static io.flotilla.example.kv.demo.Arguments.require;
 import static io.flotilla.example.kv.demo.Arguments.requireWithin;
 
 import io.flotilla.example.chaos.operator.DuringOperation;
+import io.flotilla.example.infrastructure.Infrastructure;
 import io.flotilla.example.kv.demo.Arguments;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options of {@link Chaos}. */
@@ -35,6 +37,9 @@ final class ChaosOptions {
     @Option(names = "--operations", paramLabel = "A,B", description = "The operator's tasks. Default: all.")
     private @Nullable String operations;
 
+    @Mixin
+    Infrastructure infrastructure = new Infrastructure();
+
     @Option(names = "--history", paramLabel = "FILE", description = "The client history. Default: kept on failure.")
     @Nullable
     Path history;
@@ -55,6 +60,7 @@ final class ChaosOptions {
     }
 
     private void validate() {
+        infrastructure.validate();
         requireWithin("--seconds", seconds, 1, 86_400);
         requireWithin("--seed", seed, 0, Long.MAX_VALUE);
         require(nodes() == 3 || nodes() == 5, "--nodes must be 3 or 5, not \"" + nodes + "\"");

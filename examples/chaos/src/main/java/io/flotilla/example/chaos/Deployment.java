@@ -1,5 +1,7 @@
 package io.flotilla.example.chaos;
 
+import io.flotilla.example.infrastructure.Infrastructure;
+import io.flotilla.example.infrastructure.Link;
 import io.flotilla.example.kv.demo.NodeProcess;
 import io.flotilla.example.kv.demo.RunDirectory;
 import java.io.IOException;
@@ -25,12 +27,13 @@ public final class Deployment {
 
     private final SmallDisk disk;
     private final int replicas;
+    private final Infrastructure infrastructure;
     private final List<String> thriftAddresses = new ArrayList<>();
     private boolean closed;
 
     /** Allocates ports and mounts the disk. It starts no node. */
     Deployment(Path directory, int size) throws IOException {
-        this(directory, size, 0, false, false);
+        this(directory, size, 0, false, false, new Infrastructure());
     }
 
     /**
@@ -41,7 +44,10 @@ public final class Deployment {
      *     one address, so all links to it are one proxy
      * @param coordination whether nodes use key tags and serve Thrift
      */
-    Deployment(Path directory, int size, int replicas, boolean seeded, boolean coordination) throws IOException {
+    Deployment(
+            Path directory, int size, int replicas, boolean seeded, boolean coordination, Infrastructure infrastructure)
+            throws IOException {
+        this.infrastructure = infrastructure;
         this.replicas = replicas;
         this.directory = directory;
         List<Integer> ports = RunDirectory.freePorts(2 * size + size * size);
@@ -57,6 +63,9 @@ public final class Deployment {
             close(false);
             throw e;
         }
+        if (infrastructure.flushMs > 0) {
+            nodes.forEach(node -> node.launchedBy(SlowDiskNode.class, Integer.toString(infrastructure.flushMs)));
+        }
         if (coordination) {
             nodes.forEach(node -> node.with("--key.tags"));
         }
@@ -68,7 +77,7 @@ public final class Deployment {
             for (int j = 0; j < size; j++) {
                 int proxy = ports.get(2 * size + i * size + j);
                 if (i != j) {
-                    links[i][j] = new Link(name(i), name(j), proxy, ports.get(j));
+                    links[i][j] = infrastructure.link(name(i), name(j), proxy, ports.get(j));
                 }
                 members.add(name(j) + "=127.0.0.1:" + (i == j ? ports.get(j) : proxy));
             }
@@ -92,7 +101,7 @@ public final class Deployment {
         for (int to = 0; to < size; to++) {
             int proxy = ports.get(2 * size + to);
             int thrift = ports.get(3 * size + to);
-            Link link = new Link("any", name(to), proxy, ports.get(to));
+            Link link = infrastructure.link(null, name(to), proxy, ports.get(to));
             for (int from = 0; from < size; from++) {
                 if (from != to) {
                     links[from][to] = link;

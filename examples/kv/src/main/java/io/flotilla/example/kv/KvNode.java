@@ -27,6 +27,8 @@ import io.flotilla.example.kv.security.PortSecurity;
 import io.flotilla.example.kv.server.Listener;
 import io.flotilla.example.kv.store.KvStore;
 import io.flotilla.example.kv.store.KvStoreException;
+import io.flotilla.logdb.LmdbLogDb;
+import io.flotilla.spi.LogDbFactory;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -69,7 +71,7 @@ public final class KvNode implements AutoCloseable {
     /** Null if Thrift is disabled. */
     private final @Nullable ThriftServer thrift;
 
-    private KvNode(KvConfig given, Duration joinTimeout) throws KvStoreException, IOException {
+    private KvNode(KvConfig given, Duration joinTimeout, LogDbFactory logStore) throws KvStoreException, IOException {
         KvConfig config = completeFromSeeds(given, joinTimeout);
         boolean joins = config.join() != null && !config.isInitialMember() && !config.hasJoined();
         try {
@@ -77,7 +79,8 @@ public final class KvNode implements AutoCloseable {
             KvMetrics metrics = closeOnShutdown(new KvMetrics(config.hostId()));
             GroupMachines machines = closeOnShutdown(new GroupMachines(config));
             NodeTransport transport = new NodeTransport(HostWiring.transport(config));
-            NodeHost host = closeOnShutdown(NodeHost.open(HostWiring.host(config, transport, machines, metrics)));
+            NodeHost host =
+                    closeOnShutdown(NodeHost.open(HostWiring.host(config, logStore, transport, machines, metrics)));
             KvStore store = machines.store();
             NodeRecord.write(config, joins ? config.join() : null);
             NodeParts parts = closeOnShutdown(new NodeParts(config, host, store, metrics, access, joins));
@@ -149,14 +152,23 @@ public final class KvNode implements AutoCloseable {
 
     /** Runs a command, or starts a node and serves until a signal stops the process. */
     public static void main(String[] args) {
+        launch(List.of(args), LmdbLogDb.factory());
+    }
+
+    /** As {@link #main}, with another log store for a running node. */
+    public static void launch(List<String> arguments, LogDbFactory logStore) {
         DnsCache.shorten();
-        int exitCode = run(List.of(args));
+        int exitCode = run(arguments, logStore);
         if (exitCode != 0) {
             System.exit(exitCode);
         }
     }
 
     static int run(List<String> arguments) {
+        return run(arguments, LmdbLogDb.factory());
+    }
+
+    private static int run(List<String> arguments, LogDbFactory logStore) {
         if (Cli.isCommand(arguments)) {
             if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
                 root.setLevel(ch.qos.logback.classic.Level.OFF); // standard output is for results
@@ -172,7 +184,7 @@ public final class KvNode implements AutoCloseable {
             return Cli.checkOutput(0, System.out, System.err);
         }
         try {
-            KvNode node = start(KvConfigReader.read(arguments, System.getenv()));
+            KvNode node = new KvNode(KvConfigReader.read(arguments, System.getenv()), JOIN_TIMEOUT, logStore);
             Runtime.getRuntime().addShutdownHook(new Thread(node::close, "kv-stop"));
             // Reached only after a failure: on a signal, the JVM exits while join() is still waiting.
             System.err.println("flotilla-kv: exiting after a failure: " + node.failure.join() + "; restart the node");
@@ -205,7 +217,7 @@ public final class KvNode implements AutoCloseable {
 
     /** As {@link #start(KvConfig)}, waiting at most {@code joinTimeout} for the {@code --join} target to come up. */
     public static KvNode start(KvConfig config, Duration joinTimeout) throws KvStoreException, IOException {
-        return new KvNode(config, joinTimeout);
+        return new KvNode(config, joinTimeout, LmdbLogDb.factory());
     }
 
     public int httpPort() {

@@ -95,6 +95,13 @@ public final class NodeProcess {
         return this;
     }
 
+    /** Starts the node through another main class, which gets {@code argument} before the node's flags. */
+    public void launchedBy(Class<?> main, String argument) {
+        int position = command.indexOf(KvNode.class.getName());
+        command.set(position, main.getName());
+        command.add(position + 1, argument);
+    }
+
     /** Stops the node from advertising an address, so that each peer uses its own {@code members} setting. */
     public NodeProcess unadvertised() {
         return with("--host.address=0.0.0.0:" + raftPort, "--host.listen=127.0.0.1:" + raftPort);

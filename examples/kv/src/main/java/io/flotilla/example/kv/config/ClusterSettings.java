@@ -3,6 +3,7 @@ package io.flotilla.example.kv.config;
 import static java.util.Objects.requireNonNullElse;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.config.GroupConfig;
 import io.flotilla.config.Limits;
 import io.flotilla.example.kv.api.HostPort;
 import io.flotilla.placement.PlacementConfig;
@@ -19,8 +20,10 @@ import java.util.Set;
  * @param replicas the replication factor; 0 for every node
  * @param zone this node's failure domain; empty for none
  * @param replaceAfter zero for never
+ * @param electionTimeoutMs the election timeout of this node's replicas
  */
-public record ClusterSettings(List<HostPort> seeds, int expect, int replicas, String zone, Duration replaceAfter) {
+public record ClusterSettings(
+        List<HostPort> seeds, int expect, int replicas, String zone, Duration replaceAfter, int electionTimeoutMs) {
     /** Whether these settings need a stored configuration. */
     public boolean needsConfig() {
         return replicas > 0 || !replaceAfter.isZero();
@@ -54,6 +57,17 @@ public record ClusterSettings(List<HostPort> seeds, int expect, int replicas, St
                 expect,
                 settings.number("replicas", 0, Limits.MAX_MEMBERS / 2, 0),
                 zone,
-                replaceAfter);
+                replaceAfter,
+                readElectionTimeoutMs(settings, problems));
+    }
+
+    private static int readElectionTimeoutMs(Settings settings, List<String> problems) {
+        Duration timeout =
+                settings.duration("election.timeout", Duration.ofMillis(GroupConfig.DEFAULT_ELECTION_TIMEOUT_MS));
+        if (timeout.compareTo(Duration.ofMillis(300)) < 0 || timeout.compareTo(Duration.ofSeconds(30)) > 0) {
+            problems.add("election.timeout must be within 300ms..30s, not " + settings.get("election.timeout"));
+            return GroupConfig.DEFAULT_ELECTION_TIMEOUT_MS;
+        }
+        return (int) timeout.toMillis();
     }
 }

@@ -54,6 +54,8 @@ public final class KvConfigReader {
               auth.file      file with the tokens and certificate names of each role (default: no access control)
               auth.token     admin token for requests to the addresses in join; not needed with http.tls
               thrift.port    Thrift port, 0 for any free port (default: disabled)
+              election.timeout  silence after which a leader is replaced, 300ms to 30s; at least four round trips
+                             (default: 1s)
               request.timeout   deadline of a read or write, 100ms to 30s (default: 5s)
               watch.history.bytes   memory for recent changes, from which watches resume (default: 1/16 of the heap,
                              at most 64 MiB)
@@ -87,6 +89,7 @@ public final class KvConfigReader {
             "http.allowed.hosts",
             "auth.file",
             "auth.token",
+            "election.timeout",
             "request.timeout",
             "key.tags",
             "watch.history.bytes"));

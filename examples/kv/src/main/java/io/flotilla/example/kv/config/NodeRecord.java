@@ -2,6 +2,7 @@ package io.flotilla.example.kv.config;
 
 import static java.util.Objects.requireNonNull;
 
+import io.flotilla.config.GroupConfig;
 import io.flotilla.example.kv.api.Durations;
 import io.flotilla.example.kv.api.HostPort;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -121,6 +123,9 @@ public final class NodeRecord {
         if (cluster.needsConfig()) {
             settings.setProperty("replicas", Integer.toString(cluster.replicas()));
             settings.setProperty("replace.after", Durations.format(cluster.replaceAfter()));
+        }
+        if (cluster.electionTimeoutMs() != GroupConfig.DEFAULT_ELECTION_TIMEOUT_MS) {
+            settings.setProperty("election.timeout", Durations.format(Duration.ofMillis(cluster.electionTimeoutMs())));
         }
         if (!cluster.zone().isEmpty()) {
             settings.setProperty("zone", cluster.zone());

@@ -1,6 +1,7 @@
 package io.flotilla.example.kv.node;
 
 import io.flotilla.ReplicaResolver;
+import io.flotilla.config.GroupConfig;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.store.KvStateMachine;
 import io.flotilla.example.kv.store.KvStore;
@@ -49,6 +50,16 @@ public final class GroupMachines implements ReplicaResolver, AutoCloseable {
         } catch (KvStoreException e) {
             throw new IllegalStateException(e.getMessage(), e);
         }
+    }
+
+    @Override
+    public GroupConfig settings(GroupConfig defaults) {
+        return defaults.withElectionTimeoutMs(config.cluster().electionTimeoutMs());
+    }
+
+    @Override
+    public int placementElectionTimeoutMs() {
+        return config.cluster().electionTimeoutMs();
     }
 
     @Override

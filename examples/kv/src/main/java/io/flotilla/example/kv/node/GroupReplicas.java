@@ -3,6 +3,7 @@ package io.flotilla.example.kv.node;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
+import io.flotilla.config.GroupConfig;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.store.KvStore;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -66,7 +67,10 @@ public final class GroupReplicas {
             if (initial) {
                 host.startReplica(HostWiring.group(config, group), machines);
             } else if (replicaId != 0) {
-                host.startReplica(group, machines);
+                host.startReplica(
+                        GroupConfig.restart(group, replicaId)
+                                .withElectionTimeoutMs(config.cluster().electionTimeoutMs()),
+                        machines);
             }
         } catch (FlotillaException.InvalidRequest e) {
             if (initial && replicaId != 0) {

@@ -12,6 +12,7 @@ import io.flotilla.example.kv.security.AllowedHosts;
 import io.flotilla.example.kv.security.PortSecurity;
 import io.flotilla.example.kv.server.ServerTls;
 import io.flotilla.logdb.LmdbLogDb;
+import io.flotilla.spi.LogDbFactory;
 import io.flotilla.spi.TransportFactory;
 import io.flotilla.transport.NettyTransport;
 import io.flotilla.transport.NettyTransportConfig;
@@ -35,7 +36,8 @@ public final class HostWiring {
 
     /** Returns the host configuration for offline commands on a stopped node. */
     public static NodeHostConfig host(KvConfig config) {
-        return builder(config, NettyTransport.factory(transport(config))).build();
+        return builder(config, LmdbLogDb.factory(), NettyTransport.factory(transport(config)))
+                .build();
     }
 
     /**
@@ -43,8 +45,12 @@ public final class HostWiring {
      * has a configuration.
      */
     public static NodeHostConfig host(
-            KvConfig config, TransportFactory transport, GroupMachines machines, KvMetrics metrics) {
-        return builder(config, transport)
+            KvConfig config,
+            LogDbFactory logStore,
+            TransportFactory transport,
+            GroupMachines machines,
+            KvMetrics metrics) {
+        return builder(config, logStore, transport)
                 .resolver(machines)
                 .joining(!config.isInitialMember())
                 .placement(true)
@@ -53,12 +59,12 @@ public final class HostWiring {
                 .build();
     }
 
-    private static NodeHostConfig.Builder builder(KvConfig config, TransportFactory transport) {
+    private static NodeHostConfig.Builder builder(KvConfig config, LogDbFactory logStore, TransportFactory transport) {
         return NodeHostConfig.builder(
                         config.deployment() + (config.keyTags() ? KEY_TAGS_SUFFIX : ""),
                         config.hostId(),
                         config.dataDir().resolve("raft"),
-                        LmdbLogDb.factory(),
+                        logStore,
                         (deployment, hostId, listen, clock) ->
                                 transport.create(config.deployment(), hostId, listen, clock))
                 .listenAddress(config.listen().toString())
@@ -93,7 +99,8 @@ public final class HostWiring {
             initialMembers.put(replicaId, hostId);
             mine = hostId.equals(config.hostId()) ? replicaId : mine;
         }
-        return GroupConfig.founding(groupId, mine, initialMembers);
+        return GroupConfig.founding(groupId, mine, initialMembers)
+                .withElectionTimeoutMs(config.cluster().electionTimeoutMs());
     }
 
     public static NettyTransportConfig transport(KvConfig config) {

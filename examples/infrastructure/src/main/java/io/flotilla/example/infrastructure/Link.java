@@ -1,4 +1,4 @@
-package io.flotilla.example.chaos;
+package io.flotilla.example.infrastructure;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -7,12 +7,13 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A TCP proxy for the connections from one node to another. It can be cut (traffic stalls but connections stay open,
+ * A TCP proxy for the connections from one node to another, with a latency and a bandwidth. It can be cut (traffic stalls but connections stay open,
  * as when packets are dropped), delay data, or reset connections in mid-stream. Thread safe; its daemon threads end
  * with {@link #close}.
  */
@@ -23,6 +24,8 @@ public final class Link implements AutoCloseable {
 
     private final String name;
     private final int target;
+    private final long latencyNs;
+    private final List<Line> lines;
     private final ServerSocket server;
     private final Set<Socket> open = ConcurrentHashMap.newKeySet();
     private volatile boolean cut;
@@ -36,8 +39,10 @@ public final class Link implements AutoCloseable {
      * @param port the loopback port that the source node connects to
      * @param target the port of the target node
      */
-    Link(String from, String to, int port, int target) throws IOException {
-        this.name = from + "->" + to;
+    Link(String name, int port, int target, long latencyNs, List<Line> lines) throws IOException {
+        this.name = name;
+        this.latencyNs = latencyNs;
+        this.lines = lines;
         this.target = target;
         server = new ServerSocket(port, 64, InetAddress.getLoopbackAddress());
         start("accept", this::accept);
@@ -46,6 +51,11 @@ public final class Link implements AutoCloseable {
     /** The link's name, such as {@code n1->n2}. */
     public String name() {
         return name;
+    }
+
+    /** The loopback port that the source node connects to. */
+    public int port() {
+        return server.getLocalPort();
     }
 
     public boolean isCut() {
@@ -110,9 +120,8 @@ public final class Link implements AutoCloseable {
 
     private void pump(Socket from, Socket to) {
         byte[] buffer = new byte[BUFFER_BYTES];
-        try {
+        try (OutputStream out = delayed(to.getOutputStream())) {
             InputStream in = from.getInputStream();
-            OutputStream out = to.getOutputStream();
             for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
                 long delay = delayNs;
                 if (delay > 0) {
@@ -132,6 +141,15 @@ public final class Link implements AutoCloseable {
         } finally {
             drop(from, to);
         }
+    }
+
+    private OutputStream delayed(OutputStream out) {
+        if (latencyNs == 0 && lines.isEmpty()) {
+            return out;
+        }
+        DelayedOutput delayed = new DelayedOutput(out, latencyNs, lines);
+        start("deliver", delayed);
+        return delayed;
     }
 
     private void awaitNotCut() throws IOException {

@@ -1,0 +1,72 @@
+package io.flotilla.example.infrastructure;
+
+import io.flotilla.model.EntryBlock;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.spi.LogDb;
+import io.flotilla.spi.LogDbException;
+import io.flotilla.spi.LogDbFactory;
+import io.flotilla.spi.RecoveredLog;
+import io.flotilla.spi.StoreInfo;
+import io.flotilla.spi.StoredReplica;
+import io.flotilla.spi.WriteBatch;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** A log store whose commits take at least {@code flushNs}. */
+public record SlowLogStore(LogDb store, long flushNs) implements LogDb {
+    /** Slows the stores of a factory; 0 leaves them as they are. */
+    public static LogDbFactory factory(LogDbFactory stores, int flushMs) {
+        return flushMs == 0
+                ? stores
+                : directory -> new SlowLogStore(stores.open(directory), TimeUnit.MILLISECONDS.toNanos(flushMs));
+    }
+
+    @Override
+    public void save(WriteBatch batch) throws LogDbException {
+        long endNs = System.nanoTime() + flushNs;
+        store.save(batch);
+        Line.sleepUntil(endNs);
+    }
+
+    @Override
+    public List<EntryBlock> read(ReplicaKey key, long low, long high, int maxBytes) throws LogDbException {
+        return store.read(key, low, high, maxBytes);
+    }
+
+    @Override
+    public String layout() {
+        return store.layout();
+    }
+
+    @Override
+    public List<RecoveredLog> recovered() {
+        return store.recovered();
+    }
+
+    @Override
+    public SortedMap<String, byte[]> records() {
+        return store.records();
+    }
+
+    @Override
+    public void releaseRecovered() {
+        store.releaseRecovered();
+    }
+
+    @Override
+    public @Nullable StoredReplica recover(ReplicaKey key, List<String> recordKeys) throws LogDbException {
+        return store.recover(key, recordKeys);
+    }
+
+    @Override
+    public StoreInfo info() {
+        return store.info();
+    }
+
+    @Override
+    public void close() throws LogDbException {
+        store.close();
+    }
+}
