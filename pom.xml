@@ -451,7 +451,8 @@
     </profile>
     <profile>
       <!-- Runs only the tests tagged "long", which other runs leave out. Tag a test that takes about ten seconds or more,
-           with org.junit.jupiter.api.Tag, or with net.jqwik.api.Tag if it is a jqwik property. -->
+           with org.junit.jupiter.api.Tag, or with net.jqwik.api.Tag if it is a jqwik property.
+           The slowest are also tagged "release": .ci/run leaves them out unless it checks a release. -->
       <id>long</id>
       <properties>
         <groups>long</groups>
@@ -464,6 +465,7 @@
       <id>sim</id>
       <properties>
         <test>SimulationCampaign</test>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
         <excludedGroups/>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
         <flotilla.named.tests>true</flotilla.named.tests>

@@ -2,9 +2,16 @@
 # Model-checks Flotilla.tla with TLC. Needs JDK 17 and Maven.
 #   check.sh           the configurations in quick/, and those in faults/, which must violate a property
 #   check.sh FILE...   these configurations, such as large/*.cfg
+#   check.sh --checksum   prints the checksum that a passing run without arguments writes to checked.txt
 # A configuration lists the constants that differ from defaults.cfg. TLC's output is in raft-core/target/spec.
 set -euo pipefail
 spec=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+checksum() { (export LC_ALL=C && cd "$spec" && cat Flotilla.tla defaults.cfg quick/*.cfg faults/*.cfg | cksum); }
+if [ "$*" = --checksum ]; then
+  checksum
+  exit
+fi
+named=$#
 out=$spec/../../target/spec
 version=1.1.0
 jar=$out/tlatools-$version.jar
@@ -33,3 +40,4 @@ for file in "$@"; do
   fi
   echo "$name: $expected; $(grep -o '[0-9,]* distinct states' "$out/$name.log" | tail -n 1), $((SECONDS - began)) s"
 done
+[ "$named" -gt 0 ] || checksum > "$spec/checked.txt"

@@ -31,12 +31,14 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Group 1 runs on h1 to h3, and is led by h1. Host h4 has no replica. */
+@Tag("long")
 class SubscriptionTest {
     /** The indexes of the commands that the group has executed. */
     private final List<Long> executed = new ArrayList<>();

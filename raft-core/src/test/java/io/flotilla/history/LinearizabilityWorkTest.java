@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Bounds the checker's work on 1,000 operations on one key, by 50 processes, with ten unknown outcomes. */
 @Tag("long")
+@Tag("release")
 class LinearizabilityWorkTest {
     /** The most expensive shape below visits this many nodes in less than a second. */
     private static final long MOST_EXPLORED = 700_000;

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 /** Whatever threads do to a budget at once looks as if they had done it one after another: above all, who is refused would have been refused alone too. */
 @Param(name = "bytes", gen = IntGen.class, conf = "1:6")
 @Tag("long")
+@Tag("release")
 public class MemoryBudgetLincheckTest {
     private final MemoryBudget budget = new MemoryBudget(8);
 

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * power failure, by being killed, or because a meta page could not be written.
  */
 @Tag("long")
+@Tag("release")
 class CrashImagesTest {
     private static final int LIVES = Integer.getInteger("flotilla.logdb.crashLives", 4);
     private static final int BATCHES = 100;

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * something else.
  */
 @Tag("long")
+@Tag("release")
 class DamagedFileTest {
     private static final int PAGE_BYTES = 4096;
     private static final int PAGES = 10;

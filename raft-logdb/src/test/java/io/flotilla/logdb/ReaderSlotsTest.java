@@ -25,6 +25,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.lmdbjava.DirectBufferProxy;
@@ -32,6 +33,7 @@ import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 
 /** LMDB has 126 places for readers, of all processes together. */
+@Tag("long")
 class ReaderSlotsTest {
     private static final int READERS = 200;
     private static final int ALL = 126;

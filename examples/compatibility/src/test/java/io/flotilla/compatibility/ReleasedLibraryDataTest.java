@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Opens the data of two library hosts of a3cde04. Host a bootstrapped group 1 and exported a snapshot at sum 100. Then
  * host b joined, and the log continued to sum 150.
  */
+@Tag("long")
 class ReleasedLibraryDataTest {
     private static final String ARCHIVE = "library-hosts-a3cde04";
     private static final Duration TIMEOUT = Duration.ofSeconds(60);

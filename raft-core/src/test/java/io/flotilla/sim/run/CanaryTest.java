@@ -36,6 +36,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,6 +46,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Tests that the simulator can fail. A store, network, clock or state machine breaks one rule of its contract, and the
  * checkers must detect that.
  */
+@Tag("long")
 class CanaryTest {
     private static final long EVENTS = 20_000;
     /** The search ends at the first seed that notices. Some faults need a contested election, which few seeds have. */

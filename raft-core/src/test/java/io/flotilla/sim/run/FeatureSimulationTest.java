@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** Sessions, leases and witnesses under all faults, from the same seeds in every build. */
 @Tag("long")
+@Tag("release")
 class FeatureSimulationTest {
     private static final long SEEDS = Long.getLong("sim.features", 40);
     private static final long EVENTS = Long.getLong("sim.events", 20_000);

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /** The campaign of every build: whole hosts under all faults, from fixed seeds. */
 @Tag("long")
+@Tag("release")
 class SimulationTest {
     private static final long SEEDS = Long.getLong("sim.seeds", 120);
     private static final long EVENTS = Long.getLong("sim.events", 20_000);

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** Prints the simulator's speed with all invariants on. It asserts no speed, because machines differ. */
 @Tag("long")
+@Tag("release")
 class SpeedTest {
     private static final Shape DEFAULTS = Shape.plain()
             .with(Setting.ELECTION_MS, 1000)

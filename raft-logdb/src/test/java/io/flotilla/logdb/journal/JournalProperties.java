@@ -6,11 +6,13 @@ import io.flotilla.logdb.workload.StoreSeeds;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 
 /**
  * The journal against its dumb twin under random appends, overwrites, compactions, removals and reopenings, with batches between them that it must refuse and
  * commits that fail.
  */
+@Tag("long")
 class JournalProperties {
     private static final int BATCHES = 150;
 

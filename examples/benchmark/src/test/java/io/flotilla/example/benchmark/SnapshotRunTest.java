@@ -15,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The whole run with small numbers and log stores in memory: the figures mean nothing here, but all of them must be there. */
 @Tag("long")
+@Tag("release")
 final class SnapshotRunTest {
     private final Map<Path, InMemoryDisk> disks = new ConcurrentHashMap<>();
 

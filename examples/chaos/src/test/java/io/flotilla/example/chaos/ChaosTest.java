@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that a wrong history is detected. The passing runs are in .ci/run. */
 @Tag("long")
+@Tag("release")
 class ChaosTest {
     @TempDir
     Path directory;

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * What a release wrote is read by the code of today, and its requests are answered. When a test fails, a format or a route changed: read the old one as well, for as
  * long as anybody may have it. The archive is never made anew; a release with another format adds one of its own.
  */
+@Tag("long")
 class ReleasedDataTest {
     private static final int READ_BYTES = 64 * 1024;
 

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Opens the data of four key-value nodes of a30804b1, with placement and sessions, and restores their backup. Node 4 was
  * killed. {@code expected.json} has the value and the revision of every key.
  */
+@Tag("long")
 class ReleasedPlacedDataTest {
     private static final int NODES = 4;
     private static final String LOCK = "{tag}lock";

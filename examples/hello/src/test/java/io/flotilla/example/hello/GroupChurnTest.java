@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A destroyed group leaves no file, and at most 1 KB of heap and of log store on each host. */
 @Tag("long")
+@Tag("release")
 class GroupChurnTest {
     /** A multiple of {@link #BATCH}. Run with {@code -Dchurn.groups=2000} for a longer measurement. */
     private static final int GROUPS = Integer.getInteger("churn.groups", 1000);

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Three whole nodes, asked over HTTP. */
 @Tag("long")
+@Tag("release")
 class OnDiskTest {
     private static final List<Long> GROUPS = List.of(14_000L, 14_100L, 14_200L);
     private static final String ADA =

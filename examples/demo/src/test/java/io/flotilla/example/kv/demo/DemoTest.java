@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Three processes, a SIGKILL, a restart; and that the demo notices when something is missing. */
 @Tag("long")
+@Tag("release")
 class DemoTest {
     @TempDir
     Path directory;

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The readiness of n4, which forwards to the one group on n1 to n3. The nodes are processes, with a proxy on each link. */
 @Tag("long")
+@Tag("release")
 class ForwardingReadinessTest {
     private static final List<String> IDS = List.of("n1", "n2", "n3", "n4");
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

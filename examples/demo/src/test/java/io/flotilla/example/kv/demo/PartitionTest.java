@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the time; whatever happens, what was acknowledged is there in the end.
  */
 @Tag("long")
+@Tag("release")
 class PartitionTest {
     private static final int NODES = 3;
     private static final int GROUPS = 4;

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes with 256 MB of heap each handle four times that much data, also when one of them has to catch up. */
 @Tag("long")
+@Tag("release")
 class SmallHeapTest {
     private static final int NODES = 3;
     private static final int VALUE_BYTES = 1_000_000;

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes as processes, and stock Thrift clients in Java and Python: one store, whichever way and whichever node is asked. */
 @Tag("long")
+@Tag("release")
 class ThriftClusterTest {
     private static final int NODES = 3;
     private static final int PATIENCE_SECONDS = 90;
