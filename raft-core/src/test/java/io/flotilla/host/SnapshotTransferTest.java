@@ -70,7 +70,7 @@ class SnapshotTransferTest {
         CatchUpFixture busy = new CatchUpFixture(StateMachineKind.IN_MEMORY, CatchUpFixture.LARGE);
         busy.stage.setSnapshotLimits(new SnapshotLimits(1, 1, Long.MAX_VALUE));
         busy.started().forget();
-        String leader = "h" + busy.leaveThirdBehind();
+        busy.leaveThirdBehind();
         SnapshotDisk third = busy.stage.snapshots("h3");
         busy.stage.world().network().setBandwidth(3, 4_000);
         busy.thirdReturns();
