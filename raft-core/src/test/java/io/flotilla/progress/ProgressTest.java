@@ -11,18 +11,17 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs the {@link Scenarios} and prints their figures. Each asserts that no write is lost or applied twice. */
 class ProgressTest {
-    private static final Consumer<Figures> SAFETY_ONLY = figures -> {};
-    private static final Consumer<Figures> AT_LINK_SPEED = figures -> {
-        figures.assertWithin(1.3, 1.1, 0);
-        assertThat(figures.failedWrites()).isZero();
-    };
+    /** For the scenarios in which the engine is still far from the limit. */
+private static void noBounds(Figures unused) {}
+
+private static void atLinkSpeed(Figures figures) { figures.assertWithin(1.3, 1.1, 0); assertThat(figures.failedWrites()).isZero(); }
 
     static Stream<Arguments> scenarios() {
         return Stream.of(
-                row("rolling restart", Scenarios::rollingRestart, SAFETY_ONLY),
-                row("returning host", Scenarios::returningHost, AT_LINK_SPEED),
-                row("new member of a large group", Scenarios::newMemberOfLargeGroup, SAFETY_ONLY),
-                row("burst on a thin link", Scenarios::burstOnThinLink, AT_LINK_SPEED),
+                row("rolling restart", Scenarios::rollingRestart, ProgressTest::noBounds),
+                row("returning host", Scenarios::returningHost, ProgressTest::atLinkSpeed),
+                row("new member of a large group", Scenarios::newMemberOfLargeGroup, ProgressTest::noBounds),
+                row("burst on a thin link", Scenarios::burstOnThinLink, ProgressTest::atLinkSpeed),
                 row("frozen leader", Scenarios::frozenLeader, figures -> figures.assertWithin(1.3, 1.1, 1)));
     }
 
