@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.GroupInfo;
 import io.flotilla.HostInfo;
 import io.flotilla.LeaderInfo;
+import io.flotilla.PeerInfo;
 import io.flotilla.model.Membership;
 import io.flotilla.spi.StoreInfo;
 import io.flotilla.spi.Transport.ConnectionInfo;
@@ -47,6 +48,20 @@ class HostInfoMetersTest {
         assertThat(gauge("log.disk.bytes")).isEqualTo(4096);
     }
 
+    @Test
+    void aPeerGetsItsMetersAtTheNextScrapeAndLosesThemOnClose() {
+        meters.register();
+        assertThat(gauge("peers.disconnected")).isEqualTo(1);
+
+        assertThat(gauge("peer.round.trip", "peer", "b")).isEqualTo(0.08);
+        assertThat(gauge("peer.inflight.bytes", "peer", "b")).isEqualTo(2);
+        assertThat(gauge("peer.waiting.groups", "peer", "b")).isEqualTo(3);
+        assertThat(registry.get("flotilla.peer.resent.bytes").functionCounter().count())
+                .isEqualTo(4);
+        meters.close();
+        assertThat(registry.getMeters()).isEmpty();
+    }
+
     private HostInfo info() {
         calls++;
         clock.addSeconds(1); // longer than the result is cached
@@ -62,7 +77,8 @@ class HostInfoMetersTest {
                 Map.of("b", new ConnectionInfo(false, 0, 0, "refused")),
                 new StoreInfo(1, 2, 4096, 100),
                 new TreeMap<>(),
-                new TreeMap<>(Map.of("reads_waiting", 6L, "proposal_bytes", 512L)));
+                new TreeMap<>(Map.of("reads_waiting", 6L, "proposal_bytes", 512L)),
+                new TreeMap<>(Map.of("b", new PeerInfo(80_000_000, 1, 2, 3, 4))));
     }
 
     private static GroupInfo group(String role, long commit, long applied, Map<Long, Long> matched) {

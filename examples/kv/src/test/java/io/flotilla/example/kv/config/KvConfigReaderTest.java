@@ -1,14 +1,17 @@
 package io.flotilla.example.kv.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.flotilla.example.kv.api.HostPort;
+import io.flotilla.example.kv.node.HostWiring;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,6 +41,17 @@ class KvConfigReaderTest {
         assertThat(config.deployment()).isEqualTo("flotilla-kv");
         assertThat(config.dataDir()).isAbsolute();
         assertThat(config.tls()).isNull();
+    }
+
+    @Test
+    void theElectionTimeoutReachesTheGroupsAndHasARange() throws Exception {
+        KvConfig config = KvConfigReader.read(
+                Stream.concat(GOOD.stream(), Stream.of("--election.timeout=3s")).toList());
+
+        assertThat(HostWiring.group(config, 0).electionTimeoutMs()).isEqualTo(3000);
+        assertThatThrownBy(() -> KvConfigReader.read(Stream.concat(GOOD.stream(), Stream.of("--election.timeout=10ms"))
+                        .toList()))
+                .hasMessageContaining("election.timeout must be within 300ms..30s");
     }
 
     @Test
