@@ -292,10 +292,12 @@ class WatchTest extends NodesTestBase {
     void blockedListenerOutlastsWritesUnderAnotherPrefix() {
         nodes.start(nodes.members(1) + " --groups=1 --watch.history.bytes=8000000", 1);
         List<Long> seen = new CopyOnWriteArrayList<>();
+        List<Integer> sizes = new CopyOnWriteArrayList<>();
         CompletableFuture<Boolean> resume = new CompletableFuture<>();
         try (KvClient client = nodes.client(1);
                 KvWatch watch = client.watch("a", events -> {
                             requireNonNull(events.getEvents()).forEach(event -> seen.add(event.getRevision()));
+                            sizes.add(events.getEventsSize());
                             resume.join();
                         })
                         .join()) {
@@ -306,6 +308,7 @@ class WatchTest extends NodesTestBase {
             for (int i = 0; i < 10; i++) {
                 TestNodes.await(() -> assertThat(nodes.metric(1, "watchers")).isPositive());
                 client.put("b", new byte[1_000_000]).join();
+                written.add(client.put("a", new byte[1]).join());
             }
             for (int i = 0; i < 6; i++) { // more than the client reads ahead
                 written.add(client.put("a", new byte[1_000_000]).join());
@@ -313,6 +316,7 @@ class WatchTest extends NodesTestBase {
             assertThat(watch.cursor()).isEqualTo(cursor);
             resume.complete(true);
             TestNodes.await(() -> assertThat(seen).isEqualTo(written));
+            assertThat(sizes.get(1)).as("the waiting events arrive in one call").isGreaterThan(2);
         } finally {
             resume.complete(true);
         }

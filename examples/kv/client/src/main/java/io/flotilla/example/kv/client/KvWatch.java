@@ -60,6 +60,9 @@ public final class KvWatch implements AutoCloseable {
     private String pollCursor;
     private CompletableFuture<?> lastCall = CompletableFuture.completedFuture(true);
 
+    /** The queued events that later ones can still join; null if there are none. Guarded by this. */
+    private @Nullable Events waiting;
+
     private KvWatch(Dispatcher dispatcher, byte[] prefix, String cursor, Listener listener) {
         this.dispatcher = dispatcher;
         this.prefix = prefix;
@@ -96,7 +99,10 @@ public final class KvWatch implements AutoCloseable {
                         (events, failure) -> {
                             if (failure == null) {
                                 pollCursor = requireNonNull(events.getCursor());
-                                enqueue(sizeOf(events), () -> deliver(events), () -> poll(call.node, POLL_MS));
+                                enqueue(
+                                        sizeOf(events),
+                                        waitMs == 0 ? () -> deliver(events) : mergeWithWaiting(events),
+                                        () -> poll(call.node, POLL_MS));
                             } else {
                                 onFailure(failure, waitMs == 0);
                             }
@@ -104,6 +110,26 @@ public final class KvWatch implements AutoCloseable {
                         },
                         LISTENERS)
                 .exceptionally(done::completeExceptionally);
+    }
+
+    /**
+     * Returns the call that delivers the events, which does nothing if they have joined an earlier call. Without merging, a
+     * listener that takes a fixed time per call would fall further and further behind.
+     */
+    private synchronized Runnable mergeWithWaiting(Events events) {
+        if (waiting == null) {
+            waiting = events;
+            return () -> deliver(takeWaiting());
+        }
+        requireNonNullElse(events.getEvents(), List.<Event>of()).forEach(waiting::addToEvents);
+        waiting.setCursor(pollCursor);
+        return () -> {};
+    }
+
+    private synchronized Events takeWaiting() {
+        Events taken = requireNonNull(waiting);
+        waiting = null;
+        return taken;
     }
 
     private static long sizeOf(Events events) {
