@@ -122,7 +122,7 @@ public final class PeerSender {
         int count = 0;
         for (; count < WAITERS_PER_ITERATION && !queue.isEmpty() && credit(priority) > 0; count++) {
             Waiter waiter = queue.remove();
-            if (!waiter.isObsolete()) {
+            if (waiter != null) {
                 hasTurn = true;
                 waiter.onCredit();
                 hasTurn = false;

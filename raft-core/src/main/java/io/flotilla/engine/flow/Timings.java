@@ -54,6 +54,14 @@ public final class Timings {
         return 3 * responseTimeoutNs();
     }
 
+    /**
+     * Until when a request or a response may wait for credit. It leaves time for the answer to arrive: otherwise an
+     * overloaded link would carry only messages that miss their deadlines.
+     */
+    public long sendDeadlineNs(long deadlineNs, long nowNs) {
+        return deadlineNs - Math.min(responseTimeoutNs(), (deadlineNs - nowNs) / 2);
+    }
+
     /** The longest queue in a socket. Heartbeats wait behind it, and three are sent per election timeout. */
     long maxQueueingDelayNs() {
         return electionTimeoutNs() / 3;

@@ -71,7 +71,7 @@ public final class PeerRequestServer {
         this.timers = timers;
         this.inbox = inbox;
         this.outbound = outbound;
-        this.responses = new ResponseQueue(outbound, host.maxWaitingResponseBytes());
+        this.responses = new ResponseQueue(outbound, timers, host.maxWaitingResponseBytes());
         this.userCode = userCode;
     }
 
@@ -223,10 +223,11 @@ public final class PeerRequestServer {
         int counted = local instanceof Proposal || local instanceof GroupCallRequest ? 1 : 0;
         received += counted;
         serving.addAndGet(counted);
+        long deadlineNs = timers.nowNs() + timeoutNs(request);
         var unused = local.whenComplete((result, cause) -> {
             serving.addAndGet(-counted);
             if (cause == null) {
-                respond(fromHost, request, toResponse.apply(result));
+                respond(fromHost, request, toResponse.apply(result), deadlineNs);
             } else {
                 refuse(request, fromHost, cause);
             }
@@ -234,15 +235,15 @@ public final class PeerRequestServer {
     }
 
     public void refuse(HostRequest request, String fromHost, Throwable cause) {
-        respond(fromHost, request, ForwardedFailure.toResponse(request.requestId(), cause));
+        respond(fromHost, request, ForwardedFailure.toResponse(request.requestId(), cause), 0);
     }
 
     /** Sends a response in the worker's current iteration, or else in the next. May be called on any thread. */
-    private void respond(String toHost, HostRequest request, HostResponse response) {
+    private void respond(String toHost, HostRequest request, HostResponse response, long deadlineNs) {
         if (outbound.isInIteration() && !host.peers().incarnations().isOwn(toHost)) {
-            responses.send(toHost, request, response);
+            responses.send(toHost, request, response, deadlineNs);
         } else {
-            inbox.post(new WorkerEvent.Response(toHost, request, response));
+            inbox.post(new WorkerEvent.Response(toHost, request, response, deadlineNs));
         }
     }
 
@@ -251,7 +252,7 @@ public final class PeerRequestServer {
         if (host.peers().incarnations().isOwn(answer.hostId())) {
             router.onResponse(answer.response(), answer.hostId());
         } else {
-            responses.send(answer.hostId(), answer.request(), answer.response());
+            responses.send(answer.hostId(), answer.request(), answer.response(), answer.deadlineNs());
         }
     }
 

@@ -509,19 +509,27 @@ public final class RequestRouter {
         }
         PeerSender sender = outbound.sender(entry.host());
         int bytes = RequestCodec.length(message);
-        if (!(request instanceof RoutedRequest) || sender.tryAcquire(Priority.FRESH, bytes)) {
+        if (!needsCredit(request) || sender.tryAcquire(Priority.FRESH, bytes)) {
             table.add(FORWARDED, requestId, entry);
             outbound.send(entry.host(), message);
         } else {
             table.add(WAITING_FOR_CREDIT, requestId, entry);
+            long untilNs = outbound.links().timings().sendDeadlineNs(request.deadlineNs(), timers.nowNs());
             sender.await(
                     Priority.FRESH,
                     request.groupId(),
                     bytes,
                     Waiter.of(
-                            () -> table.first(WAITING_FOR_CREDIT, requestId) != null,
-                            () -> send(table.take(WAITING_FOR_CREDIT, requestId).get(0), requestId, groupUid)));
+                            () -> table.first(WAITING_FOR_CREDIT, requestId) != null && timers.nowNs() - untilNs < 0,
+                            () -> send(table.take(WAITING_FOR_CREDIT, requestId).get(0), requestId, groupUid),
+                            () -> table.take(WAITING_FOR_CREDIT, requestId)
+                                    .forEach(late -> expire(WAITING_FOR_CREDIT, late.request()))));
         }
+    }
+
+    /** A probe needs none, because a full link must not look like a silent host. */
+    private static boolean needsCredit(Request request) {
+        return request instanceof RoutedRequest && !(request instanceof HostCallRequest call && call.isProbe());
     }
 
     /** Finds another leader for the requests that wait for the credit of a host that has fallen silent. */

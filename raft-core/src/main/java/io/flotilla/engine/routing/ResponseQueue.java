@@ -10,12 +10,13 @@ import io.flotilla.engine.flow.PeerSender;
 import io.flotilla.engine.flow.Priority;
 import io.flotilla.engine.flow.Waiter;
 import io.flotilla.engine.worker.Outbound;
+import io.flotilla.engine.worker.Timers;
 import java.util.Map;
 import java.util.TreeMap;
 
 /**
  * Sends responses to other hosts. A large one needs credit, and waits here on the heap, because a result cannot be
- * computed again. Owned by the step worker.
+ * computed again. One that would arrive too late is replaced by an error. Owned by the step worker.
  */
 final class ResponseQueue {
     /** A response up to this size needs no credit, since the requester's window limits the number of requests. */
@@ -25,16 +26,18 @@ final class ResponseQueue {
     private static final int BULK_BYTES = 64 << 10;
 
     private final Outbound outbound;
+    private final Timers timers;
     private final long limitBytes;
     private final Map<String, Long> bytesByHost = new TreeMap<>();
     private long waitingBytes;
 
-    ResponseQueue(Outbound outbound, long limitBytes) {
+    ResponseQueue(Outbound outbound, Timers timers, long limitBytes) {
+        this.timers = timers;
         this.outbound = outbound;
         this.limitBytes = limitBytes;
     }
 
-    void send(String toHost, HostRequest request, HostResponse response) {
+    void send(String toHost, HostRequest request, HostResponse response, long deadlineNs) {
         int bytes = RequestCodec.length(response);
         Priority priority = bytes > BULK_BYTES ? Priority.BULK : Priority.FRESH;
         PeerSender sender = outbound.sender(toHost);
@@ -45,17 +48,30 @@ final class ResponseQueue {
             outbound.send(toHost, ForwardedFailure.toResponse(response.requestId(), overflowError(request, bytes)));
         } else {
             count(toHost, bytes);
-            sender.await(priority, request.groupId(), bytes, Waiter.of(() -> true, () -> {
+            long untilNs = outbound.links().timings().sendDeadlineNs(deadlineNs, timers.nowNs());
+            Runnable send = () -> {
                 count(toHost, -bytes);
                 sender.tryAcquire(priority, bytes);
                 outbound.send(toHost, response);
-            }));
+            };
+            Runnable drop = () -> {
+                count(toHost, -bytes);
+                outbound.send(toHost, ForwardedFailure.toResponse(response.requestId(), lateError(bytes)));
+            };
+            sender.await(priority, request.groupId(), bytes, Waiter.of(() -> timers.nowNs() - untilNs < 0, send, drop));
         }
     }
 
     private void count(String host, long bytes) {
         bytesByHost.merge(host, bytes, Long::sum);
         waitingBytes += bytes;
+    }
+
+    /** Has the type and the outcome of the requester's own timeout, so that it is retried in the same way. */
+    private static FlotillaException lateError(int bytes) {
+        return new FlotillaException.DeadlineExceeded(
+                Outcome.UNKNOWN,
+                "the link is too busy to deliver a result of " + bytes + " bytes before the deadline; back off");
     }
 
     private static FlotillaException overflowError(HostRequest request, int bytes) {

@@ -57,7 +57,7 @@ public final class RoutingErrors {
     static FlotillaException linkFull() {
         return new FlotillaException.DeadlineExceeded(
                 Outcome.NOT_APPLIED,
-                "the link to the other host was full until the deadline: nothing was sent; back off");
+                "the link to the other host is too busy to meet the deadline: nothing was sent; back off");
     }
 
     static FlotillaException connectionLost(String hostId) {

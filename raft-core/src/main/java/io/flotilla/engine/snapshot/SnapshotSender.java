@@ -253,7 +253,7 @@ public final class SnapshotSender {
     }
 
     private void refuse(SnapshotChunk chunk, String toHost, String text) {
-        inbox.post(new WorkerEvent.Response(toHost, chunk, refusal(chunk, text)));
+        inbox.post(new WorkerEvent.Response(toHost, chunk, refusal(chunk, text), 0));
     }
 
     private static HostResponse refusal(SnapshotChunk chunk, String text) {

@@ -84,8 +84,9 @@ public sealed interface WorkerEvent {
     /** This host calls one of its own services. */
     record OwnCall(HostRequest request, String hostId) implements WorkerEvent {}
 
-    /** The response to a request of another host is ready. */
-    record Response(String hostId, HostRequest request, HostResponse response) implements WorkerEvent {}
+    /** The response to a request of another host is ready. A failure never waits, so its deadline is ignored. */
+    record Response(String hostId, HostRequest request, HostResponse response, long deadlineNs)
+            implements WorkerEvent {}
 
     /** A peer has persisted this host's store incarnation. */
     record PinsChanged() implements WorkerEvent {}

@@ -1,0 +1,41 @@
+package io.flotilla.progress;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.sim.Setting;
+import io.flotilla.sim.Shape;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A link that cannot carry all requests in time is spent on those that succeed. */
+class OverloadedLinkTest {
+    private static final Shape REGIONS =
+            Deployment.FAST.with(Setting.ROUND_TRIP_US, 80_000).with(Setting.SOCKET_KB, 16 << 10);
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void remoteRequestsSucceedAtTheRateOfTheLinkInEqualShares(boolean reads) {
+        try (Deployment hosts = new Deployment(REGIONS, 2)) {
+            hosts.stage.world().network().setBandwidth(4, 8_000); // 20 requests per second
+            Duration timeout = Duration.ofSeconds(2);
+            byte[] query = ByteBuffer.allocate(Integer.BYTES).putInt(50_000).array();
+            long fromMs = hosts.stage.nowMs() + 5_000;
+            AtomicIntegerArray succeeded = new AtomicIntegerArray(3);
+            hosts.writes.atRate(60, number -> {
+                int group = number % 4 == 0 ? 1 : 2;
+                CompletableFuture<?> request = reads
+                        ? hosts.host(4).reads().onLeader(group, query, timeout)
+                        : hosts.host(4).propose(group, new byte[50_000], timeout);
+                var unused = request.thenRun(() -> succeeded.addAndGet(group, hosts.stage.nowMs() > fromMs ? 1 : 0));
+            });
+            hosts.stage.runFor(10_000);
+
+            assertThat(succeeded.get(1)).isGreaterThan(45);
+            assertThat(succeeded.get(2)).isGreaterThan(45);
+        }
+    }
+}
