@@ -1,6 +1,7 @@
 package io.flotilla.replica;
 
 import io.flotilla.raft.RaftNode;
+import io.flotilla.raft.RoleKind;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
 import java.util.ArrayDeque;
@@ -30,6 +31,21 @@ final class PendingProposals {
 
     /** Whether the waiting proposals are held back only to form a larger block. */
     private boolean lingering;
+
+    /** Null until an appended proposal times out. */
+    private @Nullable TimedOutCommands timedOut;
+
+    /** Lets the retry of a session command wait for the entry of its earlier attempt; false if there is none. */
+    boolean tryJoinEarlierAttempt(Proposal retry, RaftNode raft) {
+        return timedOut != null && raft.role() == RoleKind.LEADER && timedOut.tryReplace(retry, raft.commitIndex());
+    }
+
+    private ProposalBatch forget(ProposalBatch batch) {
+        if (timedOut != null) {
+            timedOut.remove(batch);
+        }
+        return batch;
+    }
 
     boolean isLingering() {
         return lingering;
@@ -112,7 +128,7 @@ final class PendingProposals {
             if (batch.lastIndex() >= high) {
                 return;
             }
-            appended.removeFirst();
+            forget(appended.removeFirst());
             batch = appended.peekFirst();
         }
     }
@@ -121,6 +137,7 @@ final class PendingProposals {
     List<ProposalBatch> takeAppended() {
         List<ProposalBatch> all = new ArrayList<>(appended);
         appended.clear();
+        timedOut = null;
         return all;
     }
 
@@ -128,7 +145,7 @@ final class PendingProposals {
     @Nullable
     ProposalBatch takeOverwritten(RaftNode raft) {
         ProposalBatch last = appended.peekLast();
-        return last != null && raft.termAt(last.lastIndex()) != last.term() ? appended.removeLast() : null;
+        return last != null && raft.termAt(last.lastIndex()) != last.term() ? forget(appended.removeLast()) : null;
     }
 
     /** Removes all proposals that are not appended. */
@@ -157,7 +174,12 @@ final class PendingProposals {
             });
         }
         for (ProposalBatch batch : appended) {
+            int before = appendedLate.size();
             batch.collectLate(nowNs, appendedLate);
+            if (appendedLate.size() > before) {
+                timedOut = timedOut == null ? new TimedOutCommands() : timedOut;
+                timedOut.add(batch, nowNs);
+            }
         }
     }
 

@@ -150,6 +150,9 @@ final class PendingRequests {
     // ---- arrival ----------------------------------------------------------------------------------------------------
 
     void add(Proposal proposal) {
+        if (proposals.tryJoinEarlierAttempt(proposal, raft)) {
+            return;
+        }
         // Move the memory permit to this replica's limit, because the proposal's batch will release it there. The
         // permit may have come from an earlier replica.
         // A timer entry needs no permit: a group has one at a time, and a full limit would starve it.

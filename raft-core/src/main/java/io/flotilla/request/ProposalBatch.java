@@ -54,6 +54,11 @@ public final class ProposalBatch {
         return proposals[slot];
     }
 
+    /** Replaces a proposal that has timed out with its retry. No apply task may have this batch yet. */
+    public void replace(int slot, Proposal retry) {
+        proposals[slot] = retry;
+    }
+
     /** Bytes that count against the group's limit until the batch is done. */
     public long payloadBytes() {
         return payloadBytes;

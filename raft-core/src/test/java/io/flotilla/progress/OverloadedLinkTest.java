@@ -8,6 +8,8 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -15,6 +17,21 @@ import org.junit.jupiter.params.provider.ValueSource;
 class OverloadedLinkTest {
     private static final Shape REGIONS =
             Deployment.FAST.with(Setting.ROUND_TRIP_US, 80_000).with(Setting.SOCKET_KB, 16 << 10);
+
+    @Test
+    void sessionWritesThatOutlastTheirFirstAttemptAreReplicatedOnce() {
+        try (Deployment hosts = new Deployment(REGIONS, 40)) {
+            hosts.stage.world().network().setBandwidth(1, 8_000);
+            hosts.measure(2);
+            var burst = CompletableFuture.allOf(IntStream.range(0, 160)
+                    .mapToObj(number -> hosts.writes.sendInSession(hosts.host(1), 1 + number % 40, 50_000))
+                    .toArray(CompletableFuture[]::new));
+            Figures figures = hosts.finish(hosts.runUntil(burst::isDone, 60_000), 16_000, 8_000_000);
+
+            figures.assertWithin(1.3, 1.1, 0);
+            assertThat(figures.failedWrites()).isZero();
+        }
+    }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
