@@ -54,7 +54,7 @@ class LinkSpeedTest {
     void oneGroupFillsItsConfiguredWindowOnALongLink() {
         try (Deployment hosts = new Deployment(Deployment.FAST.with(Setting.ROUND_TRIP_US, 250_000), 1)) {
             var burst = hosts.burst(3_000, 16_000);
-            hosts.stage.runFor(2_600);
+            hosts.stage.runFor(1_600);
             long before = hosts.host(1).info(1).commitIndex();
             hosts.stage.runFor(250);
 
