@@ -33,6 +33,24 @@ class OverloadedLinkTest {
         }
     }
 
+    @Test
+    void aLargeResultDoesNotWaitForEveryGroupThatCatchesUp() {
+        try (Deployment hosts = new Deployment(REGIONS, 100)) {
+            hosts.stop(3);
+            for (int round = 0; round < 20; round++) {
+                hosts.await(hosts.burst(100, 10_000));
+            }
+            hosts.stage.world().network().setBandwidth(3, 20_000);
+            hosts.start(3);
+            hosts.stage.runFor(2_000);
+            byte[] query = ByteBuffer.allocate(Integer.BYTES).putInt(200_000).array();
+
+            assertThat(hosts.await(hosts.host(3).reads().onLeader(1, query, Duration.ofSeconds(1))))
+                    .isNotNull();
+            assertThat(hosts.missing(3)).isPositive();
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void remoteRequestsSucceedAtTheRateOfTheLinkInEqualShares(boolean reads) {

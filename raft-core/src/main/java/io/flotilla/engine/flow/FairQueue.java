@@ -54,6 +54,10 @@ final class FairQueue {
         }
     }
 
+    long nextBytes() {
+        return turns.element().entries.element().bytes;
+    }
+
     /** Removes the next waiter. If it is obsolete, it is dropped, and the result is null. */
     @Nullable
     Waiter remove() {

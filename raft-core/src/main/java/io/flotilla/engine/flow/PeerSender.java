@@ -34,8 +34,8 @@ public final class PeerSender {
     private final PeerLink link;
     private final LongSupplier clock;
     private final Runnable wake;
-    private final FairQueue fresh = new FairQueue();
-    private final FairQueue bulk = new FairQueue();
+    private final WaitingList fresh = new WaitingList();
+    private final WaitingList bulk = new WaitingList();
     /** The credit for messages that have yet to reach the transport. It is returned at the end of each iteration. */
     private long freshBytes;
 
@@ -96,10 +96,19 @@ public final class PeerSender {
 
     /** Queues a waiter for a message of about this size. If there is credit, it runs at the end of this iteration. */
     public void await(Priority priority, long groupId, long bytes, Waiter waiter) {
+        join(priority).others.add(groupId, bytes, waiter);
+    }
+
+    /** As {@link #await}, for the response to a request of the peer. */
+    public void awaitToRespond(Priority priority, long groupId, long bytes, Waiter waiter) {
+        join(priority).responses.add(groupId, bytes, waiter);
+    }
+
+    private WaitingList join(Priority priority) {
         if (queue(priority).isEmpty()) {
             link.setWaiting(this, priority, true, clock.getAsLong());
         }
-        queue(priority).add(groupId, bytes, waiter);
+        return queue(priority);
     }
 
     public boolean hasWaiters() {
@@ -118,7 +127,7 @@ public final class PeerSender {
     }
 
     private int serve(Priority priority) {
-        FairQueue queue = queue(priority);
+        WaitingList queue = queue(priority);
         int count = 0;
         for (; count < WAITERS_PER_ITERATION && !queue.isEmpty() && credit(priority) > 0; count++) {
             Waiter waiter = queue.remove();
@@ -171,7 +180,7 @@ public final class PeerSender {
         frameBytes = 0;
     }
 
-    private FairQueue queue(Priority priority) {
+    private WaitingList queue(Priority priority) {
         return priority == Priority.FRESH ? fresh : bulk;
     }
 

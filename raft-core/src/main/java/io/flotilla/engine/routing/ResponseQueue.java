@@ -58,7 +58,8 @@ final class ResponseQueue {
                 count(toHost, -bytes);
                 outbound.send(toHost, ForwardedFailure.toResponse(response.requestId(), lateError(bytes)));
             };
-            sender.await(priority, request.groupId(), bytes, Waiter.of(() -> timers.nowNs() - untilNs < 0, send, drop));
+            sender.awaitToRespond(
+                    priority, request.groupId(), bytes, Waiter.of(() -> timers.nowNs() - untilNs < 0, send, drop));
         }
     }
 

@@ -153,7 +153,7 @@ public final class SnapshotSender {
 
     private void awaitCredit(Upload upload) {
         outbound.sender(upload.toHost)
-                .await(
+                .awaitToRespond(
                         Priority.BULK,
                         upload.replica.key().groupId(),
                         transfers.rate().chunkBytes(),
