@@ -51,6 +51,19 @@ class OverloadedLinkTest {
         }
     }
 
+    @Test
+    void aBurstOfLargeCommandsCausesNoElection() {
+        try (Deployment hosts = new Deployment(REGIONS, 8)) {
+            hosts.stage.world().network().setBandwidth(1, 20_000);
+            hosts.measure(2);
+            var burst = hosts.burst(16, 500_000);
+            Figures figures = hosts.finish(hosts.runUntil(burst::isDone, 60_000), 6_400, 8_000_000);
+
+            figures.assertWithin(1.3, 1.1, 0);
+            assertThat(figures.failedWrites()).isZero();
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void remoteRequestsSucceedAtTheRateOfTheLinkInEqualShares(boolean reads) {

@@ -185,6 +185,7 @@ public final class PeerLink {
         if (sent && !awaitsReceipt) {
             awaitsReceipt = true;
             awaitedSinceNs = requestedNs;
+            window.onWaitStarted(requestedNs);
         }
         return sent;
     }
@@ -214,6 +215,7 @@ public final class PeerLink {
         roundTrips.add(Math.min(-1, request.sentNs() - nowNs), ROUND_TRIP_PERIOD_NS, nowNs);
         roundTripNs = -roundTrips.get(nowNs);
         window.onReceipt(receipt, host.maxWindowBytes(hostId), host.timings().maxQueueingDelayNs(), nowNs);
+        window.onWaitStarted(nowNs);
         boolean requested = advanceDrain(request.sentBytes(), nowNs);
         wakeSenders(nowNs);
         return requested;

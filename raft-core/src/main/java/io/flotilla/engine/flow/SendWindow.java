@@ -2,6 +2,7 @@ package io.flotilla.engine.flow;
 
 import io.flotilla.codec.Receipt;
 import io.flotilla.config.Limits;
+import java.util.ArrayDeque;
 
 /**
  * Sizes the window of one connection: the delivery rate times the base round trip plus a tolerated queueing delay. That
@@ -29,6 +30,12 @@ final class SendWindow {
     private static final int ROUND_TRIPS_PER_DRAIN = 16;
 
     private static final long MAX_BASE_AGE_NS = 30_000_000_000L;
+
+    /** Bounds the memory for a peer that repeats old receipts. */
+    private static final int MAX_WAIT_STARTS = 1024;
+
+    /** When each recent wait for a receipt began, oldest first. */
+    private final ArrayDeque<Long> waitStartsNs = new ArrayDeque<>();
 
     private final RecentMaximum size = new RecentMaximum();
     private long limitBytes = Long.MAX_VALUE;
@@ -79,8 +86,33 @@ final class SendWindow {
         targetNs = roundTripNs - delayNs + toleratedNs;
         baseIsSuspect = littleWasAhead && delayNs > toleratedNs / 2;
         limitBytes = Math.min(maxBytes, receipt.windowBytes());
-        double growth = Math.min(MAX_GROWTH, (double) targetNs / roundTripNs);
+        double growth = Math.min(
+                MAX_GROWTH,
+                (double) targetNs / (roundTripNs + headStartNs(receipt.request().sentNs())));
         size.add((long) (inFlightBytes * growth), Math.max(targetNs, roundTripNs) + EXTRA_DELAY_NS, nowNs);
+    }
+
+    /** Called after each receipt, and when one is requested while none is outstanding. */
+    void onWaitStarted(long nowNs) {
+        if (waitStartsNs.size() == MAX_WAIT_STARTS) {
+            waitStartsNs.remove();
+        }
+        waitStartsNs.add(nowNs);
+    }
+
+    /**
+     * How long the link had been carrying unconfirmed bytes when a receipt was requested. That is part of their delivery
+     * time: a request behind a large frame that has almost arrived returns quickly, however thin the link is.
+     */
+    private long headStartNs(long requestedNs) {
+        long startNs = requestedNs;
+        while (!waitStartsNs.isEmpty() && waitStartsNs.element() - requestedNs <= 0) {
+            startNs = waitStartsNs.remove();
+        }
+        if (waitStartsNs.size() < MAX_WAIT_STARTS) {
+            waitStartsNs.addFirst(startNs); // later requests may belong to the same wait
+        }
+        return requestedNs - startNs;
     }
 
     /**
