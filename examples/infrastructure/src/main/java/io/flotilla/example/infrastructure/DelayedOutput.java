@@ -2,7 +2,6 @@ package io.flotilla.example.infrastructure;
 
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -15,7 +14,8 @@ final class DelayedOutput extends OutputStream implements Runnable {
     private static final int WINDOW_BYTES = 32 << 20;
 
     /** An empty packet ends the stream. */
-    private record Packet(ByteBuffer bytes, long dueNs) {}
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record Packet(byte[] bytes, long dueNs) {}
 
     private final OutputStream target;
     private final long latencyNs;
@@ -45,24 +45,23 @@ final class DelayedOutput extends OutputStream implements Runnable {
         for (Line line : lines) {
             sentNs = Math.max(sentNs, line.pass(length));
         }
-        packets.add(
-                new Packet(ByteBuffer.wrap(Arrays.copyOfRange(source, offset, offset + length)), sentNs + latencyNs));
+        packets.add(new Packet(Arrays.copyOfRange(source, offset, offset + length), sentNs + latencyNs));
     }
 
     /** Waits until all bytes are delivered, or the receiver is gone. */
     @Override
     public void close() {
-        packets.add(new Packet(ByteBuffer.allocate(0), 0));
+        packets.add(new Packet(new byte[0], 0));
         window.acquireUninterruptibly(WINDOW_BYTES);
     }
 
     @Override
     public void run() {
         try {
-            for (Packet next = packets.take(); next.bytes.hasRemaining(); next = packets.take()) {
+            for (Packet next = packets.take(); next.bytes.length > 0; next = packets.take()) {
                 Line.sleepUntil(next.dueNs);
-                target.write(next.bytes.array(), next.bytes.arrayOffset(), next.bytes.remaining());
-                window.release(next.bytes.remaining());
+                target.write(next.bytes);
+                window.release(next.bytes.length);
             }
         } catch (IOException | InterruptedException e) {
             broken = true;
