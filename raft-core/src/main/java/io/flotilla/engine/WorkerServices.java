@@ -323,6 +323,11 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
+    public long resumedNs() {
+        return timers.resumedNs();
+    }
+
+    @Override
     public long clockNs() {
         return context.clock().nanoTime();
     }

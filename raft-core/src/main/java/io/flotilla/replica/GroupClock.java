@@ -52,6 +52,9 @@ public final class GroupClock {
     /** The pause between paced timer entries, and before a failed proposal of a timer entry is repeated. */
     private static final long RETRY_MS = 100;
 
+    /** If a timer entry takes this long to be applied, clients could not renew their deadlines either. */
+    private static final long STALLED_TIMER_MS = 5_000;
+
     private static final long PROPOSAL_TIMEOUT_NS = 5_000 * NS_PER_MS;
     private static final long FEATURE_CHECK_NS = 500 * NS_PER_MS;
     private static final byte[] NO_PAYLOAD = {};
@@ -100,6 +103,9 @@ public final class GroupClock {
     private @Nullable String unsupported;
 
     private long featureCheckNs;
+
+    /** The end of the last stall of the step worker that this clock has noticed. */
+    private long resumedNs = Long.MIN_VALUE;
 
     private GroupClock(Replica replica, TimerState state, ReplicaServices services) {
         this.replica = replica;
@@ -243,6 +249,7 @@ public final class GroupClock {
 
     /** Called when an apply task has applied entries. */
     void onApplied() {
+        noticeStall();
         long lastCommand = replica.handle().machine().commandIndex();
         if (lastCommand != commandIndex) {
             commandIndex = lastCommand;
@@ -251,6 +258,9 @@ public final class GroupClock {
         if (timerIndex != 0 && timerIndex <= replica.appliedIndex()) {
             timerIndex = 0;
             repeats = state.deadlineMs() <= timerMs ? Math.min(MAX_REPEATS, repeats + 1) : 0;
+            if (isRunning() && nowMs() - timerMs > STALLED_TIMER_MS) {
+                grace.begin(state.deadlineMs(), services.clockNs());
+            }
         }
         if (state.deadlineMs() > deadlineMs) {
             repeats = 0;
@@ -259,11 +269,33 @@ public final class GroupClock {
         deadlineMs = state.deadlineMs();
         hasReported = true;
         if (state.graceMs() > 0 && raft.leaderId() != 0 && raft.termAt(replica.appliedIndex()) == raft.term()) {
-            long nowNs = services.clockNs();
-            if (grace.onApplied(raft.term(), deadlineMs, lastTimeMs + elapsedMs(nowNs), nowNs)) {
-                save();
-            }
+            grace.onApplied(raft.term(), deadlineMs, services.clockNs());
+            updateGrace();
         }
+    }
+
+    private void noticeStall() {
+        if (resumedNs != services.resumedNs()) {
+            resumedNs = services.resumedNs();
+            grace.begin(deadlineMs, resumedNs);
+        }
+    }
+
+    private void updateGrace() {
+        noticeStall();
+        long nowNs = services.clockNs();
+        if (grace.tryGrant(deadlineMs, lastTimeMs + elapsedMs(nowNs), nowNs)) {
+            save();
+        }
+    }
+
+    /** Whether this leader has a deadline, and neither a timer entry in flight nor a grace period. */
+    private boolean mayAppendTimer() {
+        if (!needsTimer()) {
+            return false;
+        }
+        updateGrace();
+        return services.clockNs() >= grace.endNs();
     }
 
     /** Notes the messages of a leadership transfer, which starts no grace period. */
@@ -297,9 +329,8 @@ public final class GroupClock {
      * last timestamp. During a grace period, that entry would fire the waiting timers.
      */
     void recordTime(long protocolNowNs) {
-        if (needsTimer()
+        if (mayAppendTimer()
                 && proposed == null
-                && services.clockNs() >= grace.endNs()
                 && raft.canPropose()
                 && nowMs() - lastTimeMs > TRANSFER_CHECKPOINT_MS) {
             raft.step(new LocalInput.Propose(nextBlock(EntryKind.TIMER, List.of(NO_PAYLOAD))), protocolNowNs);
@@ -331,7 +362,7 @@ public final class GroupClock {
      * still queued.
      */
     public @Nullable FencedProposal pollTimer(long nowNs) {
-        if (nextDueNs() > nowNs) {
+        if (nextDueNs() > nowNs || !mayAppendTimer()) {
             return null;
         }
         retryNs = nowNs + RETRY_MS * NS_PER_MS;

@@ -151,6 +151,9 @@ public interface ReplicaServices {
     /** Writes the record of a group clock with the next batch. */
     void recordClock(ClockRecord record);
 
+    /** When the step worker last resumed after a long stall, on the real clock; {@code Long.MIN_VALUE} for never. */
+    long resumedNs();
+
     /** Reads the real monotonic clock. */
     long clockNs();
 

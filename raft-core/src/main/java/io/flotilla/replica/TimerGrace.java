@@ -6,11 +6,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides how long timer entries wait after a time without a leader. Owned by the step worker.
+ * Decides how long timer entries wait after a time without a working leader. Owned by the step worker.
  *
  * <p>A grace period begins when a replica first applies an entry of a new leader, unless a transfer made that leader.
- * Followers track it too, so that it continues after a transfer. It takes effect only if a deadline that was pending at
- * its beginning falls into it.
+ * Followers track it too, so that it continues after a transfer. One also begins after a stall, because a leader that
+ * nobody can replace keeps its term. A period takes effect only if a deadline that was pending at its beginning falls
+ * into it.
  *
  * <p>Periods are counted until every deadline up to the end of the last one is gone. The count is limited and stored,
  * so neither elections nor restarts can postpone a timer without end.
@@ -66,18 +67,27 @@ final class TimerGrace {
         }
     }
 
+    /** Called when the replica has applied an entry of its leader's term. */
+    void onApplied(long term, long deadlineMs, long nowNs) {
+        if (term != servedTerm && (term != transferTerm || nowNs - transferDeadlineNs > 0)) {
+            begin(deadlineMs, nowNs);
+        }
+        servedTerm = term;
+    }
+
+    /** Begins a period at the end of an outage. */
+    void begin(long deadlineMs, long fromNs) {
+        pendingEndNs = fromNs + lengthNs;
+        pendingDeadlineMs = deadlineMs;
+    }
+
     /**
-     * Called when the replica has applied an entry of its leader's term. Returns whether a period took effect.
+     * Call only while the replica applies entries of its leader's term. Returns whether a period took effect.
      *
      * @param nowMs this replica's estimate of the group time. After a restart it can be far behind until the next
      *     command, so the decision is repeated throughout the period
      */
-    boolean onApplied(long term, long deadlineMs, long nowMs, long nowNs) {
-        if (term != servedTerm && (term != transferTerm || nowNs - transferDeadlineNs > 0)) {
-            pendingEndNs = nowNs + lengthNs;
-            pendingDeadlineMs = deadlineMs;
-        }
-        servedTerm = term;
+    boolean tryGrant(long deadlineMs, long nowMs, long nowNs) {
         if (deadlineMs > endMs) {
             count = 0;
         }

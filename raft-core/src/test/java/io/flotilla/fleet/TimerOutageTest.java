@@ -143,4 +143,43 @@ class TimerOutageTest {
                 .hasMessageContaining("timerGraceMs() returned " + graceMs);
         assertThat(alarms.calls("h1")).containsExactly("close");
     }
+
+    /** With one host down, nobody can replace a paused leader, so the outage ends without an election. */
+    @ParameterizedTest
+    @ValueSource(longs = {100, 15_000})
+    void graceFollowsAPauseOfTheLeader(long idleMs) {
+        create(3, GRACE_MS);
+        alarms.set(idleMs + 12_000);
+        fleet.crash(3);
+        fleet.stage.runFor(idleMs);
+        fleet.stage.hang("h1", "step-0", "step-1");
+        fleet.stage.runFor(20_000);
+        fleet.stage.hang("h1");
+        long resumedMs = fleet.stage.nowMs();
+        assertThat(awaitFiring() - resumedMs).isBetween(GRACE_MS, GRACE_MS + 3_000);
+    }
+
+    @Test
+    void repeatedPausesGrantOnlyTwoPeriods() {
+        create(3, GRACE_MS);
+        long dueMs = alarms.set(500);
+        for (int round = 0; round < 10; round++) {
+            fleet.stage.sleep(3_000);
+            fleet.stage.runFor(3_000);
+        }
+        assertThat(awaitFiring() - dueMs).isBetween(GRACE_MS, 3 * GRACE_MS);
+    }
+
+    @Test
+    void graceFollowsAStallOfTheLog() {
+        create(1, GRACE_MS);
+        alarms.set(5_000); // its entry is appended during the stall
+        alarms.set(6_000);
+        fleet.stage.hangStore("h1", true);
+        fleet.stage.runFor(20_000);
+        fleet.stage.hangStore("h1", false);
+        long resumedMs = fleet.stage.nowMs();
+        fleet.until(() -> alarms.firedMs.size() == 2);
+        assertThat(alarms.firedMs.lastEntry().getValue() - resumedMs).isBetween(GRACE_MS, GRACE_MS + 1_000);
+    }
 }

@@ -52,7 +52,7 @@ public interface TimedStateMachine {
     }
 
     /**
-     * How long timers wait once the group has a leader again after an election or a restart, so that clients can renew
+     * How long timers wait once the group works again after an election, a restart or a stall, so that clients can renew
      * their deadlines. Commands and group time continue meanwhile. A leadership transfer neither starts nor ends such a
      * grace period, and a replica grants at most two for one deadline. A leader of release 0.4 grants none.
      *

@@ -39,6 +39,9 @@ public final class Timers {
 
     private static final long STALL_NS = 100_000_000L;
 
+    /** A stall of this length is an outage for the clients of the worker's leaders. */
+    private static final long LONG_STALL_NS = 1_000_000_000L;
+
     /** The longest that protocol timers wait for queued frames. */
     private static final long MAX_BACKLOG_NS = 2_000_000_000L;
 
@@ -78,6 +81,7 @@ public final class Timers {
     private long nowNs;
     private long protocolNowNs;
     private long lostNs;
+    private long resumedNs = Long.MIN_VALUE;
     private long lastIterationNs;
     private long plannedNs;
     private long heartbeatAtNs;
@@ -119,6 +123,11 @@ public final class Timers {
         return protocolNs == Long.MAX_VALUE ? protocolNs : protocolNs + lostNs;
     }
 
+    /** When the last stall of more than a second ended; {@code Long.MIN_VALUE} if there was none. */
+    public long resumedNs() {
+        return resumedNs;
+    }
+
     public long heartbeatPeriodNs() {
         return heartbeatPeriodNs;
     }
@@ -150,6 +159,7 @@ public final class Timers {
         long lateNs = nowNs - Math.max(plannedNs, lastIterationNs);
         if (lateNs > STALL_NS && plannedNs != Long.MAX_VALUE) {
             lostNs += lateNs;
+            resumedNs = lateNs > LONG_STALL_NS ? nowNs : resumedNs;
         }
         protocolNowNs = nowNs - lostNs;
     }
