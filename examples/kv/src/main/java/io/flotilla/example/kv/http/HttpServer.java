@@ -5,7 +5,6 @@ import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.api.Role;
 import io.flotilla.example.kv.api.SeedInfo;
 import io.flotilla.example.kv.security.PortSecurity;
-import io.flotilla.example.kv.server.ClientConnection;
 import io.flotilla.example.kv.server.Listener;
 import io.flotilla.example.kv.server.RequestQueue;
 import io.flotilla.example.kv.server.TimeoutHandler;
@@ -115,8 +114,7 @@ public final class HttpServer implements AutoCloseable {
         if (overLimit) {
             String message = "all " + limits.connections() + " connections are in use";
             Response response = Response.error(503, message, Outcome.NOT_APPLIED);
-            pipeline.addLast(ClientConnection.rejecting(
-                    watch, ResponseCodec.encode(response, ResponseCodec.Connection.CLOSE, false)));
+            pipeline.addLast(new RefusedConnection(router, watch, response));
         } else {
             pipeline.addLast(new RequestQueue(), new HttpConnection(router, limits, memory, watch));
         }

@@ -260,6 +260,27 @@ class HttpAbuseTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"text/event-stream", "*/*"})
+    void eventSourceOverTheConnectionLimitGetsItsErrorInAStream(String accept) throws Exception {
+        int port = start(LIMITS.withConnections(1));
+        try (RawClient busy = new RawClient(port)) {
+            service.heldKey = "held";
+            busy.request("GET", "/raft/key?key=held");
+            Awaitility.await().until(() -> service.held.get() == 1);
+            try (RawClient refused = new RawClient(port)) {
+                refused.send("GET /raft/watch?prefix=a HTTP/1.1\r\nhost: x\r\nlast-event-id: AQ\r\naccept: " + accept
+                        + "\r\n\r\n");
+                Reply reply = refused.reply();
+                assertThat(reply.status() + " " + new String(reply.body(), StandardCharsets.UTF_8))
+                        .startsWith(accept.equals("*/*") ? "503 {" : "200 id: AQ\nevent: error\n")
+                        .contains("connections are in use");
+                assertThat(refused.ended()).isTrue();
+            }
+            service.release.complete(null);
+        }
+    }
+
     @Test
     void whatIsUnderWayIsAnsweredBeforeTheServerStops() throws Exception {
         HttpServer server = HttpServer.start(address(0), 1, LIMITS, service);
