@@ -321,4 +321,23 @@ class WatchTest extends NodesTestBase {
             resume.complete(true);
         }
     }
+
+    @Test
+    void cursorOfALargerClusterIsGoneAlthoughItExceedsTheLimits() {
+        nodes.start(nodes.members(1) + " --groups=1", 1);
+        String cursor = new WatchCursor(
+                        7, 0, LongStream.range(0, WatchCursor.MAX_GROUPS).toArray())
+                .encode();
+        assertThat(nodes.fails(7, 1, "watch", "--prefix=a", "--cursor=" + cursor))
+                .contains("scan again");
+        assertThat(nodes.send(1, "GET", "/raft/watch", "", "Last-Event-ID", cursor))
+                .startsWith("410");
+        assertThat(nodes.send(1, "GET", "/raft/watch", "", "Last-Event-ID", "AQ", "Other", cursor))
+                .startsWith("431");
+        assertThat(nodes.send(1, "GET", "/raft/keys", "", "Last-Event-ID", cursor))
+                .startsWith("431");
+        for (String target : List.of("/raft/watch?cursor=x", "/raft/watch?cursor=AQ&prefix=", "/raft/keys?cursor=")) {
+            assertThat(nodes.send(1, "GET", target + cursor)).startsWith("414");
+        }
+    }
 }

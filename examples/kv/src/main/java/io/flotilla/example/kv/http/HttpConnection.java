@@ -1,6 +1,7 @@
 package io.flotilla.example.kv.http;
 
 import io.flotilla.Outcome;
+import io.flotilla.example.kv.api.HistoryGoneException;
 import io.flotilla.example.kv.api.Watch;
 import io.flotilla.example.kv.security.WatchGuard;
 import io.flotilla.example.kv.server.ClientConnection;
@@ -189,6 +190,9 @@ final class HttpConnection extends ClientConnection {
     }
 
     private Response malformed(Throwable cause) {
+        if (cause instanceof HistoryGoneException) {
+            return Failures.ofRead(cause);
+        }
         if (cause instanceof TooLongHttpLineException) {
             return tooLong(414, "request line", limits.lineBytes());
         }

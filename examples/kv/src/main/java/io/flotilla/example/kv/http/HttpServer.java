@@ -4,6 +4,7 @@ import io.flotilla.Outcome;
 import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.api.Role;
 import io.flotilla.example.kv.api.SeedInfo;
+import io.flotilla.example.kv.api.WatchCursor;
 import io.flotilla.example.kv.security.PortSecurity;
 import io.flotilla.example.kv.server.Listener;
 import io.flotilla.example.kv.server.RequestQueue;
@@ -11,8 +12,6 @@ import io.flotilla.example.kv.server.TimeoutHandler;
 import io.flotilla.transport.DirectMemory;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.ChannelPipeline;
-import io.netty.handler.codec.http.HttpDecoderConfig;
-import io.netty.handler.codec.http.HttpRequestDecoder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -20,8 +19,6 @@ import java.util.function.Supplier;
 
 /** The HTTP server of a node, on event loops of its own or on those of the engine. */
 public final class HttpServer implements AutoCloseable {
-    private static final int CHUNK_BYTES = 64 * 1024;
-
     private final Router router;
     private final HttpLimits limits;
     private final DirectMemory.Share memory = DirectMemory.ofJvm().share();
@@ -64,8 +61,8 @@ public final class HttpServer implements AutoCloseable {
         Route.Handler others = request -> {
             throw new BadRequestException(503, "this node has no cluster yet; " + reason.get());
         };
-        return new HttpServer(
-                address, Listener.own(1), HttpLimits.DEFAULT, security, new Router(routes, security, others));
+        HttpLimits limits = HttpLimits.DEFAULT.withCursorBytes(WatchCursor.maxLength(WatchCursor.MAX_GROUPS));
+        return new HttpServer(address, Listener.own(1), limits, security, new Router(routes, security, others));
     }
 
     /**
@@ -104,13 +101,9 @@ public final class HttpServer implements AutoCloseable {
     }
 
     private void initialize(ChannelPipeline pipeline, boolean overLimit) {
-        HttpRequestDecoder decoder = new HttpRequestDecoder(new HttpDecoderConfig()
-                .setMaxInitialLineLength(limits.lineBytes())
-                .setMaxHeaderSize(limits.headerBytes())
-                .setMaxChunkSize(CHUNK_BYTES));
         TimeoutHandler watch = new TimeoutHandler(limits.timeouts());
         security.install(pipeline);
-        pipeline.addLast(watch, decoder);
+        pipeline.addLast(watch, new RequestDecoder(limits));
         if (overLimit) {
             String message = "all " + limits.connections() + " connections are in use";
             Response response = Response.error(503, message, Outcome.NOT_APPLIED);
