@@ -5,14 +5,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.example.kv.client.KvClient;
 import io.flotilla.example.kv.client.KvLock;
+import io.flotilla.example.kv.client.LockStore;
 import io.flotilla.example.kv.thrift.KeyValueException;
 import io.flotilla.example.kv.thrift.Outcome;
+import io.flotilla.example.kv.thrift.Value;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -161,6 +164,41 @@ class LockTest extends NodesTestBase {
                     token = lock.token();
                 }
             }
+        }
+    }
+
+    /** The caller may exit or close its client next, and the key would then block the lock for its whole TTL. */
+    @Test
+    void writeInFlightIsUndoneBeforeTheCallerGivesUp() throws Exception {
+        try (KvClient client = nodes.client(1)) {
+            client.put("l", new byte[1]).join();
+            CompletableFuture<Boolean> afterWait =
+                    new CompletableFuture<Boolean>().completeOnTimeout(true, 1_300, TimeUnit.MILLISECONDS);
+            LockStore slow = new LockStore() {
+                @Override
+                public CompletableFuture<Value> get(String key) {
+                    return client.get(key);
+                }
+
+                @Override
+                public CompletableFuture<Long> putIf(String key, byte[] value, long ifRevision, Duration ttl) {
+                    return client.putIf(key, value, ifRevision, ttl)
+                            .thenCompose(revision -> afterWait.thenApply(late -> revision));
+                }
+
+                @Override
+                public CompletableFuture<Long> removeIf(String key, long ifRevision) {
+                    return client.removeIf(key, ifRevision);
+                }
+
+                @Override
+                public CompletableFuture<Value> awaitChange(String key, long afterRevision, Duration wait) {
+                    return client.remove(key).thenCompose(removed -> client.get(key));
+                }
+            };
+            KvLock.tryAcquire(slow, "l", "late", Duration.ofHours(1), Duration.ofSeconds(1))
+                    .ifPresent(KvLock::close);
+            assertThat(client.leader("l").join()).isNotEqualTo(Optional.of("late"));
         }
     }
 }

@@ -69,6 +69,12 @@ public final class KvLock implements AutoCloseable {
     /** Why the latest request of the acquisition failed; null if it was answered. */
     private volatile @Nullable KeyValueException lastFailure;
 
+    /** True from a write of the acquisition until a read finds another holder. */
+    private volatile boolean mayOwnKey;
+
+    /** Completes when an acquisition that was given up has tried to delete its key. */
+    private final CompletableFuture<Boolean> undone = new CompletableFuture<>();
+
     // Guarded by this.
     private long token;
     private long revision;
@@ -103,7 +109,7 @@ public final class KvLock implements AutoCloseable {
 
     /**
      * As {@link #acquire}, but blocks for a limited time. Unless it returns a lock, nothing is renewed, and a write that is still
-     * in flight is undone. Do not call it from a callback of {@link KvClient}.
+     * in flight is undone, which can take up to 5 s more. Do not call it from a callback of {@link KvClient}.
      *
      * @param wait 0 for a single attempt, or longer. The cluster always gets 5 s for its first answer
      * @return the lock, which the caller must close; empty if another holder still has it
@@ -150,6 +156,7 @@ public final class KvLock implements AutoCloseable {
             boolean taken = answered.isDone() && failure == null;
             giveUp();
             if (taken) {
+                awaitUndo();
                 return Optional.empty();
             }
             throw new KeyValueException(
@@ -164,7 +171,22 @@ public final class KvLock implements AutoCloseable {
 
     private void giveUp() {
         acquired.cancel(false);
-        var unused = acquired.thenCompose(KvLock::release); // it may have been acquired just now
+        var unused = acquired.thenRun(this::undo); // it may have been acquired just now
+    }
+
+    private void undo() {
+        var unused = release().whenComplete((released, failure) -> undone.complete(true));
+    }
+
+    /** The caller may exit or close its client next, and a key that stays would block the lock for its whole TTL. */
+    private void awaitUndo() throws InterruptedException {
+        try {
+            if (mayOwnKey) {
+                undone.get(MIN_ANSWER_NS, TimeUnit.NANOSECONDS);
+            }
+        } catch (ExecutionException | TimeoutException e) {
+            // The key is deleted later, or expires.
+        }
     }
 
     /** Returns the holder's text from the value of a lock's key. */
@@ -174,6 +196,11 @@ public final class KvLock implements AutoCloseable {
     }
 
     private void writeKey(long ifRevision) {
+        mayOwnKey = true; // before the check, so that a caller that gives up either sees it or prevents the write
+        if (acquired.isDone()) {
+            undo();
+            return;
+        }
         long sentNs = System.nanoTime();
         continueAcquiring(store.putIf(name, value, ifRevision, ttl), written -> {
             if (System.nanoTime() - sentNs > validNs / 2) {
@@ -188,7 +215,7 @@ public final class KvLock implements AutoCloseable {
             scheduleRenewal();
             checkExpiry();
             if (!acquired.complete(this)) {
-                var unused = release();
+                undo();
             }
         });
     }
@@ -197,6 +224,7 @@ public final class KvLock implements AutoCloseable {
         if (found.getRevision() == 0 || isOwn(found)) {
             writeKey(found.getRevision());
         } else {
+            mayOwnKey = false;
             answered.complete(true);
             continueAcquiring(store.awaitChange(name, found.getRevision(), WAIT), this::onRead);
         }
@@ -206,7 +234,7 @@ public final class KvLock implements AutoCloseable {
         var unused = step.whenCompleteAsync(
                 (result, failure) -> {
                     if (acquired.isDone()) {
-                        var unusedRelease = release(); // the caller has given up, but a write may have succeeded
+                        undo(); // the caller has given up, but a write may have succeeded
                     } else if (failure == null) {
                         lastFailure = null;
                         then.accept(result);
