@@ -75,6 +75,16 @@ class ExitCodeTest extends NodesTestBase {
     }
 
     @Test
+    void tokenThatLosesItsQuotesIsRefusedWithTheRemedy() throws IOException {
+        String token = "'0123456789abcdef'";
+        Path rules = Files.writeString(directory.resolve("auth"), "admin token a " + token);
+        nodes.start(nodes.members(1) + " --groups=1 --auth.file=" + rules, 1);
+        String join = "--join=" + nodes.http(1) + " --auth.token=";
+        assertThatThrownBy(() -> nodes.launch(join + token, 2)).hasStackTraceContaining("second pair of quotes");
+        nodes.start(join + '"' + token + '"', 2);
+    }
+
+    @Test
     void outputThatCannotBeWrittenFailsEveryCommand() {
         nodes.start(nodes.members(1) + " --groups=1", 1);
         String cursor = nodes.result(1, "/raft/keys?sync=true")

@@ -41,6 +41,7 @@ final class MemberClient {
     /** Asks a seed whether it belongs to a cluster. */
     SeedInfo seed(HostPort member) throws JoinException {
         HttpResponse<String> response = send(member, "GET", "/raft/seed");
+        requireAccess(member, response);
         if (response.statusCode() == 404) {
             Deployment older = deployment(member); // release 0.2 or earlier, whose nodes are always members
             return new SeedInfo("", older.deployment(), older.groups(), false, "", true, Map.of(), Map.of(), Map.of());
@@ -67,11 +68,7 @@ final class MemberClient {
      */
     Deployment deployment(HostPort member) throws JoinException {
         HttpResponse<String> response = send(member, "GET", "/raft/members");
-        if (response.statusCode() == 401 || response.statusCode() == 403) {
-            throw new JoinException(
-                    "the node at " + member
-                            + " refuses this node's credentials; set auth.token to an admin token, or use http.tls with a node certificate of that cluster");
-        }
+        requireAccess(member, response);
         if (NodeHttpClient.isGatewayFailure(response.statusCode())) {
             throw new JoinException(
                     "the node at " + member + " cannot list the cluster's members: " + response.body(), true);
@@ -97,6 +94,14 @@ final class MemberClient {
                 "/raft/join?host=" + config.hostId() + "&addr="
                         + URLEncoder.encode(config.address().toString(), UTF_8) + "&store=" + Long.toHexString(store)
                         + (zone.isEmpty() ? "" : "&zone=" + zone) + (config.keyTags() ? "&keyTags=true" : ""));
+    }
+
+    private static void requireAccess(HostPort member, HttpResponse<String> response) throws JoinException {
+        if (response.statusCode() == 401 || response.statusCode() == 403) {
+            throw new JoinException("the node at " + member
+                    + " refuses this node's credentials; set auth.token to an admin token, or use http.tls with a node certificate of that cluster"
+                    + "; a token that itself begins and ends with a quote needs a second pair of quotes");
+        }
     }
 
     private HttpResponse<String> send(HostPort member, String method, String target) throws JoinException {
