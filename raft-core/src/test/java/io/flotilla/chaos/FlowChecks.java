@@ -20,8 +20,7 @@ import java.util.Set;
  * nothing twice without a reason; and it looks for agreement no higher than the last refusal said.
  */
 final class FlowChecks implements Checks {
-    /** Heartbeat rounds without progress after which what is under way counts as lost. */
-    private static final int PATIENT_ROUNDS = 2;
+    
 
     private final SafetyChecks logs;
     /** By leader and member. */
@@ -54,8 +53,7 @@ final class FlowChecks implements Checks {
             flow(node, unreachable.replicaId()).probe();
         } else if (input instanceof LocalInput.RangeRead read && read.blocks().isEmpty()) {
             flow(node, read.member()).probe();
-        } else if (input instanceof LocalInput.HeartbeatDue) {
-            flows.getOrDefault(node.id(), Map.of()).values().forEach(flow -> flow.beginRound(node.isGathering()));
+        
         }
     }
 
@@ -138,14 +136,14 @@ final class FlowChecks implements Checks {
         }
         flow.hint = -1;
         flow.lookAt(node);
-        boolean patient = flow.rounds >= PATIENT_ROUNDS;
+        
         if (!flow.probing && previous < flow.highest) {
-            Checks.expect(patient || !inOrder, node, "sends again what is under way, to " + flow.highest, message);
+            Checks.expect(!inOrder, node, "sends again what is under way, to " + flow.highest, message);
         }
-        if (!inOrder || (patient && previous == flow.match)) {
+        if (!inOrder) {
             flow.probe();
         }
-        if (!flow.probing && last > flow.match) {
+        if (!flow.probing && last > flow.match && !blocks.isEmpty()) {
             Checks.expect(
                     flow.window.size() < node.config().maxInflightMessages()
                             && flow.bytes < node.config().maxInflightBytes(),
@@ -184,20 +182,13 @@ final class FlowChecks implements Checks {
         boolean probing = true;
         /** Where a refusal said to look; -1 for none. */
         long hint = -1;
-        /** Heartbeat rounds since progress. */
-        int rounds;
+        
 
         Flow(long term) {
             this.term = term;
         }
 
-        /** @param early what comes of it is seen later, when an acknowledgement may have come, too */
-        void beginRound(boolean early) {
-            rounds++;
-            if (rounds >= PATIENT_ROUNDS && early) {
-                probe();
-            }
-        }
+
 
         void probe() {
             probing = true;
@@ -218,11 +209,10 @@ final class FlowChecks implements Checks {
         }
 
         void acknowledged(long index) {
-            if (index > match) {
-                rounds = 0;
-            }
+            
             match = index;
-            if (probing) {
+            if (probing && index >= previous) { // a lower index answers an earlier message, not the probe
+
                 probing = false;
                 highest = match;
             }
