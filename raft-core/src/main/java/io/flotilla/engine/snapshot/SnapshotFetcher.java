@@ -1,5 +1,6 @@
 package io.flotilla.engine.snapshot;
 
+import io.flotilla.FlotillaException;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.engine.flow.PeerLinks;
@@ -107,8 +108,14 @@ public final class SnapshotFetcher {
         Download known = byGroup.get(offer.groupId());
         if (!groups.contains(replica)
                 || replica.isInstalling()
-                || (known != null && (known.isInFlight() || known.isBackingOff(timers.nowNs())))
-                || !transfers.incoming().take(slotOf(replica), timers.nowNs())) {
+                || (known != null && (known.isInFlight() || known.isBackingOff(timers.nowNs())))) {
+            return;
+        }
+        if (!transfers.incoming().take(slotOf(replica), timers.nowNs())) {
+            if (known != null && !known.isFailing()) {
+                // Placement would take a long wait with an old failure for a blocked move.
+                replica.handle().publishSnapshotFailure(null);
+            }
             return;
         }
         if (known != null && known.isContinuedBy(replica, offer)) {
@@ -157,7 +164,11 @@ public final class SnapshotFetcher {
         }
         String failure = window.failure();
         if (failure != null && !window.isStoring()) {
-            pause(download, false, failure);
+            if (window.wasBusy()) {
+                postpone(download, failure);
+            } else {
+                pause(download, false, failure);
+            }
         }
         // An older host has no flow control, and would fill the link with all requested chunks at once.
         long maxBytes = links.link(download.fromHost()).sendsReceipts() ? transfers.chunkBytesPerTransfer() : 0;
@@ -172,6 +183,8 @@ public final class SnapshotFetcher {
         var unused = requestChunk(download, chunk.offset).whenComplete((bytes, cause) -> {
             if (bytes != null) {
                 window.onArrived(chunk, bytes, timers.nowNs());
+            } else if (cause instanceof FlotillaException.Busy) {
+                window.onBusy(String.valueOf(cause.getMessage()));
             } else {
                 window.onFailed("a chunk was not received: " + (cause == null ? "" : cause.getMessage()));
             }
@@ -261,6 +274,16 @@ public final class SnapshotFetcher {
             return "for another kind of state machine";
         }
         return header.index() != offer.index() || header.term() != offer.indexTerm() ? "not the one offered" : null;
+    }
+
+    /** Lets other transfers go first. A busy sender is not a failure, so health and placement are not notified. */
+    private void postpone(Download download, String why) {
+        download.postpone(timers.nowNs());
+        transfers.incoming().release(slotOf(download.replica));
+        download.replica.overrideStatus("needs a snapshot; waiting for host " + download.fromHost() + ": " + why);
+        if (!download.isFailing()) {
+            download.replica.handle().publishSnapshotFailure(null);
+        }
     }
 
     private void pause(Download download, boolean damaged, String why) {

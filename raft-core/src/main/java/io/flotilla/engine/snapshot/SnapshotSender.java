@@ -125,8 +125,10 @@ public final class SnapshotSender {
             refuse(chunk, toHost, replica.key() + " is not currently offering this snapshot");
         } else if (chunk.offset() >= upload.record.length()) {
             transfers.submitFileIo(() -> verify(upload, chunk));
-        } else if (!mayOffer(replica, toHost)) {
-            refuse(chunk, toHost, "the host has reached its limit of concurrent snapshot transfers; try again");
+        } else if (!transfers.outgoing().takeAhead(upload.slot(), timers.nowNs())) {
+            FlotillaException busy = new FlotillaException.Busy(
+                    "the host has reached its limit of concurrent snapshot transfers; try again");
+            outbound.send(toHost, ForwardedFailure.toResponse(chunk.requestId(), busy));
         } else if (upload.requested.size() >= 2 * ChunkWindow.MAX_CHUNKS) {
             refuse(chunk, toHost, "too many chunks are requested at once");
         } else {

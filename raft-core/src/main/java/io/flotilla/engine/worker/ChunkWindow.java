@@ -39,6 +39,7 @@ public final class ChunkWindow {
     private int size = 1;
     private int storing;
     private @Nullable String failure;
+    private boolean busy;
 
     ChunkWindow(long offset, long fileBytes) {
         this.nextOffset = offset;
@@ -77,6 +78,16 @@ public final class ChunkWindow {
     /** Ends the attempt, once the chunks that have arrived in order are stored. */
     public void onFailed(String reason) {
         failure = failure == null ? reason : failure;
+    }
+
+    /** As {@link #onFailed}, for a request that was refused only because of other work. */
+    public void onBusy(String reason) {
+        busy |= failure == null;
+        onFailed(reason);
+    }
+
+    public boolean wasBusy() {
+        return busy;
     }
 
     public @Nullable String failure() {

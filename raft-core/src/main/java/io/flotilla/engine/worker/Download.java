@@ -91,6 +91,17 @@ public final class Download {
         progressed = false;
     }
 
+    /** Pauses until the next offer, without counting a failure. */
+    public void postpone(long nowNs) {
+        window = null;
+        pausedSinceNs = nowNs;
+    }
+
+    /** Whether the transfer is damaged, or has failed repeatedly without progress. */
+    public boolean isFailing() {
+        return spoiled || failures > 1;
+    }
+
     /** Called when a chunk has arrived. */
     public void onProgress() {
         progressed = true;
@@ -98,7 +109,7 @@ public final class Download {
 
     /** Whether it is too early for another attempt. */
     public boolean isBackingOff(long nowNs) {
-        return nowNs - pausedSinceNs < PAUSE_NS << Math.min(failures - 1, MAX_DOUBLINGS);
+        return nowNs - pausedSinceNs < PAUSE_NS << Math.min(Math.max(0, failures - 1), MAX_DOUBLINGS);
     }
 
     /** How long the transfer has been paused; 0 if it is in flight. */

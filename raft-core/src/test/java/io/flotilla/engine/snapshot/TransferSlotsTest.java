@@ -31,4 +31,17 @@ class TransferSlotsTest {
         assertThat(slots.take("d", 16 * SECOND_NS)).isTrue();
         assertThat(slots.take("c", 16 * SECOND_NS)).isFalse();
     }
+
+    @Test
+    void readyTransfersPassTheQueueWithinTheLimit() {
+        slots.take("a", 0);
+        slots.take("b", 0);
+        assertThat(slots.takeAhead("c", 0)).isTrue();
+        assertThat(slots.take("b", 0)).isFalse();
+        assertThat(slots.takeAhead("a", 0)).isTrue();
+        assertThat(slots.takeAhead("b", 0)).isFalse();
+        assertThat(slots.take("a", 14 * SECOND_NS)).isTrue();
+        assertThat(slots.takeAhead("b", 16 * SECOND_NS)).isTrue();
+        assertThat(slots.takeAhead("c", 16 * SECOND_NS)).isFalse();
+    }
 }
