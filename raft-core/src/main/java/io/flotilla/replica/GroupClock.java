@@ -52,8 +52,8 @@ public final class GroupClock {
     /** The pause between paced timer entries, and before a failed proposal of a timer entry is repeated. */
     private static final long RETRY_MS = 100;
 
-    /** If a timer entry takes this long to be applied, clients could not renew their deadlines either. */
-    private static final long STALLED_TIMER_MS = 5_000;
+    /** If an entry takes this long to be applied, clients cannot renew their deadlines. */
+    private static final long STALL_NS = 5_000 * NS_PER_MS;
 
     private static final long PROPOSAL_TIMEOUT_NS = 5_000 * NS_PER_MS;
     private static final long FEATURE_CHECK_NS = 500 * NS_PER_MS;
@@ -106,6 +106,10 @@ public final class GroupClock {
 
     /** The end of the last stall of the step worker that this clock has noticed. */
     private long resumedNs = Long.MIN_VALUE;
+
+    // The unapplied entry by which this leader detects a stall of its log (0 for none), and since when it has waited.
+    private long awaitedIndex;
+    private long awaitedSinceNs;
 
     private GroupClock(Replica replica, TimerState state, ReplicaServices services) {
         this.replica = replica;
@@ -221,6 +225,7 @@ public final class GroupClock {
             anchorMs = lastTimeMs;
             anchorNs = firstAppliedNs();
             timerIndex = 0;
+            awaitedIndex = 0;
             proposed = null;
             repeats = 0;
         }
@@ -258,9 +263,12 @@ public final class GroupClock {
         if (timerIndex != 0 && timerIndex <= replica.appliedIndex()) {
             timerIndex = 0;
             repeats = state.deadlineMs() <= timerMs ? Math.min(MAX_REPEATS, repeats + 1) : 0;
-            if (isRunning() && nowMs() - timerMs > STALLED_TIMER_MS) {
+        }
+        if (awaitedIndex != 0 && awaitedIndex <= replica.appliedIndex()) {
+            if (isLogStalled()) {
                 grace.begin(state.deadlineMs(), services.clockNs());
             }
+            awaitEntry(isRunning() && raft.lastIndex() > replica.appliedIndex() ? raft.lastIndex() : 0);
         }
         if (state.deadlineMs() > deadlineMs) {
             repeats = 0;
@@ -274,6 +282,18 @@ public final class GroupClock {
         }
     }
 
+    private void awaitEntry(long index) {
+        awaitedIndex = index;
+        awaitedSinceNs = services.clockNs();
+    }
+
+    /** A stall of the step worker does not count, because it begins a grace period of its own. */
+    private boolean isLogStalled() {
+        return awaitedIndex != 0
+                && isRunning()
+                && services.clockNs() - Math.max(awaitedSinceNs, services.resumedNs()) > STALL_NS;
+    }
+
     private void noticeStall() {
         if (resumedNs != services.resumedNs()) {
             resumedNs = services.resumedNs();
@@ -284,7 +304,9 @@ public final class GroupClock {
     private void updateGrace() {
         noticeStall();
         long nowNs = services.clockNs();
-        if (grace.tryGrant(deadlineMs, lastTimeMs + elapsedMs(nowNs), nowNs)) {
+        // The estimate from the last command is behind by that command's latency, which can be a whole stall.
+        long nowMs = isRunning() ? nowMs() : lastTimeMs + elapsedMs(nowNs);
+        if (grace.tryGrant(deadlineMs, nowMs, nowNs)) {
             save();
         }
     }
@@ -296,6 +318,12 @@ public final class GroupClock {
         }
         updateGrace();
         return services.clockNs() >= grace.endNs();
+    }
+
+    /** The queued timer proposal if a stall or a grace period now forbids its entry; otherwise null. */
+    @Nullable
+    FencedProposal timerToWithdraw() {
+        return proposed != null && state.graceMs() > 0 && !proposed.isDone() && !mayAppendTimer() ? proposed : null;
     }
 
     /** Notes the messages of a leadership transfer, which starts no grace period. */
@@ -316,6 +344,9 @@ public final class GroupClock {
         long nowMs = nowMs();
         EntryBlock block =
                 EntryBlockBuilder.timed(kind, payloads, nowMs, raft.lastIndex() + 1, term, replica.groupUid());
+        if (awaitedIndex == 0 && state.graceMs() > 0) {
+            awaitEntry(block.lastIndex());
+        }
         if (kind == EntryKind.TIMER) {
             timerIndex = block.lastIndex();
             timerMs = nowMs;
@@ -337,8 +368,9 @@ public final class GroupClock {
         }
     }
 
+    /** An entry that is appended to a stalled log would fire before the grace period that follows the stall. */
     private boolean needsTimer() {
-        return isRunning() && hasDeadline() && timerIndex == 0;
+        return isRunning() && hasDeadline() && timerIndex == 0 && !(grace.hasPeriodsLeft() && isLogStalled());
     }
 
     /** When {@link #pollTimer} must be called, on the monotonic clock; {@code Long.MAX_VALUE} for never. */

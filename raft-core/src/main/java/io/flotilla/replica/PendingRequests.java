@@ -272,6 +272,10 @@ final class PendingRequests {
                 withholdSessionEntries();
             }
             GroupClock clock = replica.clock();
+            Proposal timer = clock == null ? null : clock.timerToWithdraw();
+            if (timer != null && proposals.waiting().remove(timer)) {
+                services.fail(timer, new FlotillaException.Busy("the timer entry is postponed"));
+            }
             if (clock == null || !clock.isStarting()) {
                 hasMoreToAppend = batcher.append(raft, proposals, replica.groupUid(), clock, nowNs, services.metrics());
             }

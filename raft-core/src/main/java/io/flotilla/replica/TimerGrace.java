@@ -59,6 +59,10 @@ final class TimerGrace {
         return count;
     }
 
+    boolean hasPeriodsLeft() {
+        return count < MAX_PERIODS;
+    }
+
     /** Notes that a leadership transfer starts an election for {@code term}. */
     void onTransfer(long term, long deadlineNs) {
         if (term == Math.max(servedTerm, transferTerm) + 1) {
@@ -96,7 +100,7 @@ final class TimerGrace {
             return false;
         }
         pendingDeadlineMs = TimedStateMachine.NO_DEADLINE;
-        if (count >= MAX_PERIODS) {
+        if (!hasPeriodsLeft()) {
             return false;
         }
         count++;

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Timers across clean restarts, and their grace period after a time without a leader. */
@@ -181,5 +183,50 @@ class TimerOutageTest {
         long resumedMs = fleet.stage.nowMs();
         fleet.until(() -> alarms.firedMs.size() == 2);
         assertThat(alarms.firedMs.lastEntry().getValue() - resumedMs).isBetween(GRACE_MS, GRACE_MS + 1_000);
+    }
+
+    /** A busy leader's pipeline is full, so its timer proposal is still queued when the stall ends. */
+    @ParameterizedTest
+    @CsvSource({"1, 1, 12000", "1, 1, 20000", "1, 200, 9000", "1, 200, 20000", "3, 200, 20000"})
+    void timerThatFallsDueInAStallOfTheLogGetsGrace(int hosts, int commands, long stallMs) {
+        create(hosts, GRACE_MS);
+        alarms.set(10_000);
+        IntStream.rangeClosed(1, hosts).forEach(host -> fleet.stage.hangStore("h" + host, true));
+        for (int i = 0; i < commands; i++) {
+            var unused = alarms.client(1, 1).propose(Alarms.NO_TIMER, Duration.ofSeconds(5));
+            fleet.stage.runFor(stallMs / commands);
+        }
+        IntStream.rangeClosed(1, hosts).forEach(host -> fleet.stage.hangStore("h" + host, false));
+        long resumedMs = fleet.stage.nowMs();
+        assertThat(awaitFiring() - resumedMs).isBetween(GRACE_MS, GRACE_MS + 3_000);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, false", "0, true", "125, false", "125, true"})
+    void healthyGroupGetsNoGrace(long delayMs, boolean busy) {
+        create(3, GRACE_MS);
+        fleet.stage.setDelays(delayMs);
+        long dueMs = alarms.set(30_000);
+        while (fleet.stage.nowMs() < dueMs) {
+            if (busy) {
+                var unused = alarms.client(1, 1).propose(Alarms.NO_TIMER, TIMEOUT);
+            }
+            fleet.stage.runFor(50);
+        }
+        assertThat(awaitFiring()).isBetween(dueMs, dueMs + 1_000);
+    }
+
+    @Test
+    void repeatedStallsOfTheLogGrantOnlyTwoPeriods() {
+        create(1, GRACE_MS);
+        alarms.set(5_500);
+        for (int round = 0; round < 4; round++) {
+            fleet.stage.hangStore("h1", true);
+            var unused = alarms.client(1, 1).propose(Alarms.NO_TIMER, TIMEOUT);
+            fleet.stage.runFor(6_000);
+            fleet.stage.hangStore("h1", false);
+            fleet.stage.runFor(50);
+        }
+        assertThat(alarms.firedMs).hasSize(1);
     }
 }
