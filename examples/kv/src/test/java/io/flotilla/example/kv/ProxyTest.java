@@ -14,6 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -26,6 +28,11 @@ import org.junit.jupiter.api.Test;
 class ProxyTest extends NodesTestBase {
     /** The proxy takes the HTTP address of this unused node. */
     private static final int PROXY = 8;
+
+    private static final long GRACE_NS = 5_000_000_000L;
+
+    /** A leader without a quorum may still append a timer entry for this long. */
+    private static final long STEP_DOWN_NS = 4_000_000_000L;
 
     private static final String PAGE = """
         location = /page {
@@ -76,7 +83,9 @@ class ProxyTest extends NodesTestBase {
             writeAndAwaitEvent(node);
             nodes.start("--request.timeout=2s", node);
         }
-        loseQuorumWhileAKeyRunsOut();
+        assertThat(loseQuorumWhileAKeyRunsOut(10) || loseQuorumWhileAKeyRunsOut(25) || loseQuorumWhileAKeyRunsOut(60))
+                .as("a key that ran out during the outage was renewed")
+                .isTrue();
         writeAndAwaitEvent(4);
 
         nodes.stop(1, 2, 3);
@@ -89,13 +98,21 @@ class ProxyTest extends NodesTestBase {
         assertThat(lock).succeedsWithin(TestNodes.TIMEOUT);
     }
 
-    private void loseQuorumWhileAKeyRunsOut() throws IOException {
-        String revision = nodes.request(1, "POST", "/raft/key?key=service&val=up&ttl=8s", "")
-                .headers()
-                .firstValue("flotilla-revision")
-                .orElseThrow();
+    /** Returns whether the key was renewed. Its loss fails the test, unless the test itself was too slow. */
+    private boolean loseQuorumWhileAKeyRunsOut(int ttlSeconds) throws IOException {
+        long expiryNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(ttlSeconds);
+        AtomicReference<String> revision = new AtomicReference<>();
+        TestNodes.await(
+                () -> assertThat(nodes.request(1, "POST", "/raft/key?key=service&val=up&ttl=" + ttlSeconds + "s", "")
+                                .headers()
+                                .firstValue("flotilla-revision"))
+                        .hasValueSatisfying(revision::set));
         int refusals = logged("refused!").size();
         nodes.stop(2, 3);
+        if (System.nanoTime() + STEP_DOWN_NS - expiryNs > 0) {
+            nodes.start("", 2, 3);
+            return false;
+        }
         // The first error ends the running stream, and the second answers a reconnect.
         TestNodes.await(() -> assertThat(logged("refused!")).hasSizeGreaterThan(refusals + 1));
         TestNodes.await(() -> assertThat(nodes.result(1, "/raft/key?key=service")
@@ -103,10 +120,25 @@ class ProxyTest extends NodesTestBase {
                         .get("ttlMs")
                         .getAsLong())
                 .isLessThanOrEqualTo(1));
-        nodes.launch("", 2);
-        TestNodes.await(() -> nodes.put(1, "key=other&val=v"));
-        nodes.put(1, "key=service&val=up&ifRevision=" + revision);
+        long launchNs = System.nanoTime();
+        // The grace period can begin before the launch returns.
+        CompletableFuture<?> launch =
+                CompletableFuture.runAsync(() -> nodes.launch("", 2), task -> new Thread(task).start());
+        String renewal;
+        boolean inTime;
+        try {
+            // Without a grace period, the key expires no later than this write.
+            TestNodes.await(() -> nodes.put(1, "key=other&val=v"));
+            renewal = nodes.send(1, "POST", "/raft/key?key=service&val=up&ifRevision=" + revision.get());
+            inTime = System.nanoTime() - launchNs < GRACE_NS;
+        } finally {
+            launch.join();
+        }
+        if (inTime) {
+            assertThat(renewal).doesNotStartWith("412");
+        }
         nodes.start("", 3);
+        return renewal.startsWith("200");
     }
 
     private void writeAndAwaitEvent(int number) {
