@@ -166,6 +166,7 @@ public final class PeerLink {
             fresh.sent += frame.totalLength() - bulkBytes;
             if (sentBytes() - requestedBytes >= window.frameBytes(nowNs) / 2) {
                 requestReceipt(inFlightBytes());
+                window.onBusy(requestedNs - nowNs, requestedNs);
             }
         }
         return true;

@@ -164,6 +164,19 @@ class PeerLinksTest {
         assertThat(links.heldCreditBytes()).isZero();
     }
 
+    @ParameterizedTest
+    @CsvSource({"0, false", "50, true"})
+    void lateReceiptsShowAFullLinkOnlyIfTheWorkerIsNotBusy(long iterationMs, boolean grows) throws BadFrameException {
+        sender.probe();
+        confirm(lastRequest(), WINDOW_BYTES);
+        PeerSender busy = new PeerSender(links.link("b"), () -> nowNs - iterationMs * MS, () -> {});
+        fill(busy, Priority.FRESH);
+        nowNs += 100 * MS;
+        confirm(lastRequest(), WINDOW_BYTES);
+
+        assertThat(fill(busy, Priority.FRESH) > SendWindow.MIN_BYTES).isEqualTo(grows);
+    }
+
     @Test
     void anOlderPeerNeedsNoReceipts() {
         links.onHandshake("b", false);
