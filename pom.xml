@@ -159,6 +159,7 @@
             <forkCount>2</forkCount>
             <systemPropertyVariables>
               <jqwik.database>target/jqwik-database-${surefire.forkNumber}</jqwik.database>
+              <fork.number>0${surefire.forkNumber}</fork.number>
               <project.basedir>${project.basedir}</project.basedir>
               <io.netty.leakDetection.level>paranoid</io.netty.leakDetection.level>
             </systemPropertyVariables>

@@ -11,11 +11,13 @@ import io.flotilla.spi.Transport;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Replication runs at the speed of the link and the disk. All times are virtual, so the bounds are free of noise. */
+@Tag("long")
 class LinkSpeedTest {
     private static final Shape REGIONS =
             Deployment.FAST.with(Setting.ROUND_TRIP_US, 80_000).with(Setting.SOCKET_KB, 16 << 10);

@@ -9,11 +9,13 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A link that cannot carry all requests in time is spent on those that succeed. */
+@Tag("long")
 class OverloadedLinkTest {
     private static final Shape REGIONS =
             Deployment.FAST.with(Setting.ROUND_TRIP_US, 80_000).with(Setting.SOCKET_KB, 16 << 10);

@@ -10,9 +10,11 @@ import io.flotilla.example.kv.thrift.Item;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** TTLs on whole nodes. */
+@Tag("long")
 class TtlTest extends NodesTestBase {
     private static final byte[] VALUE = {'v'};
     private static final Duration HOUR = Duration.ofHours(1);

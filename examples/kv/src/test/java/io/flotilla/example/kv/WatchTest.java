@@ -26,9 +26,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.agrona.CloseHelper;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Watches and waits on whole nodes. */
+@Tag("long")
 class WatchTest extends NodesTestBase {
     private String scanCursor(int node) {
         return nodes.result(node, "/raft/keys?sync=true")
