@@ -20,7 +20,6 @@ import java.util.Set;
  * nothing twice without a reason; and it looks for agreement no higher than the last refusal said.
  */
 final class FlowChecks implements Checks {
-    
 
     private final SafetyChecks logs;
     /** By leader and member. */
@@ -53,7 +52,6 @@ final class FlowChecks implements Checks {
             flow(node, unreachable.replicaId()).probe();
         } else if (input instanceof LocalInput.RangeRead read && read.blocks().isEmpty()) {
             flow(node, read.member()).probe();
-        
         }
     }
 
@@ -136,7 +134,7 @@ final class FlowChecks implements Checks {
         }
         flow.hint = -1;
         flow.lookAt(node);
-        
+
         if (!flow.probing && previous < flow.highest) {
             Checks.expect(!inOrder, node, "sends again what is under way, to " + flow.highest, message);
         }
@@ -182,13 +180,10 @@ final class FlowChecks implements Checks {
         boolean probing = true;
         /** Where a refusal said to look; -1 for none. */
         long hint = -1;
-        
 
         Flow(long term) {
             this.term = term;
         }
-
-
 
         void probe() {
             probing = true;
@@ -209,7 +204,7 @@ final class FlowChecks implements Checks {
         }
 
         void acknowledged(long index) {
-            
+
             match = index;
             if (probing && index >= previous) { // a lower index answers an earlier message, not the probe
 
