@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Random sequences of {@code NodeHost} calls and faults must agree with a model of data and membership. */
 @Tag("long")
+@Tag("release")
 class PublicApiProperties {
     private static final int STEPS = 71;
 

@@ -12,11 +12,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The cost and the limits of many groups that are busy at once. */
+@Tag("long")
 class BusyGroupsTest {
     /** An append and an acknowledgement for each follower. */
     private static final int MESSAGES_PER_WRITE = 4;

@@ -6,10 +6,12 @@ import io.flotilla.statemachine.testkit.SmallDisk;
 import java.io.BufferedReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** btrfs writes nothing in place unless it is asked to: each change needs space, and one through a map has no way to say that there is none. */
+@Tag("long")
 class CopyOnWriteDiskTest {
     private static final int DISK_MB = 256;
     private static final int MORE = 500;

@@ -14,12 +14,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Names and addresses as machines really have them. Every name leads to 127.0.0.1 here, but for one. */
+@Tag("long")
 class HostNamesTest {
     private static final String DEPLOYMENT = "names";
     private static final String DEBIAN = "vm";

@@ -11,10 +11,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The contract over mutual TLS. */
+@Tag("long")
 class NettyTlsTransportTest extends TransportContract {
     @TempDir
     private static Path directory;

@@ -20,10 +20,12 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Who has no business here does not get in, and the healthy pair beside it goes on. */
+@Tag("long")
 class TlsRefusalTest {
     private static final String DEPLOYMENT = "tls";
 

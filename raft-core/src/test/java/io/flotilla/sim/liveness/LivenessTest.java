@@ -33,9 +33,11 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The recovery phase detects a core that does not converge, holds needless elections, or leaks. */
+@Tag("long")
 class LivenessTest {
     private static final long MS = 1_000_000;
     private static final Shape SHAPE =

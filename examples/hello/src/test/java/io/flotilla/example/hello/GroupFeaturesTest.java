@@ -22,10 +22,12 @@ import java.util.stream.LongStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Witnesses, leases, imports, log reads and draining, with real disks, sockets and threads. */
+@Tag("long")
 class GroupFeaturesTest {
     @TempDir
     Path directory;

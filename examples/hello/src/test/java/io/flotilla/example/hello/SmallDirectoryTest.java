@@ -23,6 +23,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * However many commands a small state has seen, its directories stay small, and a host starts from its newest snapshot. {@code -Dhello.commands=10000000} says how
  * many that are, {@code -Dhello.hosts=3} how many hosts have the group; what was measured is printed.
  */
+@Tag("long")
 class SmallDirectoryTest {
     private static final int COMMANDS = Integer.getInteger("hello.commands", 2_000_000);
     private static final int HOSTS = Integer.getInteger("hello.hosts", 1);

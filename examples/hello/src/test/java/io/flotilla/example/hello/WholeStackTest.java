@@ -25,10 +25,12 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Hosts with real logs on disk and real sockets: stopped, started again, wiped. */
+@Tag("long")
 class WholeStackTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final Map<Long, String> FOUNDERS = Map.of(1L, "h1", 2L, "h2", 3L, "h3");

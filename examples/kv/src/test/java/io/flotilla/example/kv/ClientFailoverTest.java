@@ -17,9 +17,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The Java client with one bad node. The nodes are fakes behind real Thrift servers. */
+@Tag("long")
 class ClientFailoverTest {
     private final List<FakeKvService> services = List.of(new FakeKvService(), new FakeKvService());
     private final List<ThriftServer> servers = new ArrayList<>();

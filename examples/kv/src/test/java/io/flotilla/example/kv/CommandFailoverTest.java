@@ -18,9 +18,11 @@ import java.util.concurrent.Executors;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Commands whose first endpoint is a bad node. That node is a stub, and the second endpoint is a real node. */
+@Tag("long")
 class CommandFailoverTest extends NodesTestBase {
     private final CompletableFuture<Void> end = new CompletableFuture<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();

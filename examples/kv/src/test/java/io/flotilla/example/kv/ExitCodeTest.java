@@ -21,9 +21,11 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A command exits with 0 only if it has done exactly what was typed. */
+@Tag("long")
 class ExitCodeTest extends NodesTestBase {
     private final List<HttpServer> stubs = new ArrayList<>();
 

@@ -14,10 +14,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Host names with TLS. The scenario runs in its own JVM, which resolves names from a hosts file and not through DNS. */
+@Tag("long")
 class HostNamesTest {
     @Test
     void namesWithAnUnderscoreOrATrailingDotWorkAndAreVerified(@TempDir Path directory) throws Exception {

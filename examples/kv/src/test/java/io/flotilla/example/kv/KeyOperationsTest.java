@@ -29,9 +29,11 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Conditional writes, batches and scans, over HTTP and through the Java client. */
+@Tag("long")
 class KeyOperationsTest extends NodesTestBase {
     private static byte[] bytes(String text) {
         return text.getBytes(UTF_8);

@@ -21,9 +21,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Locks and elections, in the client and on the command line. */
+@Tag("long")
 class LockTest extends NodesTestBase {
     private static final Duration TTL = Duration.ofSeconds(4);
 

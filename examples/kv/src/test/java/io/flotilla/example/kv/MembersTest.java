@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Whole nodes in this process: hosts join a deployment, leave it, and come back without their disk. */
 @Tag("long")
+@Tag("release")
 class MembersTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 

@@ -14,9 +14,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The shipped dashboard and alerts against a real Prometheus, and the console in Chromium. Each is skipped without its program. */
+@Tag("long")
 class MonitoringTest extends NodesTestBase {
     private static final Path FILES = Path.of(System.getProperty("project.basedir", "."), "src/dist/monitoring")
             .toAbsolutePath();

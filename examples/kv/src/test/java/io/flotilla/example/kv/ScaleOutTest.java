@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Seeds, placement and the configuration, with whole nodes. */
 @Tag("long")
+@Tag("release")
 class ScaleOutTest extends NodesTestBase {
     private void awaitReplicas(int asked, Integer... counts) {
         TestNodes.await(() -> {

@@ -35,10 +35,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** HTTPS, roles, the audit log and cross-origin requests. */
+@Tag("long")
 class SecurityTest extends NodesTestBase {
     private Path pki(String name) {
         return directory.resolve("pki").resolve(name);

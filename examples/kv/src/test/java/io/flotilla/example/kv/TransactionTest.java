@@ -12,9 +12,11 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Transactions and key tags on whole nodes. */
+@Tag("long")
 class TransactionTest extends NodesTestBase {
     private String txn(String json) {
         return nodes.send(1, "POST", "/raft/txn", json.replace('\'', '"'));
