@@ -37,8 +37,10 @@ public final class Chain {
             int length = entry.contentLength();
             long payload = hashOf(entry.buffer(), offset, length);
             long timestamp = hashOf(entry.buffer(), offset + length, EntryKind.timestampLength(kind));
+            long hash = mix(mix(payload, kind), timestamp);
+            // An empty entry with a small timestamp can hash to 0, which stands for a missing entry.
             return new Content(
-                    mix(mix(payload, kind), timestamp),
+                    hash == 0 ? PRIME : hash,
                     EntryKind.isCommand(kind) ? payload : 0,
                     EntryKind.isSession(kind) ? SessionModel.Step.decode(block.bytes(), offset, length) : null);
         }
