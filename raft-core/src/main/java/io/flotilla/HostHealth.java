@@ -6,14 +6,22 @@ import java.util.List;
  * The liveness and readiness of a host, for load balancers and operators.
  *
  * @param live false once the host is closed or disabled: it must be reopened, or its data directory needs attention
- * @param ready true if the host can serve all its groups: every replica, except removed ones, is active and knows a
+ * @param ready true if the host can serve all its groups: every replica, except removed ones, has caught up since its
+ *     start, has not been behind its peers for long, is active and knows a
  *     leader, no join is pending, no restart has failed, and the log store is neither full nor stalled
  * @param problems one message per problem; empty if there are none
  * @param breakdown the failure of the log store or of an engine thread that has disabled the host; otherwise empty.
  *     Reopening the host clears the failure unless its cause persists. Also empty for a full disk, and for a data
  *     directory that was rolled back or replaced
+ * @param unreadyGroups the groups whose running replica keeps the host from being ready, in ascending order
  */
-public record HostHealth(boolean live, boolean ready, List<String> problems, String breakdown) {
+public record HostHealth(
+        boolean live, boolean ready, List<String> problems, String breakdown, List<Long> unreadyGroups) {
+    /** Creates an instance without unready groups. */
+    public HostHealth(boolean live, boolean ready, List<String> problems, String breakdown) {
+        this(live, ready, problems, breakdown, List.of());
+    }
+
     /** Creates an instance without a breakdown. */
     public HostHealth(boolean live, boolean ready, List<String> problems) {
         this(live, ready, problems, "");
@@ -21,5 +29,6 @@ public record HostHealth(boolean live, boolean ready, List<String> problems, Str
 
     public HostHealth {
         problems = List.copyOf(problems);
+        unreadyGroups = List.copyOf(unreadyGroups);
     }
 }

@@ -75,6 +75,9 @@ public record Handshake(
     /** Feature: asks for {@link Receipt receipts} for its data frames, and sends them. */
     public static final long FLOW_CONTROL = 1L << 20;
 
+    /** Feature: exchanges {@link io.flotilla.model.Message.LagReport lag reports}. */
+    public static final long LAG_REPORTS = 1L << 21;
+
     /** The only protocol version. */
     public static final int PROTOCOL_VERSION = 1;
 

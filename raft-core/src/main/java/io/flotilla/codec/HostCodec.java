@@ -26,7 +26,8 @@ import org.agrona.DirectBuffer;
  * kind 14 {@link HostMessage.PeerFeatures} {@code name hostId, i64 store, i64 opening, i64 features},
  * kinds 15 and 16 as in {@link InitialMemberCodec},
  * kind 17 {@link HostMessage.Support} {@code u8 step (0 offer, 1 accept, 2 withdraw), i64 groupId, i64 groupUid, i64 replicaId,
- * i64 term, u8 worker, i64 epoch}. Written by {@link FrameWriter}.
+ * i64 term, u8 worker, i64 epoch},
+ * kind 18 {@link HostMessage.Condition} {@code i64 flushNs, i64 commitNs, u8 slow, u8 lagging, u8 blocked}. Written by {@link FrameWriter}.
  */
 public final class HostCodec {
     private static final int PINNED = 1;
@@ -45,6 +46,8 @@ public final class HostCodec {
     private static final int INITIAL_MEMBER_QUERY = 15;
     private static final int INITIAL_MEMBER_ANSWER = 16;
     private static final int SUPPORT = 17;
+    private static final int CONDITION = 18;
+    private static final int CONDITION_LENGTH = 2 * Long.BYTES + 3 * Byte.BYTES;
     private static final List<Support.Step> SUPPORT_STEPS =
             List.of(Support.Step.OFFER, Support.Step.ACCEPT, Support.Step.WITHDRAW);
     private static final int SUPPORT_LENGTH = 2 * Byte.BYTES + 5 * Long.BYTES;
@@ -107,10 +110,16 @@ public final class HostCodec {
                 case INITIAL_MEMBER_QUERY -> sink.accept(InitialMemberCodec.readQuery(body));
                 case INITIAL_MEMBER_ANSWER -> sink.accept(InitialMemberCodec.readAnswer(body, buffer, records));
                 case SUPPORT -> sink.accept(readSupport(readAll(body, SUPPORT_LENGTH)));
+                case CONDITION -> sink.accept(readCondition(readAll(body, CONDITION_LENGTH)));
                 default -> skipped++;
             }
         }
         return skipped;
+    }
+
+    private static HostMessage readCondition(PayloadReader body) throws BadFrameException {
+        return new HostMessage.Condition(
+                body.readLong(), body.readLong(), body.readBoolean(), body.readBoolean(), body.readBoolean());
     }
 
     private static Support readSupport(PayloadReader body) throws BadFrameException {
@@ -189,6 +198,9 @@ public final class HostCodec {
         }
         if (message instanceof HostMessage.Pulse) {
             return RecordWalker.HEADER_LENGTH + PULSE_LENGTH;
+        }
+        if (message instanceof HostMessage.Condition) {
+            return RecordWalker.HEADER_LENGTH + CONDITION_LENGTH;
         }
         if (message instanceof Support) {
             return RecordWalker.HEADER_LENGTH + SUPPORT_LENGTH;
@@ -286,6 +298,13 @@ public final class HostCodec {
             frame.appendByte(support.worker());
             frame.appendLong(support.epoch());
             return SUPPORT;
+        } else if (message instanceof HostMessage.Condition condition) {
+            frame.appendLong(condition.flushNs());
+            frame.appendLong(condition.commitNs());
+            frame.appendByte(condition.slow() ? 1 : 0);
+            frame.appendByte(condition.lagging() ? 1 : 0);
+            frame.appendByte(condition.blocked() ? 1 : 0);
+            return CONDITION;
         }
         throw new AssertionError("no encoding for message type " + message.getClass());
     }

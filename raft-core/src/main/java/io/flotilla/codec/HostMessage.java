@@ -63,6 +63,18 @@ public sealed interface HostMessage {
     record LeaderCount(int leaders) implements HostMessage {}
 
     /**
+     * How well the sender works. Sent once a second while it writes its log or has a flag set.
+     *
+     * @param flushNs the usual duration of a write to its log store
+     * @param commitNs how long a commit would take if it were the leader; 0 if unknown
+     * @param slow whether that is persistently much longer than on its peers
+     * @param lagging whether one of its state machines has been behind for several seconds
+     * @param blocked whether its log store is full or stalled
+     */
+    record Condition(long flushNs, long commitNs, boolean slow, boolean lagging, boolean blocked)
+            implements HostMessage {}
+
+    /**
      * A heartbeat for one step worker of the sender and all its replicas. A notice is a pulse that names a group, and
      * excludes that group from the heartbeat.
      *

@@ -146,6 +146,16 @@ public final class MessageDecoder {
                         readIndexOrTerm(b, second),
                         readIndexOrTerm(b, third),
                         b.getLong(at + MessageLayout.FOURTH, LE));
+            case LAG_REPORT ->
+                new Message.LagReport(
+                        group,
+                        uid,
+                        from,
+                        to,
+                        term,
+                        readIndexOrTerm(b, first),
+                        readIndexOrTerm(b, second),
+                        readBoolean(b, third));
             case INVITE -> new Invite(group, uid, from, to, term, b.getLong(first, LE));
             case REPLICATE -> throw new BadFrameException("Replicate (AppendEntries) messages cannot share a record");
         };

@@ -41,6 +41,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  *                            14 Removed            40 i64 index
  *                            15 Invite             40 i64 store
  *                            16 SnapshotOffer      40 i64 index          48 i64 indexTerm  56 i64 length  64 i64 checksum
+ *                            17 LagReport          40 i64 index  48 i64 lagNs  56 u8 wantsReply
  * </pre>
  *
  * <p>A record of a frame holds one Replicate, or a run of messages of one other kind, back to back: the heartbeats of all
@@ -126,6 +127,11 @@ final class MessageLayout {
             }
             case VOTE_RESPONSE -> putBoolean(target, at, ((VoteResponse) message).granted());
             case TIMEOUT_NOW -> {}
+            case LAG_REPORT -> {
+                Message.LagReport m = (Message.LagReport) message;
+                putLongs(target, at, m.index(), m.lagNs());
+                putBoolean(target, offset + THIRD, m.wantsReply());
+            }
             case MATCHED_BY_ALL -> target.putLong(at, ((MatchedByAll) message).index(), LE);
             case REMOVED -> target.putLong(at, ((Removed) message).index(), LE);
             case INVITE -> target.putLong(at, ((Invite) message).store(), LE);

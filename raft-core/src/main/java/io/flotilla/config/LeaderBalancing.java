@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 
 /**
  * Settings of the leader balancer. Use the same ones on every host: a host without a balancer is given no leaderships.
@@ -43,6 +44,13 @@ public record LeaderBalancing(Duration interval, int maxTransfers, LongFunction<
         Set<String> preferred = preferredHosts.apply(groupId);
         List<String> chosen = available.stream().filter(preferred::contains).toList();
         return chosen.isEmpty() ? available : chosen;
+    }
+
+    /** As {@link #candidates(long, List)}, but without the hosts that are slow, unless all candidates are. */
+    public List<String> candidates(long groupId, List<String> available, Predicate<String> isSlow) {
+        List<String> all = candidates(groupId, available);
+        List<String> fast = all.stream().filter(isSlow.negate()).toList();
+        return fast.isEmpty() ? all : fast;
     }
 
     /** Returns a copy with other preferred hosts. */

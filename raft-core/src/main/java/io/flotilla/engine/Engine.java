@@ -308,7 +308,10 @@ public final class Engine {
     /** The handshake's feature bits that the simulator omits to imitate an older release. */
     long recentFeatures() {
         return context.limits().support()
-                ? Handshake.LONG_SESSION_COMMANDS | Handshake.SUBSCRIPTIONS | Handshake.FLOW_CONTROL
+                ? Handshake.LONG_SESSION_COMMANDS
+                        | Handshake.SUBSCRIPTIONS
+                        | Handshake.FLOW_CONTROL
+                        | Handshake.LAG_REPORTS
                 : 0;
     }
 
@@ -389,7 +392,22 @@ public final class Engine {
 
     /** Whether this host should be given leaderships: a leader with a full or stalled store blocks its group. */
     public boolean acceptsLeaders() {
-        return !workers.isDraining() && failure() == null && !isStoreFull() && pendingWriteAgeMs() < SLOW_STORE_MS;
+        return !workers.isDraining() && failure() == null && !isStoreBlocked();
+    }
+
+    /** Whether the log store is full, or has left a write waiting for a second. */
+    public boolean isStoreBlocked() {
+        return isStoreFull() || pendingWriteAgeMs() >= SLOW_STORE_MS;
+    }
+
+    /** See {@link LogWriter#takeShortestCommitNs}. */
+    public long takeShortestFlushNs() {
+        return logWriter.takeShortestCommitNs();
+    }
+
+    /** Makes the log store flush, so that an idle disk is measured too. The write changes nothing. */
+    public void probeStore(Runnable whenDurable) {
+        workers.saveRecord(identity.recordWrite(), whenDurable);
     }
 
     /** How long the oldest pending write has waited for the log store, in milliseconds; 0 while the disk is full. */

@@ -268,6 +268,10 @@ final class InboundDispatcher implements TransportListener {
             engine.incarnations()
                     .loads()
                     .onLeaderCount(from, count.leaders(), engine.clock().nanoTime());
+        } else if (message instanceof HostMessage.Condition condition) {
+            engine.incarnations()
+                    .loads()
+                    .onCondition(from, condition, engine.clock().nanoTime());
         } else if (message instanceof HostMessage.Pulse pulse) {
             workers.postToAll(new WorkerEvent.Pulsed(pulse, from));
         } else if (message instanceof HostMessage.Support support) {

@@ -72,12 +72,13 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
 
     @Override
     public long maintain(Replica replica) {
+        boolean lags = replica.checkLag();
         replica.publishStatus(parts.timers.protocolNowNs());
         if (parts.groups.isCompactionDue()) {
             parts.removalProbe.check(replica);
         }
         parts.compaction.maintain(replica);
-        if (!replica.hasRequestsInProgress() && !replica.isIdle()) {
+        if (lags || (!replica.hasRequestsInProgress() && !replica.isIdle())) {
             parts.groups.touch(replica); // the replica may have timed work, such as retrying a snapshot
         }
         return parts.hibernation.maintain(replica);

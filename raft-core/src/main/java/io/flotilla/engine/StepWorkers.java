@@ -2,6 +2,8 @@ package io.flotilla.engine;
 
 import io.flotilla.codec.HostMessage;
 import io.flotilla.engine.worker.Control;
+import io.flotilla.engine.worker.GroupEvents;
+import io.flotilla.engine.worker.LeaderCounts;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.spi.Transport;
@@ -20,6 +22,7 @@ public final class StepWorkers {
     /** Filled before the transport and the agents start. */
     private final List<StepWorker> workers = new ArrayList<>();
 
+    private GroupEvents events = GroupEvents.NONE;
     private volatile boolean draining;
 
     StepWorkers(Transport transport) {
@@ -27,6 +30,7 @@ public final class StepWorkers {
     }
 
     void create(EngineContext context) {
+        events = context.events();
         for (int i = 0; i < context.config().stepWorkers(); i++) {
             workers.add(new StepWorker(i, context));
         }
@@ -53,13 +57,14 @@ public final class StepWorkers {
         CompletableFuture<List<Long>> all = new CallerFuture<>();
         all.complete(List.of());
         draining = true;
+        LeaderCounts counts = new LeaderCounts(events.leaderCounts());
         for (StepWorker worker : workers) {
             CompletableFuture<List<Long>> done = new CompletableFuture<>();
             all = all.thenCombine(
                     forCaller ? worker.relayToCaller(done) : done,
                     (some, more) ->
                             Stream.concat(some.stream(), more.stream()).sorted().toList());
-            worker.submit(new Control.Drain(timeoutNs, done));
+            worker.submit(new Control.Drain(timeoutNs, counts, done));
         }
         return all;
     }

@@ -1,6 +1,7 @@
 package io.flotilla.engine;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
@@ -305,6 +306,32 @@ final class WorkerServices implements ReplicaServices {
     @Override
     public boolean isDraining(String hostId) {
         return context.incarnations().loads().isDraining(hostId, timers.nowNs());
+    }
+
+    @Override
+    public boolean acceptsLeaders(String hostId) {
+        return context.incarnations().loads().acceptsLeaders(hostId, timers.nowNs());
+    }
+
+    @Override
+    public boolean exchangesLagWith(String hostId) {
+        return context.limits().support() && !lacksFeature(hostId, Handshake.LAG_REPORTS);
+    }
+
+    @Override
+    public void onLastingLag() {
+        context.incarnations().loads().onLocalLag(timers.nowNs());
+    }
+
+    @Override
+    public void submit(TransferRequest transfer) {
+        transfer.start(timers.nowNs());
+        router.submit(transfer);
+    }
+
+    @Override
+    public long nowNs() {
+        return timers.nowNs();
     }
 
     @Override

@@ -9,12 +9,15 @@ import io.flotilla.engine.worker.Invitation;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Passes the engine's events to the parts of the host, which are built after the engine. Thread safe. */
 public final class HostEvents implements GroupEvents {
     private final boolean hasResolver;
+    private final ReplicaRegistry registry;
     /**
      * No event arrives before this future completes, because until then no replica is started and {@link #hasResolver}
      * is false.
@@ -27,7 +30,8 @@ public final class HostEvents implements GroupEvents {
     private final CompletableFuture<ReplicaCatalog> catalog = new CompletableFuture<>();
     private final CompletableFuture<Engine> engine = new CompletableFuture<>();
 
-    public HostEvents(boolean hasResolver) {
+    public HostEvents(boolean hasResolver, ReplicaRegistry registry) {
+        this.registry = registry;
         this.hasResolver = hasResolver;
     }
 
@@ -106,5 +110,12 @@ public final class HostEvents implements GroupEvents {
     @Override
     public void onStoreAccepted() {
         engine.join().onJoined();
+    }
+
+    @Override
+    public Map<String, Integer> leaderCounts() {
+        Map<String, Integer> counts = new TreeMap<>();
+        registry.all().forEach(handle -> counts.merge(handle.leader().hostId(), 1, Integer::sum));
+        return counts;
     }
 }

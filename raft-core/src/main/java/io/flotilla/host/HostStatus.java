@@ -3,9 +3,13 @@ package io.flotilla.host;
 import io.flotilla.HostHealth;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.flow.Timings;
+import io.flotilla.model.Member;
+import io.flotilla.model.MemberRole;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.replica.ServingState;
 import io.flotilla.spi.Transport;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -25,7 +29,7 @@ public final class HostStatus {
     private final ReplicaLifecycle lifecycle;
     private final ReplicaJoins joins;
     private final ReplicaRegistry replicas;
-    private final Supplier<List<String>> placementProblems;
+    private final Supplier<List<String>> agentProblems;
 
     public HostStatus(
             String hostId,
@@ -34,8 +38,8 @@ public final class HostStatus {
             ReplicaLifecycle lifecycle,
             ReplicaJoins joins,
             ReplicaRegistry replicas,
-            Supplier<List<String>> placementProblems) {
-        this.placementProblems = placementProblems;
+            Supplier<List<String>> agentProblems) {
+        this.agentProblems = agentProblems;
         this.hostId = hostId;
         this.engine = engine;
         this.transport = transport;
@@ -46,17 +50,47 @@ public final class HostStatus {
 
     public HostHealth health() {
         boolean live = !lifecycle.isClosed() && engine.failure() == null;
+        List<Long> unready = replicas.all().stream()
+                .filter(handle -> !isReady(handle))
+                .map(handle -> handle.config().groupId())
+                .toList();
         boolean ready = live
                 && !engine.isStoreFull()
                 && engine.pendingWriteAgeMs() < TimeUnit.NANOSECONDS.toMillis(Timings.STORE_STALL_NS)
                 && lifecycle.failures().openFailures().isEmpty()
                 && joins.describePendingJoins().isEmpty()
-                && replicas.all().stream().allMatch(HostStatus::canServe);
-        return new HostHealth(live, ready, problems(), Objects.requireNonNullElse(engine.fatalFailure(), ""));
+                && unready.isEmpty();
+        return new HostHealth(live, ready, problems(), Objects.requireNonNullElse(engine.fatalFailure(), ""), unready);
     }
 
-    private static boolean canServe(ReplicaHandle handle) {
-        return handle.isRemoved() || (handle.status().isReady() && !handle.isStuck());
+    private boolean isReady(ReplicaHandle handle) {
+        return handle.isRemoved()
+                || (handle.status().isReady()
+                        && !handle.isStuck()
+                        && !isCatchingUp(handle)
+                        && !(handle.serving() == ServingState.BEHIND && peersKeepUp(handle)));
+    }
+
+    /** A replica that is being moved here does not count, because placement moves replicas to all hosts at once. */
+    private static boolean isCatchingUp(ReplicaHandle handle) {
+        if (handle.serving() != ServingState.CATCHING_UP) {
+            return false;
+        }
+        Member self = handle.membership().members().get(handle.config().replicaId());
+        return self != null && (self.role() != MemberRole.LEARNER || self.target() == MemberRole.LEARNER);
+    }
+
+    /** Whether at least half of the voters are on hosts without any lag. Otherwise an overload could make all hosts unready. */
+    private boolean peersKeepUp(ReplicaHandle handle) {
+        long nowNs = engine.clock().nanoTime();
+        long timeoutNs = engine.links().timings().attemptTimeoutNs();
+        Collection<String> voters = handle.membership().voters().values();
+        return 2
+                        * voters.stream()
+                                .filter(host -> !engine.links().isSilent(host, timeoutNs, nowNs)
+                                        && !engine.incarnations().loads().isLagging(host, nowNs))
+                                .count()
+                >= voters.size();
     }
 
     public String text() {
@@ -95,7 +129,7 @@ public final class HostStatus {
                 lines.add("group " + group + " could not be started: " + reason);
             }
         });
-        lines.addAll(placementProblems.get());
+        lines.addAll(agentProblems.get());
         lines.addAll(engine.refusedHosts().messages());
         lines.addAll(engine.links().describeProblems());
         lines.addAll(engine.describeStuckCalls());
@@ -109,6 +143,8 @@ public final class HostStatus {
             if (!handle.statusText().equals(OK) && !handle.isStuck() && !handle.isRemoved()) {
                 lines.add("[" + handle.config().groupId() + ":"
                         + handle.config().replicaId() + "] " + handle.statusText());
+            } else if (handle.status().isReady() && isCatchingUp(handle)) {
+                lines.add(handle.key() + " is catching up after its start");
             }
         });
         return lines;

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Evens out leaderships. Each host announces how many groups it leads, and transfers a leadership only to a preferred
- * host or to a host that leads at least two groups fewer. A balanced cluster therefore moves nothing. Runs on its own
+ * host or to a host that leads at least two groups fewer. A slow host
+ * gives its leaderships away. A balanced cluster therefore moves nothing. Runs on its own
  * thread.
  */
 public final class LeaderBalancer implements EngineAgent {
@@ -137,7 +138,8 @@ public final class LeaderBalancer implements EngineAgent {
                 groupId,
                 membership.voters().values().stream()
                         .filter(host -> host.equals(self) || counts.containsKey(host))
-                        .toList());
+                        .toList(),
+                host -> engine.incarnations().loads().isSlow(host, requests.nowNs()));
         return candidates.stream()
                 .filter(host -> !host.equals(self))
                 .min(Comparator.comparingInt(host -> counts.getOrDefault(host, 0)))

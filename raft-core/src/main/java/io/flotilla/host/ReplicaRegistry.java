@@ -69,6 +69,11 @@ public final class ReplicaRegistry {
         }
     }
 
+    /** Up to {@code count} replicas. The choice changes only when replicas are added or removed. */
+    List<ReplicaHandle> sample(int count) {
+        return byGroup.values().stream().limit(count).toList();
+    }
+
     private void onChange(long groupId) {
         synchronized (changesLock) {
             if (changes != null) {

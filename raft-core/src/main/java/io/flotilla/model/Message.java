@@ -224,6 +224,25 @@ public sealed interface Message {
         }
     }
 
+    /**
+     * Tells how far the sender's state machine is behind. A member and its leader exchange these while one of them lags.
+     *
+     * @param index a member's applied index, or the leader's commit index
+     * @param lagNs how long committed entries wait until they are applied; {@link #UNKNOWN} if there is no bound
+     * @param wantsReply whether the receiver should send its own report
+     */
+    record LagReport(
+            long groupId, long groupUid, long from, long to, long term, long index, long lagNs, boolean wantsReply)
+            implements Immediate {
+        /** The lag of a replica that is stuck, or has yet to apply entries of unknown age. */
+        public static final long UNKNOWN = 1L << 62;
+
+        @Override
+        public MessageKind kind() {
+            return MessageKind.LAG_REPORT;
+        }
+    }
+
     /** Tells the receiver to start an election at once (thesis §3.10). */
     record TimeoutNow(long groupId, long groupUid, long from, long to, long term) implements Immediate {
         @Override

@@ -28,7 +28,8 @@ public enum MessageKind {
     MATCHED_BY_ALL(13, 48, true),
     REMOVED(14, 48, false),
     INVITE(15, 48, true),
-    SNAPSHOT_OFFER(16, 72, true);
+    SNAPSHOT_OFFER(16, 72, true),
+    LAG_REPORT(17, 57, false);
 
     private static final MessageKind[] BY_CODE = values();
 

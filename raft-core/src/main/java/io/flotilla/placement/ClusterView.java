@@ -30,9 +30,15 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
      * @param acceptsReplicas false if it is down, or its log store is full or stalled
      * @param stoppedGroups the groups whose replica it stores but does not run, in ascending order; at most the first
      *     {@value #MAX_STOPPED_GROUPS}
+     * @param slow whether its commits are persistently much slower than its peers'
      */
     public record Host(
-            boolean up, boolean acceptsLeaders, Duration downFor, boolean acceptsReplicas, List<Long> stoppedGroups) {
+            boolean up,
+            boolean acceptsLeaders,
+            Duration downFor,
+            boolean acceptsReplicas,
+            List<Long> stoppedGroups,
+            boolean slow) {
         /** The limit on {@link #stoppedGroups}. */
         public static final int MAX_STOPPED_GROUPS = 4096;
 
@@ -41,6 +47,16 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
 
         public Host {
             stoppedGroups = List.copyOf(stoppedGroups);
+        }
+
+        /** Creates a host that is not slow. */
+        public Host(
+                boolean up,
+                boolean acceptsLeaders,
+                Duration downFor,
+                boolean acceptsReplicas,
+                List<Long> stoppedGroups) {
+            this(up, acceptsLeaders, downFor, acceptsReplicas, stoppedGroups, false);
         }
 
         /** Creates a host that has no stopped replicas, and accepts replicas if it is up. */

@@ -327,7 +327,8 @@ public final class Planner {
                         group.hosts.stream().filter(host -> host.isAvailable() && host.state.acceptsLeaders()))
                 .map(host -> host.id)
                 .toList();
-        List<String> candidates = leaders.candidates(group.observed.groupId(), usable);
+        List<String> candidates = leaders.candidates(
+                group.observed.groupId(), usable, id -> host(id).state.slow());
         group.hosts.removeIf(host -> !candidates.contains(host.id));
         if (candidates.contains(leader.id)) {
             return false;

@@ -38,6 +38,7 @@ final class Leader extends Role {
     private final ReadVoters readVoters;
     private final MembershipChange change;
     private final LeaderLease lease;
+    private final CommitHistory commits;
     /** Whether {@link #flush} has work. */
     private boolean work = true;
     /** Whether a new index may have reached a quorum, so that the commit index must be recomputed. */
@@ -66,6 +67,7 @@ final class Leader extends Role {
         readVoters = new ReadVoters(raft, replication);
         change = new MembershipChange(raft, replication);
         lease = new LeaderLease(raft, replication);
+        commits = new CommitHistory(raft.config().electionTimeoutNs() / 3, log.commit(), raft.nowNs());
         quorumDeadlineNs = raft.nowNs() + raft.config().electionTimeoutNs();
         changing = isChanging();
         supported = Supporters.areQuorum(replication, raft().replicas());
@@ -257,6 +259,19 @@ final class Leader extends Role {
         work = true;
     }
 
+    void onApplyLag(long member, long lagNs) {
+        Progress progress = replication.progress(member);
+        if (progress != null) {
+            progress.setApplyLagNs(lagNs);
+            work = true;
+        }
+    }
+
+    /** The commit index of less than an election timeout ago. */
+    long earlierCommitIndex(long nowNs) {
+        return commits.earlierIndex(log.commit(), nowNs);
+    }
+
     private void noteCaughtUp(Progress progress) {
         if (changing || raft().replicas().hasWitness()) {
             replication.noteCaughtUp(progress);
@@ -409,6 +424,7 @@ final class Leader extends Role {
     private void commitByCounting() {
         long index = replication.quorumMatchIndex();
         if (index > log.commit() && log.termAt(index) == raft().term()) {
+            commits.beforeCommit(log.commit(), raft().nowNs());
             log.commitTo(index);
             replication.updateCommittedMembers();
         }

@@ -189,10 +189,15 @@ final class MembershipChange {
         if (now.voters().containsKey(raft.selfId())) {
             return Reconfiguration.finish(now);
         }
+        List<Long> successors = new Serving(raft).voters(raft.nowNs());
+        if (successors.isEmpty()
+                && now.voters().keySet().stream().anyMatch(id -> new Serving(raft).isLagging(id, raft.nowNs()))) {
+            return null; // the old voters serve until a new one can
+        }
         boolean mustHandOver = now.voters().keySet().stream().anyMatch(this::awaitsSnapshot);
         long periodNs = HANDOVER_PERIOD_TIMEOUTS * raft.config().electionTimeoutNs();
         boolean due = !handedOver || (mustHandOver && raft.nowNs() - handedOverNs >= periodNs);
-        return (due && handOver()) || mustHandOver ? null : Reconfiguration.finish(now);
+        return (due && handOver(successors)) || mustHandOver ? null : Reconfiguration.finish(now);
     }
 
     private boolean awaitsSnapshot(long id) {
@@ -201,14 +206,13 @@ final class MembershipChange {
     }
 
     /** Starts a leadership transfer to a new voter. Returns false if none can take over now. */
-    private boolean handOver() {
+    private boolean handOver(List<Long> successors) {
         handedOver = true;
         handedOverNs = raft.nowNs();
-        long successor = replication.successor(raft.nowNs() - raft.config().electionTimeoutNs());
-        if (successor != 0) {
-            raft.beginTransfer(successor);
+        if (!successors.isEmpty()) {
+            raft.beginTransfer(successors.get(0));
         }
-        return successor != 0;
+        return !successors.isEmpty();
     }
 
     /** Whether a committed membership no longer has this leader as a voter. */
@@ -229,7 +233,7 @@ final class MembershipChange {
     }
 
     /**
-     * Whether the joint entry can be expected to commit: the learners to be promoted have caught up, and a majority of
+     * Whether the joint entry can be expected to commit: the learners to be promoted can serve, and a majority of
      * the new voters responds. Otherwise the change could neither finish nor be reverted.
      */
     private boolean canEnterJoint(Membership now) {
@@ -242,11 +246,12 @@ final class MembershipChange {
                 continue;
             }
             boolean current = isCurrent(entry.getKey());
-            if (member.role() == MemberRole.LEARNER && (!current || member.storeIncarnation() == 0)) {
+            boolean serves = current && new Serving(raft).keepsUp(entry.getKey());
+            if (member.role() == MemberRole.LEARNER && (!serves || member.storeIncarnation() == 0)) {
                 return false;
             }
             voters++;
-            anyFullReplica |= current && !member.witness();
+            anyFullReplica |= serves && !member.witness();
             present += current ? 1 : 0;
         }
         // Witnesses alone could commit the joint entry, but never elect a leader.

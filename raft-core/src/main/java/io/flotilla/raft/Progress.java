@@ -32,6 +32,9 @@ final class Progress {
     private long match;
     /** Whether the member has acknowledged {@link #match} only while its state machine was restoring a snapshot. */
     private boolean restoring;
+
+    /** The last lag that the member reported for its state machine; 0 if it is within the limit. */
+    private long applyLagNs;
     /** The next index to send. In PROBE, the probe tests the entry before it. */
     private long next;
     /** The highest index that was ever sent. */
@@ -360,6 +363,14 @@ final class Progress {
     /** Whether the member cannot lead or serve, because it is restoring a snapshot. */
     boolean isRestoring() {
         return restoring;
+    }
+
+    long applyLagNs() {
+        return applyLagNs;
+    }
+
+    void setApplyLagNs(long lagNs) {
+        applyLagNs = lagNs;
     }
 
     /** Whether a rejection of {@code rejectedIndex} applies to the current attempt, and so is not stale. */

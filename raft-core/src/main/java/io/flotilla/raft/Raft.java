@@ -42,6 +42,9 @@ final class Raft {
     /** The flow control of the links to the other members. */
     SendCredit credit = SendCredit.UNLIMITED;
 
+    /** How far this replica's state machine is behind; see {@link Serving}. */
+    long applyLagNs;
+
     private final Durability durability;
     private final RaftLog log;
     private final ElectionTimer timer;

@@ -10,7 +10,6 @@ import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.Update;
 import io.flotilla.spi.RandomSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -271,12 +270,12 @@ public final class RaftNode {
 
     /**
      * Removes the durable entries from memory. They are read from the log store when they are needed. Uncommitted entries
-     * stay while there is a leader, because they are about to be applied.
+     * stay while a leader is committing, because they are about to be applied.
      */
     public void evictEntries() {
-        raft.log()
-                .memory()
-                .trim(raft.log().applied(), Long.MAX_VALUE, 0, leaderId() == 0 ? durableIndex() : applyTo(), 0);
+        // A new leader commits nothing until a quorum has its whole log, which may not fit into memory.
+        boolean commitsSoon = role() == RoleKind.LEADER || hasCommittedInTerm();
+        raft.log().memory().trim(raft.log().applied(), Long.MAX_VALUE, 0, commitsSoon ? applyTo() : durableIndex(), 0);
     }
 
     /**
@@ -320,21 +319,8 @@ public final class RaftNode {
         return raft.replicas().membership().features().destroyed() && membershipIndex() <= commitIndex();
     }
 
-    /** The other voters that have answered this leader since {@code heardSinceNs} and are being replicated to. */
-    public List<Long> responsiveVoters(long heardSinceNs) {
-        List<Long> voters = new ArrayList<>();
-        if (raft.role() instanceof Leader leader) {
-            for (long id : membership().voters().keySet()) {
-                Progress progress = leader.replication().progress(id);
-                if (progress != null
-                        && progress.state() == Progress.State.REPLICATE
-                        && !progress.isRestoring()
-                        && progress.wasHeardSince(heardSinceNs, lastIndex())) {
-                    voters.add(id);
-                }
-            }
-        }
-        return voters;
+    public Serving serving() {
+        return new Serving(raft);
     }
 
     /** Whether the latest transfer has told its target to campaign. The target may then win even after a timeout. */
@@ -413,12 +399,9 @@ public final class RaftNode {
         return raft.transferTarget() != 0;
     }
 
-    /**
-     * The best transfer target: the voter with the highest match index that has responded since {@code heardSinceNs}.
-     * 0 if there is none, or this replica does not lead.
-     */
-    public long successor(long heardSinceNs) {
-        return raft.role() instanceof Leader leader ? leader.replication().successor(heardSinceNs) : 0;
+    /** Whether a message may reveal the current term. */
+    public boolean isTermDurable() {
+        return raft.isVoteDurable();
     }
 
     /** The state from which a new {@code RaftNode} can continue, once all of this node's writes are durable. */

@@ -215,26 +215,6 @@ final class Replication {
         return lowest;
     }
 
-    /**
-     * The voter with the highest match index that has responded since {@code heardSinceNs} and is not restoring; 0 for
-     * none.
-     */
-    long successor(long heardSinceNs) {
-        Progress best = null;
-        for (int i = 0; i < progresses.length; i++) {
-            Progress progress = progresses[i];
-            boolean able = progress != null
-                    && !progress.isRestoring()
-                    && replicas.isVoter(i)
-                    && raft.membership().voters().containsKey(progress.id())
-                    && progress.wasHeardSince(heardSinceNs, log.lastIndex());
-            if (able && (best == null || progress.match() > best.match())) {
-                best = progress;
-            }
-        }
-        return best == null ? 0 : best.id();
-    }
-
     /** Notifies the other members that every member has stored the log up to {@code index}. */
     void sendMinMatchIndex(long index) {
         for (Progress progress : progresses) {

@@ -138,7 +138,7 @@ abstract class Role {
             case MATCHED_BY_ALL -> onMatchedByAll((MatchedByAll) message);
             case SNAPSHOT_OFFER -> onSnapshotOffer((SnapshotOffer) message);
             case INVITE -> {} // this replica is already started
-            case PRE_VOTE, REQUEST_VOTE, REMOVED -> raft.ignore(message, "not handled by any role");
+            case PRE_VOTE, REQUEST_VOTE, REMOVED, LAG_REPORT -> raft.ignore(message, "not handled by any role");
         }
     }
 }

@@ -61,6 +61,9 @@ final class Status {
         if (progress.isRestoring()) {
             add(text, "replica " + progress.id() + " has not yet reported that its snapshot is restored");
         }
+        if (progress.applyLagNs() > 0 && !progress.isRestoring()) {
+            add(text, "replica " + progress.id() + " is behind in applying committed entries");
+        }
         if (progress.state() == Progress.State.SNAPSHOT) {
             add(
                     text,

@@ -62,7 +62,7 @@ final class PendingRequests {
 
     private final List<ReadyRequest> awaitingReady = new ArrayList<>(1);
     private final PendingChanges changes;
-    private @Nullable TransferRequest transfer;
+    private @Nullable PendingTransfer transfer;
 
     /**
      * @param firstReadId as for {@link PendingReads}
@@ -204,28 +204,21 @@ final class PendingRequests {
     private void transfer(TransferRequest request, long nowNs) {
         if (request.target() == key.replicaId()) {
             services.runCallback(() -> request.answer(null));
-        } else if (!raft.membership().voters().containsKey(request.target())) {
-            services.fail(
-                    request,
-                    new FlotillaException.InvalidRequest(
-                            "replica " + request.target() + " is not a voter of group " + key.groupId()
-                                    + "; voters are " + raft.membership().voters()));
-        } else if (services.isDraining(replica.hostOf(request.target()))) {
-            services.fail(
-                    request,
-                    new FlotillaException.Busy("host " + replica.hostOf(request.target())
-                            + " is draining and takes no leaderships; choose another voter"));
-        } else if (request.isOptional()
-                && !raft.responsiveVoters(nowNs - replica.electionTimeoutNs()).contains(request.target())) {
-            services.fail(
-                    request, new FlotillaException.Busy(key + " replica " + request.target() + " is not responsive"));
-        } else if (transfer != null) {
-            services.fail(request, new FlotillaException.Busy("a leadership transfer of " + key + " is in progress"));
-        } else {
-            transfer = request;
-            replica.recordTime(nowNs);
-            raft.step(new LocalInput.Transfer(request.target()), nowNs);
+            return;
         }
+        PendingTransfer next = new PendingTransfer(replica, services, request, nowNs);
+        FlotillaException refusal = next.refusal(nowNs);
+        if (refusal != null) {
+            next.fail(refusal);
+        } else if (transfer != null) {
+            next.fail(new FlotillaException.Busy("a leadership transfer of " + key + " is in progress"));
+        } else if (next.advance(nowNs)) {
+            transfer = next;
+        }
+    }
+
+    boolean hasTransfer() {
+        return transfer != null;
     }
 
     void addMembershipCall(Request request) {
@@ -250,6 +243,10 @@ final class PendingRequests {
         }
         if (!changes.isEmpty()) {
             changes.advance(nowNs);
+            any = true;
+        }
+        if (transfer != null) {
+            transfer = transfer.advance(nowNs) ? transfer : null;
             any = true;
         }
         return any;
@@ -334,8 +331,8 @@ final class PendingRequests {
         for (int i = 0; i < update.readsDropped.size(); i++) {
             failReads(reads.drop(update.readsDropped.get(i)), new FlotillaException.NoLeader(key.groupId()));
         }
-        if (update.transfer != null) {
-            endTransfer(update.transfer);
+        if (update.transfer != null && transfer != null && transfer.end(update.transfer)) {
+            transfer = null;
         }
         if (!update.reads.isEmpty()) {
             serveReads();
@@ -366,23 +363,6 @@ final class PendingRequests {
         services.lookup(task);
         if (!task.isDone()) {
             lookups.add(task);
-        }
-    }
-
-    private void endTransfer(Update.TransferEnded ended) {
-        TransferRequest request = transfer;
-        transfer = null;
-        if (request == null) {
-            return;
-        }
-        if (ended.success()) {
-            services.runCallback(() -> request.answer(null));
-        } else {
-            services.fail(
-                    request,
-                    new FlotillaException.LeadershipLost(
-                            raft.hasSentTimeoutNow() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED,
-                            key + " transfer to " + ended.target() + " failed: " + ended.reason()));
         }
     }
 
@@ -454,14 +434,15 @@ final class PendingRequests {
                 services.fail(
                         request,
                         new FlotillaException.DeadlineExceeded(
-                                Outcome.NOT_APPLIED, key + " is not ready: " + raft.status(protocolNowNs)));
+                                Outcome.NOT_APPLIED,
+                                key + " is not ready: " + replica.describeProgress(protocolNowNs)));
             }
             return over;
         });
-        TransferRequest asked = transfer;
+        PendingTransfer asked = transfer;
         if (asked != null && asked.deadlineNs() - nowNs <= 0) {
             transfer = null;
-            services.fail(asked, timeoutError(Outcome.UNKNOWN));
+            asked.fail(timeoutError(Outcome.UNKNOWN));
         }
     }
 
@@ -508,10 +489,10 @@ final class PendingRequests {
         awaitingReady.forEach(request -> services.fail(request, cause));
         awaitingReady.clear();
         changes.fail(cause);
-        TransferRequest asked = transfer;
+        PendingTransfer asked = transfer;
         if (asked != null) {
             transfer = null;
-            services.fail(asked, cause);
+            asked.fail(cause);
         }
     }
 

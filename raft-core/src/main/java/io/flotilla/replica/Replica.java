@@ -44,6 +44,7 @@ public final class Replica extends Scheduled {
     private final Snapshots snapshots;
     private @Nullable SnapshotOffers offers;
     private final StatusPublisher status;
+    private final LagMonitor lag;
     private final SleepState sleep = new SleepState();
     private RoleKind lastRole = RoleKind.FOLLOWER;
     private @Nullable String failure;
@@ -78,6 +79,7 @@ public final class Replica extends Scheduled {
         this.clock = GroupClock.of(this, services);
         this.snapshots = new Snapshots(this, raft, feed, services);
         this.status = new StatusPublisher(this, raft, handle, services);
+        this.lag = new LagMonitor(this, services);
         publish();
     }
 
@@ -193,6 +195,11 @@ public final class Replica extends Scheduled {
     }
 
     public void onMessage(Message message, long nowNs) {
+        if (message instanceof Message.LagReport report) {
+            lag.onReport(report, nowNs);
+            return;
+        }
+        lag.beforeMessage(message);
         if (clock != null) {
             clock.onMessage(message);
         }
@@ -228,6 +235,18 @@ public final class Replica extends Scheduled {
     /** Starts or forwards a leadership transfer. Only one can be in progress. */
     public void transfer(TransferRequest request, long nowNs) {
         requests().add(request, nowNs);
+    }
+
+    /** The voters that may be given this leader's leadership now, the best first. Every transfer chooses among them. */
+    public List<Long> successors(long nowNs) {
+        return raft.serving().voters(nowNs).stream()
+                .filter(voter -> services.acceptsLeaders(hostOf(voter)))
+                .toList();
+    }
+
+    /** Whether a leadership transfer is in progress, or waits for its target. */
+    public boolean hasTransfer() {
+        return raft.isTransferring() || (requests != null && requests.hasTransfer());
     }
 
     /** Queues a request to read or change the membership. */
@@ -300,6 +319,9 @@ public final class Replica extends Scheduled {
         while (failure == null && requests().appendMore(nowNs)) {
             drainUpdates();
         }
+        if (failure == null) {
+            lag.process(nowNs);
+        }
         publish();
         rescheduleClock();
     }
@@ -354,6 +376,9 @@ public final class Replica extends Scheduled {
                                 0, key.groupId(), groupUid, 0, invite.from(), invite.to(), invite.store()));
             } else if (!host.isEmpty()
                     && !(message instanceof Message.Invite && !raft.membership().contains(message.to()))) {
+                if (message instanceof Message.ReplicateAck) {
+                    lag.beforeAcknowledgement(message.to());
+                }
                 services.send(host, installing ? markRestoring(message, host) : message);
             }
         }
@@ -420,7 +445,7 @@ public final class Replica extends Scheduled {
 
     private void publish() {
         status.publish();
-        if (raft.hasCommittedInTerm()) {
+        if (raft.hasCommittedInTerm() && lag.hasCaughtUp()) {
             requests().onReady();
         }
     }
@@ -493,13 +518,25 @@ public final class Replica extends Scheduled {
         services.onLeadership(this);
     }
 
+    /** Why the replica makes no progress; otherwise "ok". */
+    String describeProgress(long nowNs) {
+        String protocol = raft.status(nowNs);
+        String behind = lag.problem();
+        return behind == null ? protocol : protocol.equals("ok") ? behind : protocol + "; " + behind;
+    }
+
+    /** Measures the apply lag, about once a second. Returns whether the replica must be processed. */
+    public boolean checkLag() {
+        return lag.maintain();
+    }
+
     /** Refreshes the status text. */
     public void publishStatus(long nowNs) {
         if (failure == null) {
             String active = handle.isWitness() ? "witness" : raft.role().describe();
             String role = installing ? "installing" : active;
             String text = statusOverride == null && clock != null ? clock.problem() : statusOverride;
-            handle.publishRole(role, text != null ? text : raft.status(nowNs));
+            handle.publishRole(role, text != null ? text : describeProgress(nowNs));
             handle.publishMatched(raft.matched());
             handle.publishLogBytes(snapshots.bytesSinceSnapshot());
         }
@@ -551,6 +588,7 @@ public final class Replica extends Scheduled {
                 && !installing
                 && (clock == null || !clock.isBlocked())
                 && callers().isEmpty()
+                && lag.isIdle(iterationNs)
                 && feed.isIdle(raft.lastIndex())
                 && snapshots.isIdle(iterationNs)
                 && compactableIndex() < raft.firstIndex();

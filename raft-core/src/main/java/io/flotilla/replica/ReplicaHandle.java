@@ -52,6 +52,8 @@ public final class ReplicaHandle {
     /** Describes a state machine call that hangs; null if none does. */
     private volatile @Nullable String stuck;
 
+    private volatile ServingState serving = ServingState.CATCHING_UP;
+
     private volatile @Nullable SnapshotRecord snapshot;
 
     private volatile long fetchedBytes;
@@ -230,6 +232,14 @@ public final class ReplicaHandle {
     public String statusText() {
         String hangs = stuck;
         return hangs != null ? hangs : status.text();
+    }
+
+    public ServingState serving() {
+        return serving;
+    }
+
+    void publishServing(ServingState state) {
+        serving = state;
     }
 
     /** Whether a call into the replica's state machine hangs. */

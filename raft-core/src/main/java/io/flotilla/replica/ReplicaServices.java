@@ -142,6 +142,21 @@ public interface ReplicaServices {
     /** Whether that host has asked not to be given leaderships. */
     boolean isDraining(String hostId);
 
+    /** False if that host is draining, or has announced that its log store is full or stalled. */
+    boolean acceptsLeaders(String hostId);
+
+    /** Whether that host sends and answers lag reports. */
+    boolean exchangesLagWith(String hostId);
+
+    /** Called repeatedly while a replica's state machine has been behind for several seconds. */
+    void onLastingLag();
+
+    /** Routes a transfer like a caller's, so that the worker's limit on transfers applies. */
+    void submit(TransferRequest transfer);
+
+    /** When the iteration began, on the real clock. */
+    long nowNs();
+
     /** The id of this host. */
     String hostId();
 

@@ -26,8 +26,7 @@ public final class TransferRequest extends TimedRequest<@Nullable Void> {
     }
 
     /**
-     * Creates a transfer that the local leader refuses if the target is unresponsive, so that such a target blocks no
-     * writes.
+     * Creates a transfer that the local leader refuses at once if the target cannot serve.
      */
     public static TransferRequest optional(long groupId, long target, long timeoutNs) {
         TransferRequest request = new TransferRequest(groupId, target, timeoutNs, true);

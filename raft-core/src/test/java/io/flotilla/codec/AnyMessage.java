@@ -58,6 +58,7 @@ final class AnyMessage {
             case READ_INDEX_REQUEST -> new ReadIndexRequest(group, uid, from, to, term, random.nextLong());
             case READ_INDEX_RESPONSE -> new ReadIndexResponse(group, uid, from, to, term, random.nextLong(), index());
             case TIMEOUT_NOW -> new TimeoutNow(group, uid, from, to, term);
+            case LAG_REPORT -> new Message.LagReport(group, uid, from, to, term, index(), index(), index() % 2 == 0);
             case MATCHED_BY_ALL -> new MatchedByAll(group, uid, from, to, term, index());
             case INVITE -> new Message.Invite(group, uid, from, to, term, random.nextLong());
             case SNAPSHOT_OFFER ->

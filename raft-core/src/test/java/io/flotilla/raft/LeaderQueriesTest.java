@@ -30,22 +30,26 @@ class LeaderQueriesTest {
         leader.step(Solo.ack(2, 1, 1));
         leader.step(Solo.ack(3, 1, 2));
         leader.step(Solo.ack(5, 1, 3)); // a learner
-        assertThat(leader.raft().successor(10 * MS)).isEqualTo(3);
+        assertThat(leader.raft().serving().voters(10 * MS)).containsExactly(3L, 2L);
         leader.advanceTo(20 * MS);
         leader.step(Solo.ack(2, 1, 2));
-        assertThat(leader.raft().successor(0)).as("the first of equals").isEqualTo(2);
-        assertThat(leader.raft().successor(20 * MS)).as("heard exactly then").isEqualTo(2);
+        assertThat(leader.raft().serving().voters(20 * MS))
+                .as("the first of equals")
+                .startsWith(2L);
+        assertThat(leader.raft().serving().voters(20 * MS + Solo.TIMEOUT))
+                .as("heard exactly one timeout ago")
+                .containsExactly(2L);
         leader.step(Solo.ack(4, 1, 3));
-        assertThat(leader.raft().successor(0)).isEqualTo(4);
-        assertThat(leader.raft().successor(20 * MS + 1))
+        assertThat(leader.raft().serving().voters(20 * MS)).startsWith(4L);
+        assertThat(leader.raft().serving().voters(20 * MS + Solo.TIMEOUT + 1))
                 .as("nobody was heard since")
-                .isZero();
+                .isEmpty();
     }
 
     @Test
     void whoDoesNotLeadHasNoSuccessor() {
         ProtocolNode node = Solo.follower(3, 1);
-        assertThat(node.raft().successor(0)).isZero();
+        assertThat(node.raft().serving().voters(0)).isEmpty();
         assertThat(node.raft().isQuiet()).isFalse();
         assertThat(node.raft().uncommittedBlocks()).isZero();
     }

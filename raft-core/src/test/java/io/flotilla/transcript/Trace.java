@@ -180,7 +180,7 @@ final class Trace implements Checks {
                 ReadIndexResponse m = (ReadIndexResponse) message;
                 yield " request " + m.requestId() + " index " + m.index();
             }
-            case TIMEOUT_NOW, MATCHED_BY_ALL, REMOVED, INVITE -> "";
+            case TIMEOUT_NOW, MATCHED_BY_ALL, REMOVED, INVITE, LAG_REPORT -> "";
             case SNAPSHOT_OFFER -> " index " + ((Message.SnapshotOffer) message).index();
         };
     }

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -154,6 +155,14 @@ public final class PeerLinks {
     public boolean isSilent(String hostId, long timeoutNs, long nowNs) {
         Peer peer = peers.get(hostId);
         return peer == null || !peer.wasHeard || nowNs - peer.heardNs >= timeoutNs;
+    }
+
+    /** Measures the round trip to these hosts, and repeats every request for a receipt that may have been lost. */
+    public void probe(Set<String> hostIds) {
+        long nowNs = nowNs();
+        peers.forEach((hostId, peer) ->
+                flushIf((hostIds.contains(hostId) || peer.link.unconfirmedNs(nowNs) > timings.electionTimeoutNs() / 2)
+                        && peer.link.probe(nowNs)));
     }
 
     /** The round trip within which half of the responsive peers answer; 0 if none is measured. */

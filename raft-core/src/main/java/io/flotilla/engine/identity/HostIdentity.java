@@ -68,14 +68,18 @@ public record HostIdentity(String deployment, String hostId, long storeIncarnati
         while (incarnation == 0) {
             incarnation = random.nextLong();
         }
+        HostIdentity identity = new HostIdentity(deployment, hostId, incarnation);
         WriteBatch batch = new WriteBatch();
-        batch.records()
-                .add(new WriteBatch.RecordWrite(
-                        HOST_KEY,
-                        RecordCodec.encode(
-                                new StoredRecord.HostRecord(RECORDS_VERSION, deployment, hostId, incarnation))));
+        batch.records().add(identity.recordWrite());
         store.save(batch);
-        return new HostIdentity(deployment, hostId, incarnation);
+        return identity;
+    }
+
+    /** The write that stores this identity. */
+    public WriteBatch.RecordWrite recordWrite() {
+        return new WriteBatch.RecordWrite(
+                HOST_KEY,
+                RecordCodec.encode(new StoredRecord.HostRecord(RECORDS_VERSION, deployment, hostId, storeIncarnation)));
     }
 
     /**

@@ -5,6 +5,7 @@ import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.routing.PeerRequestServer;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Control;
+import io.flotilla.engine.worker.LeaderCounts;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.model.LocalInput;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.ToIntFunction;
 
 /** Moves the leaderships of one step worker to other hosts, and keeps them away until the drain ends. */
 public final class Drainer {
@@ -56,8 +58,7 @@ public final class Drainer {
     /** The latest transfer of each group. If it fails, its target hosts are avoided. */
     private final Map<Long, Attempt> attempts = new TreeMap<>();
 
-    /** The leader count of each host: its count when the drain began, plus the leaderships given to it since. */
-    private final Map<String, Integer> load = new TreeMap<>();
+    private LeaderCounts counts = new LeaderCounts(Map.of());
 
     /** Leaders whose transfer has not started yet. They may be asleep, or fall asleep meanwhile. */
     private final ArrayDeque<Replica> queued = new ArrayDeque<>();
@@ -80,10 +81,10 @@ public final class Drainer {
         }
         draining = true;
         attempts.replaceAll((group, last) -> last.withoutPause()); // a pause could outlast the caller's timeout
-        load.clear();
+        counts = drain.counts();
         queued.clear();
         for (Replica replica : groups.all()) {
-            load.merge(replica.handle().leader().hostId(), 1, Integer::sum);
+
             if (leads(replica)) {
                 queued.add(replica);
             }
@@ -204,11 +205,19 @@ public final class Drainer {
             ConnectionInfo connection = connections.get(host);
             if (connection != null
                     && connection.connected()
-                    && !peers.incarnations().loads().isDraining(host, timers.nowNs())) {
+                    && peers.incarnations().loads().acceptsLeaders(host, timers.nowNs())) {
                 return true;
             }
         }
         return false;
+    }
+
+    private static long voterOn(Replica leader, String host) {
+        return leader.raft().membership().voters().entrySet().stream()
+                .filter(voter -> voter.getValue().equals(host))
+                .findFirst()
+                .orElseThrow()
+                .getKey();
     }
 
     private static boolean leads(Replica replica) {
@@ -220,37 +229,40 @@ public final class Drainer {
         Attempt last = attempts.get(leader.key().groupId());
         long term = leader.raft().term();
         List<String> tried = last == null ? List.of() : last.triedHosts(term);
-        long best = 0;
-        String bestHost = "";
-        long bestCost = Long.MAX_VALUE;
-        for (long voter : leader.raft().responsiveVoters(timers.protocolNowNs() - electionNs)) {
-            String host = leader.raft().membership().voters().getOrDefault(voter, "");
-            long cost =
-                    tried.contains(host) ? (long) Integer.MAX_VALUE + tried.indexOf(host) : load.getOrDefault(host, 0);
-            if (cost < bestCost && !peers.incarnations().loads().isDraining(host, timers.nowNs())) {
-                best = voter;
-                bestHost = host;
-                bestCost = cost;
-            }
-        }
-        if (best == 0) {
-            return !leader.raft().hasCommittedInTerm(); // a new leader has yet to hear from its voters
+        List<String> targets = targets(leader, tried);
+        if (targets.isEmpty()) {
+            // A new leader has yet to hear from its voters, and a voter that is behind may catch up.
+            return !leader.raft().hasCommittedInTerm()
+                    || (leader.raft().serving().voters(timers.protocolNowNs()).isEmpty()
+                            && leader.raft().serving().hasResponsiveVoter(timers.protocolNowNs()));
         }
         long pauseNs = 0;
-        if (last != null && tried.contains(bestHost)) {
+        if (last != null && tried.containsAll(targets)) {
             if (timers.nowNs() - last.startedNs < last.pauseNs) {
                 return true; // counts as in flight, so that the drain waits for the next attempt
             }
             pauseNs = Math.min(MAX_PAUSE_NS, Math.max(4 * electionNs, 2 * last.pauseNs));
         }
-        load.merge(bestHost, 1, Integer::sum);
+        String bestHost = counts.assign(targets);
         List<String> hosts = new ArrayList<>(tried);
         hosts.remove(bestHost);
         hosts.add(bestHost);
         attempts.put(leader.key().groupId(), new Attempt(hosts, term, timers.nowNs(), pauseNs));
         groups.runGuarded(leader, Replica::recordTime);
-        groups.input(leader, new LocalInput.Transfer(best));
+        groups.input(leader, new LocalInput.Transfer(voterOn(leader, bestHost)));
         return true;
+    }
+
+    /** The hosts of the best successors: those that were not tried, or else the one that was tried longest ago. Slow hosts come last. */
+    private List<String> targets(Replica leader, List<String> tried) {
+        List<String> hosts = leader.successors(timers.protocolNowNs()).stream()
+                .map(leader::hostOf)
+                .toList();
+        ToIntFunction<String> cost = host -> tried.contains(host)
+                ? 2 + tried.indexOf(host)
+                : peers.incarnations().loads().isSlow(host, timers.nowNs()) ? 1 : 0;
+        int lowest = hosts.stream().mapToInt(cost).min().orElse(0);
+        return hosts.stream().filter(host -> cost.applyAsInt(host) <= lowest).toList();
     }
 
     /** Called when the worker has stopped, so nothing is led here any more. */

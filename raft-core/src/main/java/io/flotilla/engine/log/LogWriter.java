@@ -14,6 +14,7 @@ import io.flotilla.spi.StoreFullException;
 import io.flotilla.spi.WriteBatch;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.agrona.concurrent.ManyToOneConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +68,7 @@ public final class LogWriter implements EngineAgent {
     private volatile boolean full;
     private volatile boolean saving;
     private volatile long savingSinceNs;
+    private final AtomicLong shortestCommitNs = new AtomicLong(Long.MAX_VALUE);
     private AgentRunner.@Nullable Running running;
 
     /** @param allWorkers sends an event to every step worker */
@@ -103,6 +105,11 @@ public final class LogWriter implements EngineAgent {
         return saving ? Math.max(0, clock.nanoTime() - since) : 0;
     }
 
+    /** The duration of the fastest commit since the last call; {@code Long.MAX_VALUE} if none has ended. Thread safe. */
+    public long takeShortestCommitNs() {
+        return shortestCommitNs.getAndSet(Long.MAX_VALUE);
+    }
+
     /** Why the store has failed; null while it works. */
     public @Nullable String fenceReason() {
         return fenced;
@@ -135,6 +142,7 @@ public final class LogWriter implements EngineAgent {
             saving = false;
         }
         companion.onSaved();
+        shortestCommitNs.accumulateAndGet(clock.nanoTime() - savingSinceNs, Math::min);
         metrics.recordSince(HostMetrics.Sample.FSYNC_NS, savingSinceNs);
         metrics.record(HostMetrics.Sample.FSYNC_WRITES, merged.writes().size());
         if (full) {

@@ -32,7 +32,7 @@ final class TransferPacer {
     boolean tryStart(Replica replica, TransferRequest request, boolean othersWait) {
         if (replica.raft().role() != RoleKind.LEADER
                 || request.target() == replica.key().replicaId()
-                || replica.raft().isTransferring()) {
+                || replica.hasTransfer()) {
             return true;
         }
         if (!hasCapacity() && !othersWait) {
@@ -42,6 +42,6 @@ final class TransferPacer {
     }
 
     void removeFinished() {
-        running.removeIf(replica -> !replica.isActive() || !replica.raft().isTransferring());
+        running.removeIf(replica -> !replica.isActive() || !replica.hasTransfer());
     }
 }

@@ -50,7 +50,7 @@ public sealed interface Control {
      * Starts to move leaderships to other hosts. {@code done} gets the groups still led here, because no other voter
      * could take over or the timeout expired.
      */
-    record Drain(long timeoutNs, CompletableFuture<List<Long>> done) implements Control {}
+    record Drain(long timeoutNs, LeaderCounts counts, CompletableFuture<List<Long>> done) implements Control {}
 
     /** Stores the group clocks before the host closes. {@code durable} is completed on the step worker. */
     record SaveClocks(CompletableFuture<@Nullable Void> durable) implements Control {}

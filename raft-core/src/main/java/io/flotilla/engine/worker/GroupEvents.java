@@ -6,6 +6,7 @@ import io.flotilla.model.Membership;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -79,5 +80,10 @@ public interface GroupEvents {
     /** Starts a call to a service of this host. Called on an apply thread. */
     default CompletableFuture<byte[]> onHostCall(String service, byte[] request) {
         return CompletableFuture.failedFuture(new FlotillaException.Unsupported("this host has no services"));
+    }
+
+    /** By host id, how many of this host's groups each host leads. Called on any thread. */
+    default Map<String, Integer> leaderCounts() {
+        return Map.of();
     }
 }

@@ -205,7 +205,7 @@ public final class Leaders {
             // A restarted voter also counts as a successor, even though its messages are dropped until the stalled
             // store records the restart.
             if (stallNs > STEP_DOWN_NS + 2 * leader.electionTimeoutNs()
-                    && (successor(leader, now) != 0
+                    && (leader.raft().serving().hasResponsiveVoter(now)
                             || leader.raft().membership().voters().values().stream()
                                     .anyMatch(awaitsStore))) {
                 groups.input(leader, STEP_DOWN);
@@ -213,24 +213,19 @@ public final class Leaders {
         }
     }
 
-    /** Starts transfers for the leaders that have a responsive successor. Returns whether there is any such leader. */
+    /** Starts transfers for the leaders that have a successor. Returns whether there is any such leader. */
     private boolean transferLeaderships(long now) {
         boolean inProgress = false;
         int remaining = HANDOVER_FACTOR * pacedRounds;
         for (Replica leader : all()) {
-            long successor = successor(leader, now);
-            if (successor != 0) {
+            List<Long> successors = leader.successors(now);
+            if (!successors.isEmpty()) {
                 inProgress = true;
                 if (!leader.raft().isTransferring() && remaining-- > 0) {
-                    groups.input(leader, new LocalInput.Transfer(successor));
+                    groups.input(leader, new LocalInput.Transfer(successors.get(0)));
                 }
             }
         }
         return inProgress;
-    }
-
-    /** The voter that should take over; 0 if none has answered recently. */
-    private static long successor(Replica leader, long now) {
-        return leader.raft().successor(now - leader.electionTimeoutNs());
     }
 }

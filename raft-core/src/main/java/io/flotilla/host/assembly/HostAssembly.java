@@ -15,6 +15,7 @@ import io.flotilla.engine.runtime.SystemClock;
 import io.flotilla.engine.runtime.Uninterruptible;
 import io.flotilla.host.BootstrapGuard;
 import io.flotilla.host.BootstrapService;
+import io.flotilla.host.ConditionReporter;
 import io.flotilla.host.ConsistencyChecks;
 import io.flotilla.host.GroupCallServer;
 import io.flotilla.host.GroupCalls;
@@ -84,6 +85,7 @@ public final class HostAssembly {
     private final DirectoryGuard.Guarded directory;
     private final LogDb store;
     private final HostSubscriptions subscriptions;
+    private final ConditionReporter condition;
     private final List<AgentRunner.Running> agents = new ArrayList<>();
     private final CountDownLatch closed = new CountDownLatch(1);
     /** The thread that runs the shutdown; null until {@link #close} is called. */
@@ -96,7 +98,7 @@ public final class HostAssembly {
         Clock clock = Objects.requireNonNullElseGet(config.clock(), SystemClock::new);
         RandomSource random = Objects.requireNonNullElseGet(config.random(), SplitMixRandom::seededBySystem);
         ReplicaResolver resolver = config.placement() ? MetadataMachine.resolver(config.resolver()) : config.resolver();
-        HostEvents events = new HostEvents(config.resolver() != null);
+        HostEvents events = new HostEvents(config.resolver() != null, replicas);
         this.store = config.logDb().open(config.directory().resolve("log"));
         Transport created = null;
         Engine running = null;
@@ -131,8 +133,9 @@ public final class HostAssembly {
                     this::groupRegistry);
             this.subscriptions = new HostSubscriptions(engine, replicas, requests, calls, hostCalls, store);
             this.reads = new HostReads(requests, calls, store, subscriptions);
-            this.status = new HostStatus(
-                    config.hostId(), engine, transport, lifecycle, joins, replicas, this::placementProblems);
+            this.condition = new ConditionReporter(engine, replicas);
+            this.status =
+                    new HostStatus(config.hostId(), engine, transport, lifecycle, joins, replicas, this::agentProblems);
             events.connect(
                     engine, catalog, lifecycle, joins, new GroupCallServer(requests, config.placement()), hostCalls);
             this.placement =
@@ -178,6 +181,7 @@ public final class HostAssembly {
             HostLog log = new HostLog(config.hostId(), clock.nanoTime());
             agents.add(engine.startAgent(new HostMonitor(engine, transport, replicas, clock, log, config.listener())));
         }
+        agents.add(engine.startAgent(condition));
         LeaderBalancing balancing = config.leaderBalancing();
         if (balancing != null) {
             agents.add(engine.startAgent(new LeaderBalancer(
@@ -208,8 +212,10 @@ public final class HostAssembly {
         return placement == null ? null : placement.registry();
     }
 
-    private List<String> placementProblems() {
-        return placement == null ? List.of() : placement.problems();
+    private List<String> agentProblems() {
+        List<String> lines = new ArrayList<>(condition.problems());
+        lines.addAll(placement == null ? List.of() : placement.problems());
+        return lines;
     }
 
     public HostInfo info() {

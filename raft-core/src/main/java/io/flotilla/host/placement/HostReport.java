@@ -11,6 +11,7 @@ import io.flotilla.model.MemberRole;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaStatus;
+import io.flotilla.replica.ServingState;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -114,6 +115,12 @@ final class HostReport {
             String snapshotFailure = handle.snapshotFailure();
             if (status.hasFailed() || handle.isStuck() || (learner && !status.isReady())) {
                 problems.put(handle.config().groupId(), handle.statusText());
+            } else if (handle.serving() != ServingState.SERVING
+                    && status.role().equals("follower")
+                    && status.isReady()
+                    && !status.membership().isChanging()) {
+                // During a move, a problem would count as an obstacle, although the replica makes progress.
+                problems.put(handle.config().groupId(), "the state machine is behind");
             } else if (snapshotFailure != null && learner) {
                 problems.put(handle.config().groupId(), snapshotFailure);
             } else if (snapshotFailure != null

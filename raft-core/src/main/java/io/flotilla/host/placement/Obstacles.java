@@ -67,7 +67,8 @@ final class Obstacles {
                         state.acceptsLeaders() && !leaders.isPaused(id, nowNs),
                         Duration.ZERO,
                         state.acceptsReplicas() && !replicas.isPaused(id, nowNs),
-                        state.stoppedGroups())
+                        state.stoppedGroups(),
+                        state.slow())
                 : ClusterView.Host.down(Duration.ofNanos(nowNs - downSinceNs.computeIfAbsent(id, key -> nowNs))));
         return new ClusterView(hosts, groups);
     }

@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executor;
 import java.util.function.BinaryOperator;
+import java.util.function.Predicate;
 
 /** One poll of all hosts, merged into a {@link ClusterView}. Its stages run one after another. */
 final class Survey {
@@ -43,6 +44,7 @@ final class Survey {
 
     private final HostCalls calls;
     private final Executor executor;
+    private final Predicate<String> isSlow;
     private final long version;
     private final Duration timeout;
     private final SortedMap<String, CompletableFuture<HostReport>> asked = new TreeMap<>();
@@ -58,7 +60,8 @@ final class Survey {
             Comparator.comparingLong(ReplicaKey::groupId).thenComparingLong(ReplicaKey::replicaId));
 
     /** Decoding and merging run on {@code executor}, because they take long with many groups. */
-    Survey(HostCalls calls, Executor executor, long version, Duration timeout) {
+    Survey(HostCalls calls, Executor executor, Predicate<String> isSlow, long version, Duration timeout) {
+        this.isSlow = isSlow;
         this.calls = calls;
         this.executor = executor;
         this.version = version;
@@ -159,7 +162,8 @@ final class Survey {
                         report.acceptsLeaders,
                         Duration.ZERO,
                         report.storeProblem.isEmpty(),
-                        report.stoppedGroups)));
+                        report.stoppedGroups,
+                        isSlow.test(host))));
         return new ClusterView(
                 hosts,
                 groups.entrySet().stream()

@@ -1,0 +1,105 @@
+package io.flotilla.raft;
+
+import io.flotilla.model.Message;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which members can serve, that is, would complete writes soon after they became the leader. Such a member
+ * responds, has stored what was committed a short while ago, and its state machine keeps up.
+ *
+ * <p>Safety argument. The result only chooses or delays a leadership transfer or a step of a membership change. It decides
+ * no vote and no commit, so a wrong or outdated lag can cost time, but nothing else.
+ */
+public final class Serving {
+    private final Raft raft;
+
+    Serving(Raft raft) {
+        this.raft = raft;
+    }
+
+    /** The apply lag that is always acceptable. The other half of the election timeout is left for a transfer. */
+    public static long lagLimitNs(long electionTimeoutNs) {
+        return electionTimeoutNs / 2;
+    }
+
+    /** Whether a state machine keeps up. It is compared with the leader's, because all replicas of a busy group lag. */
+    public boolean keepsUp(long lagNs, long leaderLagNs) {
+        return lagNs != Message.LagReport.UNKNOWN && (lagNs - lagLimitNs()) / 2 <= leaderLagNs;
+    }
+
+    /** Sets this replica's own apply lag. */
+    public void setLag(long lagNs) {
+        raft.applyLagNs = lagNs;
+    }
+
+    /** Records the apply lag that a member has reported to this leader. A member that reports none is judged by its log. */
+    public void setLag(long member, long lagNs) {
+        if (raft.role() instanceof Leader leader) {
+            leader.onApplyLag(member, lagNs);
+        }
+    }
+
+    /** The other voters that can serve: those with the least lag first, then those with the longest log. Empty unless this replica leads. */
+    public List<Long> voters(long nowNs) {
+        return responsiveVoters(nowNs)
+                .filter(voter -> hasRecentLog(voter, nowNs) && keepsUp(voter))
+                .sorted(Comparator.comparingLong(Progress::applyLagNs).thenComparingLong(voter -> -voter.match()))
+                .map(Progress::id)
+                .toList();
+    }
+
+    /** Whether another voter responds to this leader and has a state machine, even if it cannot serve yet. */
+    public boolean hasResponsiveVoter(long nowNs) {
+        return responsiveVoters(nowNs).anyMatch(voter -> !voter.isRestoring());
+    }
+
+    /** Whether a member's last report to this leader showed a lag. */
+    public boolean hasReportedLag(long member) {
+        Progress progress = progress(member);
+        return progress != null && progress.applyLagNs() > 0;
+    }
+
+    /** Whether a member responds to this leader, and its last report showed a lag. */
+    public boolean isLagging(long member, long nowNs) {
+        Progress progress = progress(member);
+        return progress != null && progress.applyLagNs() > 0 && responds(progress, nowNs);
+    }
+
+    /** Whether a member's state machine keeps up with this leader's. */
+    boolean keepsUp(long member) {
+        Progress progress = progress(member);
+        return progress == null || keepsUp(progress);
+    }
+
+    private boolean keepsUp(Progress member) {
+        return !member.isRestoring() && keepsUp(member.applyLagNs(), raft.applyLagNs);
+    }
+
+    private boolean hasRecentLog(Progress member, long nowNs) {
+        return (member.state() == Progress.State.REPLICATE || member.state() == Progress.State.READING)
+                && raft.role() instanceof Leader leader
+                && member.match() >= leader.earlierCommitIndex(nowNs);
+    }
+
+    private Stream<Progress> responsiveVoters(long nowNs) {
+        return raft.membership().voters().keySet().stream()
+                .flatMap(id -> Stream.ofNullable(progress(id)))
+                .filter(voter -> responds(voter, nowNs));
+    }
+
+    private boolean responds(Progress member, long nowNs) {
+        return member.wasHeardSince(
+                nowNs - raft.config().electionTimeoutNs(), raft.log().lastIndex());
+    }
+
+    private @Nullable Progress progress(long member) {
+        return raft.role() instanceof Leader leader ? leader.replication().progress(member) : null;
+    }
+
+    private long lagLimitNs() {
+        return lagLimitNs(raft.config().electionTimeoutNs());
+    }
+}

@@ -1,0 +1,242 @@
+package io.flotilla.replica;
+
+import io.flotilla.model.Message;
+import io.flotilla.model.Message.LagReport;
+import io.flotilla.raft.RaftNode;
+import io.flotilla.raft.RoleKind;
+import io.flotilla.raft.Serving;
+import io.flotilla.request.TransferRequest;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Exchanges a replica's {@link ApplyLag} with its group, and publishes its {@link ServingState}. It also hands over the
+ * leadership of a replica that is far behind another voter. Owned by the step worker.
+ *
+ * <p>A group that keeps up sends nothing. A member that lags reports so before each acknowledgement, and once when it has
+ * recovered. While either side knows of a lag, it stays awake and asks for the other's report, which repairs lost ones.
+ */
+final class LagMonitor {
+    /** A leader hands over once its entries have waited for two election timeouts, but not for a shorter time than this. */
+    private static final long MIN_HAND_OVER_NS = 2_000_000_000L;
+
+    /** The election timeouts between two attempts, because a transfer that fails blocks writes for one. */
+    private static final int HAND_OVER_PAUSE_TIMEOUTS = 5;
+
+    /** A lag of this duration is {@link ServingState#BEHIND}. */
+    private static final long LASTING_NS = 10_000_000_000L;
+
+    private final Replica replica;
+    private final RaftNode raft;
+    private final ReplicaServices services;
+    private final ApplyLag lag;
+    private final boolean witness;
+    private ServingState state = ServingState.CATCHING_UP;
+    private long lagNs;
+    private long laggingSinceNs;
+    private long leaderLagNs;
+    private long askAtNs;
+    private long handOverAtNs;
+
+    /** A copy of {@link ReplicaHandle#isStuck}, refreshed in maintenance and while the replica lags. */
+    private boolean stuck;
+
+    /** On a leader: whether a member's last report may have shown a lag. On a member: whether its own may have. */
+    private boolean reportedLag = true;
+
+    LagMonitor(Replica replica, ReplicaServices services) {
+        this.replica = replica;
+        this.raft = replica.raft();
+        this.services = services;
+        this.lag = new ApplyLag(Serving.lagLimitNs(replica.electionTimeoutNs()));
+        this.witness = replica.handle().isWitness();
+        this.askAtNs = services.nowNs();
+        this.handOverAtNs = askAtNs;
+    }
+
+    /** Called before the protocol gets a message. */
+    void beforeMessage(Message message) {
+        if (message instanceof Message.Replicate append) {
+            onLeaderCommit(append.term(), append.commit());
+        } else if (!lag.knowsCommit()
+                && message instanceof Message.Heartbeat heartbeat
+                && !services.exchangesLagWith(replica.hostOf(heartbeat.from()))) {
+            // This index is capped at the match index, but an older leader of an idle group sends no other.
+            onLeaderCommit(heartbeat.term(), heartbeat.commit());
+        }
+    }
+
+    private void onLeaderCommit(long term, long commitIndex) {
+        if (term >= raft.term()) {
+            lag.onLeaderCommit(Math.max(commitIndex, raft.commitIndex()), raft.lastIndex(), services.nowNs());
+        }
+    }
+
+    void onReport(LagReport report, long protocolNowNs) {
+        if (report.term() != raft.term() || !(leads() || report.from() == raft.leaderId())) {
+            return;
+        }
+        if (leads()) {
+            raft.serving().setLag(report.from(), report.lagNs());
+            reportedLag |= report.lagNs() > 0;
+        } else {
+            leaderLagNs = report.lagNs();
+            onLeaderCommit(report.term(), report.index());
+        }
+        measure();
+        if (report.wantsReply()) {
+            send(report.from(), false);
+        }
+        if (leads() && report.lagNs() == 0 && report.index() >= lag.roundIndex()) {
+            handOverIfDue(report.from(), protocolNowNs);
+        }
+    }
+
+    /** The member has applied the entries that this leader waits for, so they are not slow on every replica. */
+    private void handOverIfDue(long member, long protocolNowNs) {
+        long nowNs = services.nowNs();
+        long electionNs = replica.electionTimeoutNs();
+        if ((stuck || lag.roundAgeNs(nowNs) >= Math.max(MIN_HAND_OVER_NS, 2 * electionNs))
+                && nowNs - handOverAtNs >= 0
+                && replica.successors(protocolNowNs).contains(member)) {
+            handOverAtNs = nowNs + HAND_OVER_PAUSE_TIMEOUTS * electionNs;
+            services.submit(TransferRequest.optional(replica.key().groupId(), member, handOverAtNs - nowNs));
+        }
+    }
+
+    /** Makes sure that the leader learns of a lag no later than of the acknowledged entries. */
+    void beforeAcknowledgement(long leader) {
+        measure();
+        if (lagNs > 0) {
+            send(leader, false);
+        }
+    }
+
+    /** Called at the end of each iteration in which the replica had work. */
+    void process(long protocolNowNs) {
+        measure();
+        if (lagNs == 0 && !reportedLag && state == ServingState.SERVING) {
+            return;
+        }
+        publishState();
+        if (leads()) {
+            askMembers(protocolNowNs);
+        } else if (raft.leaderId() != 0 && (lagNs == 0 ? reportedLag : tryAsk())) {
+            send(raft.leaderId(), lagNs > 0);
+        }
+    }
+
+    /** Notices a state machine that causes no more events. Returns whether the replica must be processed. */
+    boolean maintain() {
+        stuck = replica.handle().isStuck();
+        measure();
+        return raft.leaderId() != 0 && (lagNs > 0 || reportedLag || state != ServingState.SERVING);
+    }
+
+    private void measure() {
+        if (witness) {
+            return;
+        }
+        if (!lag.knowsCommit() && leads()) {
+            onLeaderCommit(raft.term(), raft.commitIndex());
+        }
+        long measuredNs = lag.update(replica.appliedIndex(), raft.applyTo(), services.nowNs());
+        stuck = stuck && replica.handle().isStuck();
+        long nextNs = stuck || replica.isInstalling() ? LagReport.UNKNOWN : measuredNs;
+        if (nextNs != lagNs) {
+            if (lagNs == 0) {
+                laggingSinceNs = services.nowNs();
+                leaderLagNs = 0;
+            }
+            lagNs = nextNs;
+            raft.serving().setLag(lagNs);
+        }
+    }
+
+    private void publishState() {
+        long lastedNs = lagNs == 0 ? 0 : services.nowNs() - laggingSinceNs;
+        if (lastedNs >= LASTING_NS / 2) {
+            services.onLastingLag();
+        }
+        ServingState before = state;
+        boolean keepsUp = raft.serving().keepsUp(lagNs, leads() ? lagNs : leaderLagNs);
+        if (state != ServingState.CATCHING_UP) {
+            state = keepsUp ? ServingState.SERVING : lastedNs < LASTING_NS ? ServingState.LAGGING : ServingState.BEHIND;
+        } else if (keepsUp && (witness || raft.hasCommittedInTerm())) {
+            state = ServingState.SERVING;
+        }
+        if (state != before) {
+            replica.handle().publishServing(state);
+        }
+    }
+
+    private void askMembers(long protocolNowNs) {
+        if (!tryAsk()) {
+            return;
+        }
+        reportedLag = false;
+        for (long member : raft.membership().members().keySet()) {
+            reportedLag |= raft.serving().hasReportedLag(member);
+            if (member != replica.key().replicaId()
+                    && (lagNs > 0 || raft.serving().isLagging(member, protocolNowNs))) {
+                send(member, true);
+            }
+        }
+    }
+
+    private boolean tryAsk() {
+        boolean due = services.nowNs() - askAtNs >= 0 && raft.isTermDurable();
+        askAtNs = due ? services.nowNs() + Serving.lagLimitNs(replica.electionTimeoutNs()) : askAtNs;
+        return due;
+    }
+
+    private void send(long to, boolean wantsReply) {
+        if (!raft.isTermDurable()) {
+            return;
+        }
+        reportedLag = leads() ? reportedLag : lagNs > 0;
+        String host = replica.hostOf(to);
+        if (!host.isEmpty() && services.exchangesLagWith(host)) {
+            services.send(
+                    host,
+                    new LagReport(
+                            replica.key().groupId(),
+                            replica.groupUid(),
+                            replica.key().replicaId(),
+                            to,
+                            raft.term(),
+                            leads() ? raft.commitIndex() : replica.appliedIndex(),
+                            lagNs,
+                            wantsReply));
+        }
+    }
+
+    boolean hasCaughtUp() {
+        return state != ServingState.CATCHING_UP;
+    }
+
+    /** Whether no reports are due, so that the replica may sleep. */
+    boolean isIdle(long protocolNowNs) {
+        return raft.leaderId() == 0
+                || (lagNs == 0
+                        && (!reportedLag
+                                || raft.membership().members().keySet().stream()
+                                        .noneMatch(member -> raft.serving().isLagging(member, protocolNowNs))));
+    }
+
+    /** Describes a lag for the replica's status; null if there is none, or it has only just begun. */
+    @Nullable
+    String problem() {
+        if (lagNs == 0
+                || raft.leaderId() == 0
+                || (lagNs == LagReport.UNKNOWN
+                        && lag.roundAgeNs(services.nowNs()) <= Serving.lagLimitNs(replica.electionTimeoutNs()))) {
+            return null;
+        }
+        return "the state machine is behind: it has applied entry " + replica.appliedIndex() + " of "
+                + Math.max(lag.roundIndex(), raft.commitIndex());
+    }
+
+    private boolean leads() {
+        return raft.role() == RoleKind.LEADER;
+    }
+}
