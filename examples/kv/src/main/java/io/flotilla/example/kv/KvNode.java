@@ -17,6 +17,7 @@ import io.flotilla.example.kv.node.DnsCache;
 import io.flotilla.example.kv.node.GroupMachines;
 import io.flotilla.example.kv.node.HostWiring;
 import io.flotilla.example.kv.node.Joining;
+import io.flotilla.example.kv.node.LeaderZone;
 import io.flotilla.example.kv.node.NodeParts;
 import io.flotilla.example.kv.node.NodeTransport;
 import io.flotilla.example.kv.node.SeedDiscovery;
@@ -79,8 +80,10 @@ public final class KvNode implements AutoCloseable {
             KvMetrics metrics = closeOnShutdown(new KvMetrics(config.hostId()));
             GroupMachines machines = closeOnShutdown(new GroupMachines(config));
             NodeTransport transport = new NodeTransport(HostWiring.transport(config));
-            NodeHost host =
-                    closeOnShutdown(NodeHost.open(HostWiring.host(config, logStore, transport, machines, metrics)));
+            LeaderZone leaderZone = new LeaderZone(config.cluster().leaderZone());
+            NodeHost host = closeOnShutdown(
+                    NodeHost.open(HostWiring.host(config, logStore, transport, machines, metrics, leaderZone)));
+            leaderZone.setPlacement(host.placement());
             KvStore store = machines.store();
             NodeRecord.write(config, joins ? config.join() : null);
             NodeParts parts = closeOnShutdown(new NodeParts(config, host, store, metrics, access, joins));

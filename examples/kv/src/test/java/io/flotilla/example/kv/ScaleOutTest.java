@@ -106,6 +106,13 @@ class ScaleOutTest extends NodesTestBase {
     }
 
     @Test
+    void leadersMoveToThePreferredZone() {
+        nodes.start(nodes.members(1, 2, 3) + " --groups=4 --zone=z# --leader.zone=z2", 1, 2, 3);
+        TestNodes.await(() -> assertThat(nodes.send(1, "GET", "/raft/groups").split("\"leader\":\"n2\"", -1))
+                .hasSize(4 + 1));
+    }
+
+    @Test
     void existingClusterAdoptsAReplicationFactorWithZonesAndPins() {
         nodes.start(nodes.members(1, 2, 3, 4) + " --groups=4 --zone=z# --request.timeout=3s", 1, 2, 3, 4);
         nodes.fill(1, 40);

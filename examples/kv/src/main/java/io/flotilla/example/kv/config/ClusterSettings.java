@@ -19,14 +19,21 @@ import java.util.Set;
  * @param expect the number of seeds that bootstrap a cluster together; 0 if they never do
  * @param replicas the replication factor; 0 for every node
  * @param zone this node's failure domain; empty for none
+ * @param leaderZone the zone whose nodes should lead; empty for any
  * @param replaceAfter zero for never
  * @param electionTimeoutMs the election timeout of this node's replicas
  */
 public record ClusterSettings(
-        List<HostPort> seeds, int expect, int replicas, String zone, Duration replaceAfter, int electionTimeoutMs) {
+        List<HostPort> seeds,
+        int expect,
+        int replicas,
+        String zone,
+        String leaderZone,
+        Duration replaceAfter,
+        int electionTimeoutMs) {
     /** Whether these settings need a stored configuration. */
     public boolean needsConfig() {
-        return replicas > 0 || !replaceAfter.isZero();
+        return replicas > 0 || !replaceAfter.isZero() || !leaderZone.isEmpty();
     }
 
     static ClusterSettings read(Settings settings, List<String> problems) {
@@ -45,9 +52,11 @@ public record ClusterSettings(
                     + ", so join must list that many different HTTP addresses, not " + seeds);
         }
         String zone = requireNonNullElse(settings.get("zone"), "");
+        String leaderZone = requireNonNullElse(settings.get("leader.zone"), "");
         Duration replaceAfter = settings.duration("replace.after", Duration.ZERO);
         try {
             var unusedHost = new PlacementConfig.Host("", zone, false);
+            var unusedLeader = new PlacementConfig.Host("", leaderZone, false);
             var unused = PlacementConfig.Balancing.DEFAULT.withReplaceAfter(replaceAfter);
         } catch (FlotillaException e) {
             problems.add(String.valueOf(e.getMessage()));
@@ -57,6 +66,7 @@ public record ClusterSettings(
                 expect,
                 settings.number("replicas", 0, Limits.MAX_MEMBERS / 2, 0),
                 zone,
+                leaderZone,
                 replaceAfter,
                 readElectionTimeoutMs(settings, problems));
     }

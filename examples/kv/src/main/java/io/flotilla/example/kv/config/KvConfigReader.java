@@ -46,6 +46,7 @@ public final class KvConfigReader {
               replace.after  rebuild the replicas of a node that is down for this long, such as 10m, in the first
                              configuration (default: off)
               zone           this node's failure domain; a group's replicas are spread over zones
+              leader.zone    the zone whose nodes lead while they can; the same on every node (default: any)
               http.port      HTTP port, 0 for any free port (default: Raft listen port + 1)
               http.max.body.bytes   maximum size of a request body (default: 3149824)
               http.tls       true serves HTTPS with the tls.* files (default: false)
@@ -85,6 +86,7 @@ public final class KvConfigReader {
             "replicas",
             "replace.after",
             "zone",
+            "leader.zone",
             "http.tls",
             "http.allowed.hosts",
             "auth.file",

@@ -130,6 +130,9 @@ public final class NodeRecord {
         if (!cluster.zone().isEmpty()) {
             settings.setProperty("zone", cluster.zone());
         }
+        if (!cluster.leaderZone().isEmpty()) {
+            settings.setProperty("leader.zone", cluster.leaderZone());
+        }
         if (clients.historyBytes() != 0) {
             settings.setProperty("watch.history.bytes", Integer.toString(clients.historyBytes()));
         }

@@ -49,12 +49,13 @@ public final class HostWiring {
             LogDbFactory logStore,
             TransportFactory transport,
             GroupMachines machines,
-            KvMetrics metrics) {
+            KvMetrics metrics,
+            LeaderZone leaderZone) {
         return builder(config, logStore, transport)
                 .resolver(machines)
                 .joining(!config.isInitialMember())
                 .placement(true)
-                .leaderBalancing(LeaderBalancing.DEFAULT)
+                .leaderBalancing(LeaderBalancing.DEFAULT.withPreferredHosts(leaderZone))
                 .metrics(metrics.engine())
                 .build();
     }

@@ -216,7 +216,7 @@ public final class Readiness implements AutoCloseable {
         boolean excused = placed
                 && !hasFullOrStalledDisk(health)
                 && local.stream()
-                        .allMatch(group -> host.reads().hasActiveVoter(group.groupId())
+                        .allMatch(group -> !health.unreadyGroups().contains(group.groupId())
                                 || !group.membership().voters().containsKey(group.replicaId())
                                 || group.replicaRole() == ReplicaRole.WAITING);
         return health.ready() || excused ? replicas.faults() : String.join("; ", health.problems());
