@@ -259,8 +259,8 @@ public interface Groups {
     }
 
     /**
-     * Completes when the local replica can serve reads and writes: it is active and knows a leader that has committed
-     * an entry in its term. Fails with {@link FlotillaException.Unavailable} if the replica fails or is removed first.
+     * Completes when the local replica can serve reads and writes: it is active, knows a leader that has committed
+     * an entry in its term, and has caught up since its start. Fails with {@link FlotillaException.Unavailable} if the replica fails or is removed first.
      */
     default CompletableFuture<@Nullable Void> ready(long groupId, Duration timeout) {
         throw new UnsupportedOperationException();
@@ -287,7 +287,8 @@ public interface Groups {
 
     /**
      * Transfers leadership to a voter. Can be called on any host. Completes when the target is the leader
-     * (immediately if it already is), and otherwise fails with the reason.
+     * (immediately if it already is), and otherwise fails with the reason. A target that is behind has one election
+     * timeout to catch up, during which the group keeps writing.
      */
     default CompletableFuture<@Nullable Void> transferLeadership(long groupId, long targetReplicaId, Duration timeout) {
         throw new UnsupportedOperationException();

@@ -304,8 +304,8 @@ public final class NodeHost implements AutoCloseable {
     }
 
     /**
-     * Completes when the local replica can serve reads and writes: it is active and knows a leader that has committed
-     * an entry in its term. Same as {@link Groups#ready(long, Duration)}.
+     * Completes when the local replica can serve reads and writes: it is active, knows a leader that has committed
+     * an entry in its term, and has caught up since its start. Same as {@link Groups#ready(long, Duration)}.
      */
     public CompletableFuture<@Nullable Void> ready(long groupId, Duration timeout) {
         return host.groups.ready(groupId, timeout);

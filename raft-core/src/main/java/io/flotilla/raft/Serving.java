@@ -20,9 +20,9 @@ public final class Serving {
         this.raft = raft;
     }
 
-    /** The apply lag that is always acceptable. The other half of the election timeout is left for a transfer. */
+    /** The apply lag that is always acceptable. The rest of the election timeout is left for a transfer and its backlog. */
     public static long lagLimitNs(long electionTimeoutNs) {
-        return electionTimeoutNs / 2;
+        return electionTimeoutNs / 4;
     }
 
     /** Whether a state machine keeps up. It is compared with the leader's, because all replicas of a busy group lag. */

@@ -185,7 +185,7 @@ final class LagMonitor {
 
     private boolean tryAsk() {
         boolean due = services.nowNs() - askAtNs >= 0 && raft.isTermDurable();
-        askAtNs = due ? services.nowNs() + Serving.lagLimitNs(replica.electionTimeoutNs()) : askAtNs;
+        askAtNs = due ? services.nowNs() + replica.electionTimeoutNs() / 2 : askAtNs;
         return due;
     }
 

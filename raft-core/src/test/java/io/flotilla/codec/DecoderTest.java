@@ -49,7 +49,7 @@ class DecoderTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 18, 99, 255})
+    @ValueSource(ints = {0, 64, 99, 255})
     void requestsAnswersAndHostMessagesOfAnUnknownKindAreSkippedAndCounted(int kind) throws BadFrameException {
         int length = RecordWalker.HEADER_LENGTH + Long.BYTES;
         UnsafeBuffer frame = new UnsafeBuffer(new byte[FrameCodec.HEADER_LENGTH + length]);

@@ -214,6 +214,7 @@ class GoldenBytesTest {
                 new MatchedByAll(GROUP, UID, 1, 2, 3, 4),
                 new Message.Removed(GROUP, UID, 1, 2, 3, 4),
                 new Message.Invite(GROUP, UID, 1, 2, 3, 4),
+                new Message.LagReport(GROUP, UID, 1, 2, 3, 4, 5, true),
                 new Message.SnapshotOffer(GROUP, UID, 1, 2, 3, 4, 5, 6, 7));
     }
 

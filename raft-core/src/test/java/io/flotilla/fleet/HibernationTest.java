@@ -294,7 +294,9 @@ class HibernationTest {
         fleet.stage.setDelays(100);
         long campaigns = counter(2, "campaigns");
         fleet.crash(1);
-        fleet.stage.runFor(1_150);
+        assertThat(fleet.stage.runUntil(() -> counter(2, "campaigns") > campaigns, 1_300))
+                .isTrue();
+        fleet.stage.runFor(100);
         assertThat(counter(2, "campaigns") - campaigns).isBetween(1L, 1_100L);
 
         List<CompletableFuture<ProposalResult>> writes = IntStream.rangeClosed(1, 20)

@@ -78,7 +78,7 @@ class BusyMachineTest {
     }
 
     @Test
-    void aLeaderWhoseMachineIsBusyLeadsOnAndItsHostServesItsOtherGroups() {
+    void busyLeaderHandsOverAndItsHostKeepsItsOtherGroups() {
         int groups = 4;
         List<CompletableFuture<ProposalResult>> served = new ArrayList<>();
         List<CompletableFuture<ProposalResult>> committed = new ArrayList<>();
@@ -99,7 +99,9 @@ class BusyMachineTest {
         Throwable late = sim.failure(sim.propose(1, 1, "busy"));
 
         assertThat(late).isInstanceOf(FlotillaException.DeadlineExceeded.class);
-        assertThat(leaders(sim, groups)).isEqualTo(before);
+        assertThat(sim.host(1).leader(1).hostId()).isIn("h2", "h3");
+        before.keySet().removeIf(key -> key.endsWith(" of 1") || key.endsWith(" campaigns"));
+        assertThat(leaders(sim, groups)).containsAllEntriesOf(before);
         assertThat(served)
                 .hasSize(BUSY_SECONDS * (groups - 1))
                 .allMatch(one -> one.isDone() && !one.isCompletedExceptionally());

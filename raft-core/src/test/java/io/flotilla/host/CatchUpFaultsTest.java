@@ -46,7 +46,7 @@ class CatchUpFaultsTest {
         NodeHost third = late.thirdReturns();
         late.stage.setDelay("h1", "h3", 100);
         late.stage.setDelay("h2", "h3", 100);
-        late.await(() -> third.status().contains("fetching a snapshot"));
+        late.await(() -> late.stage.snapshots("h3").names().stream().anyMatch(name -> name.split("-").length > 3));
         long before = third.info(1).firstIndex();
         NodeHost again = thirdRestarts(late);
         assertThat(again.info(1).firstIndex()).isIn(0L, before);

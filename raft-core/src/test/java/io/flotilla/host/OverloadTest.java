@@ -178,6 +178,7 @@ class OverloadTest {
     void aGroupServesAllAgainWhenItsMachineHadMoreToDoThanItCan() {
         List<Crowd> crowds = new ArrayList<>();
         SimGroups sim = new SimGroups(84, 1, engine(false));
+        sim.cluster.setOlderLiveness("h1", true); // so that it does not hand over to a faster replica
         sim.startHost(1, StateMachineFactory.inMemory((group, replica) -> new NoSnapshots.InMemory() {
             @Override
             public Result update(Command command) {

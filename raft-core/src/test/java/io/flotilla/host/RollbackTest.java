@@ -62,6 +62,7 @@ class RollbackTest {
 
     @Test
     void aRestoredCopyIsRefusedUntilItJoinsAnew() {
+        sim.cluster.waive(Invariant.RECOVERY); // a disk is rolled back
         sim.await(sim.propose(1, 1, "in the copy"));
         sim.cluster.crash("h1");
         InMemoryDisk copy = sim.cluster.disk("h1").copy();

@@ -19,9 +19,16 @@ class ProgressTest {
         assertThat(figures.failedWrites()).isZero();
     }
 
+    /** Each restart may transfer the leadership of all four groups. */
+    private static void withoutPause(Figures figures) {
+        figures.assertWithin(1.3, 1.1, 12);
+        assertThat(figures.failedWrites()).isZero();
+        assertThat(figures.longestGapMs()).isLessThan(Scenarios.ELECTION_MS);
+    }
+
     static Stream<Arguments> scenarios() {
         return Stream.of(
-                row("rolling restart", Scenarios::rollingRestart, ProgressTest::noBounds),
+                row("rolling restart", Scenarios::rollingRestart, ProgressTest::withoutPause),
                 row("returning host", Scenarios::returningHost, ProgressTest::atLinkSpeed),
                 row("new member of a large group", Scenarios::newMemberOfLargeGroup, ProgressTest::noBounds),
                 row("burst on a thin link", Scenarios::burstOnThinLink, ProgressTest::atLinkSpeed),

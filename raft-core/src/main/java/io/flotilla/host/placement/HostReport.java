@@ -117,6 +117,7 @@ final class HostReport {
                 problems.put(handle.config().groupId(), handle.statusText());
             } else if (handle.serving() != ServingState.SERVING
                     && status.role().equals("follower")
+                    && status.membership().voters().containsKey(handle.config().replicaId())
                     && status.isReady()
                     && !status.membership().isChanging()) {
                 // During a move, a problem would count as an obstacle, although the replica makes progress.

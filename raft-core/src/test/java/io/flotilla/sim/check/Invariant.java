@@ -77,6 +77,7 @@ public enum Invariant {
     REPAIR_COUNT("a replica with applied entries reports how often its group was repaired"),
     KNOWN_FEATURES("a host learns which peers lack a feature, also from other peers, and remembers it across restarts"),
     CONVERGES("after faults end, replicas and placement converge without any request"),
+    SERVING_LEADERS("a replica that cannot serve is not ready, and neither gets nor keeps leadership"),
     FAULT_CONTAINED("one faulty host or stuck move does not stop groups that have a healthy quorum"),
     HONEST_HEALTH("health reports a host that cannot serve, and a move that cannot proceed, with the reason");
 

@@ -3,8 +3,11 @@ package io.flotilla.sim.fleet;
 import io.flotilla.HostHealth;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.sim.check.Invariant;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * One host of a converged fleet has one lasting fault. Groups with a healthy quorum must stay available, placement must
@@ -19,13 +22,19 @@ final class SingleFault {
         FULL_SNAPSHOT_DISK,
         DECLINES,
         FAILS_TO_OPEN,
-        FAILS_TO_RESTORE
+        FAILS_TO_RESTORE,
+        HUNG_APPLY,
+        DISTANT
     }
 
     private static final long HOUR_MS = 3_600_000;
     /** A leader gives up on its own store after 5 s, and steps down after 7 s and two election timeouts. */
     private static final long STALL_DETECTION_MS = 8000;
 
+    /** A leader hands over after 2 s or two election timeouts, and a busy host looks only every 5 s. */
+    private static final long LAG_DETECTION_MS = 7000;
+
+    private static final long DISTANT_ROUND_TRIP_MS = 120;
     private static final long MEASURED_MS = 20_000;
     private static final long EVACUATE_MS = 180_000;
     private static final long THINK_MS = 100;
@@ -51,11 +60,27 @@ final class SingleFault {
         this.cluster = cluster;
         this.clients = clients;
         this.placement = placement;
-        this.kind = cluster.numbers.chance(25) ? Kind.STALLED_DISK : cluster.pick(List.of(Kind.values()));
+        this.kind = cluster.numbers.chance(25)
+                ? Kind.STALLED_DISK
+                : cluster.pick(Stream.of(Kind.values()).filter(this::isPossible).toList());
         List<FleetHost> chosen = cluster.sample(cluster.hosts, 3);
         this.victim = chosen.get(0);
         this.peer = chosen.get(1);
         this.gateway = chosen.get(2);
+    }
+
+    /** Older hosts report neither their lag nor their speed. */
+    private boolean isPossible(Kind fault) {
+        FleetSettings settings = cluster.settings;
+        return switch (fault) {
+            case HUNG_APPLY ->
+                settings.olderPercent() == 0 && !settings.engine().applyWithStep();
+            case DISTANT ->
+                settings.olderPercent() == 0
+                        && !settings.isFinite()
+                        && settings.electionMs() >= 8 * DISTANT_ROUND_TRIP_MS;
+            default -> true;
+        };
     }
 
     /** Blocks. The fault lasts until the next recovery phase. */
@@ -68,12 +93,17 @@ final class SingleFault {
         long leaseMs =
                 healthy.stream().mapToLong(group -> group.longestLeaseMs).max().orElse(0);
         long fewTimeoutsMs = (long) FEW_TIMEOUTS * cluster.settings.longestElectionMs() + leaseMs;
-        long failoverMs = fewTimeoutsMs + (kind == Kind.STALLED_DISK ? STALL_DETECTION_MS : 0);
+        long failoverMs = fewTimeoutsMs
+                + (kind == Kind.STALLED_DISK ? STALL_DETECTION_MS : kind == Kind.HUNG_APPLY ? LAG_DETECTION_MS : 0);
         measureFromMs = cluster.nowMs() + failoverMs;
         inject();
         cluster.sample(healthy, 6).forEach(group -> probes.add(new Probe(group)));
         probes.forEach(Probe::write);
-        boolean evacuates = cluster.settings.placement() && cluster.numbers.chance(60);
+        boolean isImpaired = kind == Kind.HUNG_APPLY || kind == Kind.DISTANT;
+        boolean evacuates = cluster.settings.placement() && !isImpaired && cluster.numbers.chance(60);
+        if (isImpaired) {
+            checkImpairedHost();
+        }
         while (cluster.nowMs() < measureFromMs + MEASURED_MS) {
             poll(evacuates);
         }
@@ -92,6 +122,23 @@ final class SingleFault {
         }
     }
 
+    private void checkImpairedHost() {
+        ImpairedHost impaired = new ImpairedHost(
+                cluster, victim, probes.stream().map(probe -> probe.group).toList());
+        if (kind == Kind.DISTANT) {
+            impaired.awaitDemotion();
+            return;
+        }
+        cluster.stage.runFor(measureFromMs - cluster.nowMs());
+        var unused = peer.runningNode().drain(Duration.ofSeconds(5));
+        while (cluster.nowMs() < measureFromMs + MEASURED_MS) {
+            impaired.offerLeaderships(gateway);
+            cluster.stage.runFor(1000);
+        }
+        impaired.requireUnready();
+        cluster.stage.hang(victim.id);
+    }
+
     private void inject() {
         long untilMs = cluster.nowMs() + HOUR_MS;
         switch (kind) {
@@ -100,6 +147,17 @@ final class SingleFault {
             case CUT_LINK -> cutFrom(peer);
             case STALLED_DISK -> victim.stallDisk(HOUR_MS);
             case FULL_SNAPSHOT_DISK -> victim.fillDisk(false, HOUR_MS);
+            case HUNG_APPLY ->
+                cluster.stage.hang(
+                        victim.id,
+                        IntStream.range(0, 100)
+                                .mapToObj(number -> "apply-" + number)
+                                .toArray(String[]::new));
+            case DISTANT ->
+                cluster.hosts.forEach(other -> {
+                    cluster.stage.setDelay(victim.id, other.id, DISTANT_ROUND_TRIP_MS / 2);
+                    cluster.stage.setDelay(other.id, victim.id, DISTANT_ROUND_TRIP_MS / 2);
+                });
             case DECLINES -> victim.application.declineUntilMs = untilMs;
             case FAILS_TO_OPEN -> victim.application.failOpenUntilMs = untilMs;
             case FAILS_TO_RESTORE -> victim.application.failRestoreUntilMs = untilMs;

@@ -35,5 +35,6 @@ final class ProposalOverload implements LivenessScenario {
                 !operation.isOpen(),
                 Invariant.CALLS_END,
                 operation + " was neither refused nor applied after its disk went on"));
+        phase.converge(); // a leader that could not read its log meanwhile is handing over
     }
 }

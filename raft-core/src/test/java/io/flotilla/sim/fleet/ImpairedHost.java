@@ -1,0 +1,98 @@
+package io.flotilla.sim.fleet;
+
+import io.flotilla.GroupInfo;
+import io.flotilla.HostHealth;
+import io.flotilla.ReplicaRole;
+import io.flotilla.config.LeaderBalancing;
+import io.flotilla.placement.PlacementConfig;
+import io.flotilla.sim.check.Invariant;
+import java.time.Duration;
+import java.util.List;
+
+/** Checks {@link Invariant#SERVING_LEADERS} for a host that stays up, but applies nothing or is far from its peers. */
+final class ImpairedHost {
+    /** For the estimates to settle, and for a balancer to move a few groups in each round. */
+    private static final long MOVE_MS = 120_000;
+
+    private final Cluster cluster;
+    private final FleetHost victim;
+
+    /** The groups under load. */
+    private final List<GroupModel> groups;
+
+    ImpairedHost(Cluster cluster, FleetHost victim, List<GroupModel> groups) {
+        this.cluster = cluster;
+        this.victim = victim;
+        this.groups = groups;
+    }
+
+    /** Requires that the victim has handed over, and tries to make it the leader again. */
+    void offerLeaderships(FleetHost via) {
+        for (GroupModel group : groups) {
+            if (otherVoters(group) > 0) {
+                cluster.require(
+                        !leads(group),
+                        Invariant.SERVING_LEADERS,
+                        () -> victim + " applies nothing, but leads " + group);
+                var unused = via.runningNode().transferLeadership(group.id, victim.id, Duration.ofSeconds(5));
+                cluster.reach("leadership offered to a lagging replica");
+            }
+        }
+    }
+
+    void requireUnready() {
+        HostHealth health = victim.runningNode().health();
+        groups.forEach(group -> cluster.require(
+                otherVoters(group) == 0
+                        || (!health.ready() && health.unreadyGroups().contains(group.id)),
+                Invariant.SERVING_LEADERS,
+                () -> victim + " applies nothing in " + group + ", but reports " + health));
+    }
+
+    /** Blocks until the distant victim reports that it is slow, and the balancer has moved its leaderships. */
+    void awaitDemotion() {
+        boolean hasFasterQuorums =
+                cluster.groups.values().stream().mapToInt(this::otherVoters).noneMatch(others -> others == 1);
+        if (!hasFasterQuorums || groups.stream().allMatch(group -> otherVoters(group) == 0)) {
+            return;
+        }
+        long deadlineMs = cluster.nowMs() + MOVE_MS;
+        while (!victim.runningNode().status().contains("this host is slow")
+                || groups.stream().anyMatch(this::mustMove)) {
+            cluster.require(
+                    cluster.nowMs() < deadlineMs,
+                    Invariant.SERVING_LEADERS,
+                    () -> victim + " is far from its peers, but keeps a leadership or does not report it");
+            cluster.stage.runFor(1000);
+        }
+        cluster.reach("slow host reported");
+    }
+
+    private boolean mustMove(GroupModel group) {
+        LeaderBalancing balancing = cluster.settings.leaderBalancing();
+        PlacementConfig config = cluster.placementConfig();
+        boolean isBalanced = config == null
+                ? balancing != null
+                : config.manages(group.id) && config.balancing().maxTransfers() > 0;
+        return isBalanced
+                && leads(group)
+                && otherVoters(group) > 0
+                && (balancing == null
+                        || !balancing.preferredHosts().apply(group.id).contains(victim.id));
+    }
+
+    private boolean leads(GroupModel group) {
+        GroupInfo leader = cluster.leaderInfo(group);
+        return leader != null && leader.leader().hostId().equals(victim.id);
+    }
+
+    /** The number of voters beside the victim; 0 if the victim is none. */
+    private int otherVoters(GroupModel group) {
+        GroupInfo info = victim.info(group.id);
+        return info != null
+                        && info.replicaRole() != ReplicaRole.REMOVED
+                        && info.membership().voters().containsValue(victim.id)
+                ? info.membership().voters().size() - 1
+                : 0;
+    }
+}
