@@ -1,5 +1,6 @@
 package io.flotilla.engine;
 
+import io.flotilla.replica.RequestMemory;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.Handshake;
@@ -16,7 +17,7 @@ import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
 import io.flotilla.engine.runtime.ApplyPool;
-import io.flotilla.engine.runtime.HashThreads;
+import io.flotilla.engine.runtime.BackgroundThreads;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.MemoryShares;
 import io.flotilla.engine.runtime.SnapshotThreads;
@@ -63,8 +64,7 @@ public final class Engine {
 
     private final Map<String, String> deadAgents = new ConcurrentSkipListMap<>();
 
-    /** See {@link #remoteLimit()}. */
-    private static final long MAX_REMOTE_BYTES = 64 << 20;
+    
 
     private static final long SLOW_STORE_MS = 1_000;
 
@@ -77,10 +77,10 @@ public final class Engine {
     private final RollbackDetector rollbackDetector;
     private final LogWriter logWriter;
     private final LogReader logReader;
-    private final MemoryBudget memory;
-    private final ProposalLimit remoteLimit;
+    private final RequestMemory memory;
     private final ApplyPool applyPool;
     private final ApplyPool readPool;
+private final ApplyPool callbackPool;
     private final SnapshotThreads snapshotThreads;
     private final SnapshotStorage snapshots;
     private final SnapshotTransfers transfers;
@@ -144,11 +144,11 @@ public final class Engine {
         this.logWriter = new LogWriter(log, clock, workers::postToAll, rollbackDetector, metrics);
         this.logReader = new LogReader(log, clock);
         EngineConfig engine = config.engine();
-        this.memory = new MemoryBudget(engine.maxBytesInMemory());
-        this.remoteLimit = new ProposalLimit(MAX_REMOTE_BYTES, memory);
+        this.memory = new RequestMemory(engine.maxBytesInMemory(), clock);
         long stuckNs = TimeUnit.MILLISECONDS.toNanos(engine.stuckAfterMs());
         this.applyPool = new ApplyPool("apply", engine.applyWorkers(), stuckNs, clock);
         this.readPool = new ApplyPool("read", engine.readWorkers(), stuckNs, clock);
+this.callbackPool = new ApplyPool("callback", engine.applyWorkers(), stuckNs, clock);
         this.snapshots = FileSnapshotStorage.of(config);
         this.snapshotThreads = new SnapshotThreads(engine.applyWorkers(), clock);
         this.transfers =
@@ -180,14 +180,14 @@ public final class Engine {
                 logWriter,
                 logReader,
                 applyPool,
-                readPool,
+                readPool, callbackPool,
                 snapshotThreads,
-                new HashThreads(clock),
+                BackgroundThreads.forHashes(clock), BackgroundThreads.forCleanup(clock),
                 snapshots,
                 transfers,
                 new Completions(config.completionExecutor()),
                 new StoreStall(engine.stepWorkers()),
-                remoteLimit,
+                memory,
                 incarnations,
                 rollbackDetector::sendStorePosition,
                 host -> !rollbackDetector.isTrusted(host),
@@ -207,10 +207,10 @@ public final class Engine {
         storeRuns.add(reader);
         applyPool.start(threads, this::onAgentFailure);
         if (hasApplyThreads) {
-            readPool.start(threads, this::onAgentFailure);
+            readPool.start(threads, this::onAgentFailure); callbackPool.start(threads, this::onAgentFailure);
         }
         snapshotThreads.start(threads, this::onAgentFailure);
-        context.hashThreads().start(threads, this::onAgentFailure);
+        context.hashThreads().start(threads, this::onAgentFailure); context.cleanupThreads().start(threads, this::onAgentFailure);
         transfers.start(threads, this::onAgentFailure);
         for (StepWorker worker : workers.all()) {
             AgentRunner.Running run = (loop != null ? loop : threads).start(worker, this::onAgentFailure);
@@ -338,7 +338,10 @@ public final class Engine {
         return context.hashThreads().offer(hash);
     }
 
-    /** Runs a computation on an apply thread, or on the calling thread if the pool is full or stopped. */
+    /** Queues the deletion of a replica's state; false if the queue is full or the host is closing. */
+public boolean runCleanup(Runnable cleanup) { return context.cleanupThreads().offer(cleanup); }
+
+/** Runs a computation on an apply thread, or on the calling thread if the pool is full or stopped. */
     public void runOnPool(Runnable work) {
         if (!applyPool.offer(work)) {
             work.run();
@@ -354,14 +357,11 @@ public final class Engine {
     }
 
     /** The memory budget for the proposals of all groups. */
-    public MemoryBudget memory() {
+    public RequestMemory memory() {
         return memory;
     }
 
-    /** Limits the host calls in flight, and the requests for groups that have no local replica. */
-    public MemoryLimit remoteLimit() {
-        return remoteLimit;
-    }
+    
 
     public PeerIncarnations incarnations() {
         return incarnations;
@@ -420,7 +420,7 @@ public final class Engine {
     /** Describes each call into user code that has not returned in time. */
     public List<String> describeStuckCalls() {
         List<String> text = applyPool.describeStuckTasks();
-        text.addAll(readPool.describeStuckTasks());
+        text.addAll(readPool.describeStuckTasks()); text.addAll(callbackPool.describeStuckTasks()); text.addAll(context.cleanupThreads().describeStuckTasks());
         text.addAll(snapshotThreads.pool().describeStuckTasks());
         text.addAll(context.hashThreads().describeStuckTasks());
         text.addAll(transfers.describeStuckTasks());
@@ -443,9 +443,9 @@ public final class Engine {
         for (StepWorker worker : workers.all()) {
             worker.counters().gauges().published().forEach(all::add);
         }
-        all.add("memory_lent_bytes", memory.reservedBytes());
+        all.add("memory_lent_bytes", memory.budget().reservedBytes());
         all.add("credit_held_bytes", links.heldCreditBytes());
-        all.add("user_work", applyPool.queuedCount() + readPool.queuedCount());
+        all.add("user_work", applyPool.queuedCount() + readPool.queuedCount() + callbackPool.queuedCount());
         all.publish();
         return all.published();
     }

@@ -1,5 +1,6 @@
 package io.flotilla.engine;
 
+import io.flotilla.replica.RequestMemory;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.identity.AddressBook;
@@ -11,7 +12,7 @@ import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
 import io.flotilla.engine.routing.RoutingContext;
 import io.flotilla.engine.runtime.ApplyPool;
-import io.flotilla.engine.runtime.HashThreads;
+import io.flotilla.engine.runtime.BackgroundThreads;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.MemoryShares;
 import io.flotilla.engine.runtime.SnapshotThreads;
@@ -31,7 +32,7 @@ import java.util.function.Predicate;
 /**
  * The state and services shared by a host's step workers.
  *
- * @param remoteLimit limits host calls, and requests for groups with no local replica
+ * @param memory the budget for requests in flight
  * @param periodicHostMessages sends periodic host-level messages to peers; called by one worker
  * @param awaitsStore whether a peer's messages are being dropped because the local log store has yet to record the
  *     peer's restart
@@ -46,14 +47,14 @@ record EngineContext(
         LogWriter logWriter,
         LogReader logReader,
         ApplyPool applyPool,
-        ApplyPool readPool,
+        ApplyPool readPool, ApplyPool callbackPool,
         SnapshotThreads snapshotThreads,
-        HashThreads hashThreads,
+        BackgroundThreads hashThreads, BackgroundThreads cleanupThreads,
         SnapshotStorage snapshotStorage,
         SnapshotTransfers transfers,
         Completions completions,
         StoreStall storeStall,
-        ProposalLimit remoteLimit,
+        RequestMemory memory,
         PeerIncarnations incarnations,
         Consumer<Outbound> periodicHostMessages,
         Predicate<String> awaitsStore,
@@ -69,7 +70,7 @@ record EngineContext(
         return new RoutingContext(
                 peers(),
                 destroyed,
-                remoteLimit,
+                memory,
                 events,
                 metrics,
                 limits.pacedRounds(),

@@ -50,7 +50,8 @@ public final class ReplicaJoins {
                 && !engine.destroyedGroups().contains(groupId)
                 && failures.mayJoin(groupId);
         if (current) {
-            askResolver(groupId);
+            lifecycle.cleanup.expedite(groupId);
+askResolver(groupId);
         }
         CompletableFuture<@Nullable Void> opened;
         ReplicaSlot slot;

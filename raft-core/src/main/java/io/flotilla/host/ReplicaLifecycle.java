@@ -49,7 +49,7 @@ public final class ReplicaLifecycle {
     private final ReplicaCatalog catalog;
     final ReplicaStarter starter;
     private final @Nullable ReplicaResolver resolver;
-    private final StateCleanup cleanup;
+    final StateCleanup cleanup;
     private final StartFailures failures;
     private final ReplicaRegistry replicas;
     /** Guards {@link #slots} and their states. {@link ReplicaJoins} shares it. */
@@ -73,8 +73,18 @@ public final class ReplicaLifecycle {
         this.resolver = resolver;
         this.failures = new StartFailures(engine.clock());
         this.cleanup = new StateCleanup(resolver, engine);
-        catalog.pendingCleanups().forEach(cleanup::run);
-    }
+        catalog.pendingCleanups().forEach(this::resumeCleanup); }
+
+/** Repeats the cleanup of an earlier process. The group's slot stays occupied until that is done. */
+private void resumeCleanup(ReplicaKey key) {
+ReplicaSlot slot = new ReplicaSlot(WitnessMachine.FACTORY, null);
+CompletableFuture<@Nullable Void> stopped = slot.beginStopping();
+synchronized (lock) { slots.put(key.groupId(), slot); }
+var unused = cleanup.start(key).thenRun(() -> {
+synchronized (lock) { slots.remove(key.groupId()); }
+stopped.complete(null);
+});
+}
 
     /** Starts a replica, or waits for an invitation to join. Blocks while the state machine opens. */
     public void start(GroupConfig group, StateMachineFactory factory) {
@@ -187,7 +197,7 @@ public final class ReplicaLifecycle {
         synchronized (lock) {
             ReplicaSlot slot = slots.get(groupId);
             ReplicaHandle handle = replicas.get(groupId);
-            if (slot == null || handle == null || !(slot.resumed || handle.isRemoved())) {
+            if (slot == null || !(handle == null ? isBeingCleanedUp(groupId, slot) : slot.resumed || handle.isRemoved())) {
                 return;
             }
             stopped = release(groupId, slot, handle);
@@ -195,7 +205,8 @@ public final class ReplicaLifecycle {
                 replicas.remove(groupId);
             }
         }
-        try {
+        cleanup.expedite(groupId);
+try {
             engine.await(stopped, RELEASE_TIMEOUT);
         } catch (FlotillaException.DeadlineExceeded e) {
             throw new FlotillaException.Unavailable(
@@ -205,7 +216,11 @@ public final class ReplicaLifecycle {
         }
     }
 
-    private FlotillaException occupiedError(long groupId, ReplicaSlot slot) {
+    private boolean isBeingCleanedUp(long groupId, ReplicaSlot slot) {
+return slot.state() == State.STOPPING && slot.opened().isDone() && catalog.get(groupId) == null && hasReplicaOrTombstone(groupId);
+}
+
+private FlotillaException occupiedError(long groupId, ReplicaSlot slot) {
         ReplicaHandle handle = replicas.get(groupId);
         String state;
         if (slot.state() == State.STOPPING) {
@@ -387,9 +402,10 @@ public final class ReplicaLifecycle {
         var unused = workerStopped
                 .handle((restart, cause) -> restart)
                 .thenCombine(slot.opened(), (restart, nothing) -> restart)
-                .thenCompose(restart -> handle == null
+                // Closing a state machine may block, so it must not happen on a callback thread.
+.thenComposeAsync(restart -> handle == null
                         ? DONE
-                        : MachineOpener.release(handle).thenRun(() -> catalog.onStopped(handle, restart)))
+                        : MachineOpener.release(handle).thenRun(() -> catalog.onStopped(handle, restart)), engine::runOnPool)
                 .thenCompose(nothing -> handle != null && isTombstoneDurable(handle, workerStopped)
                         ? cleanup.start(handle.key())
                         : DONE)

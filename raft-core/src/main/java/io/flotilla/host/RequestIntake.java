@@ -111,7 +111,8 @@ public final class RequestIntake {
             if (forGroup && request.routing() == Routing.LOCAL_ONLY) {
                 return noReplica(request.groupId());
             }
-            return request.acquirePermit(engine.remoteLimit()) ? null : RoutingErrors.remoteLimitReached();
+            MemoryLimit limit = forGroup ? engine.memory().remoteGroup(request.groupId()) : engine.memory().hostCalls();
+return request.acquirePermit(limit) ? null : RoutingErrors.remoteLimitReached();
         }
         if (engine.isStoreFull()) {
             return new FlotillaException.Busy("the disk of this host's log store is full; free some space");
@@ -122,7 +123,7 @@ public final class RequestIntake {
     /** The memory limit that proposals to this group count against. */
     MemoryLimit limitOf(long groupId) {
         ReplicaHandle handle = replicas.member(groupId);
-        return handle == null ? engine.remoteLimit() : handle.limit();
+        return handle == null ? engine.memory().remoteGroup(groupId) : handle.limit();
     }
 
     private void enqueue(Request request) {

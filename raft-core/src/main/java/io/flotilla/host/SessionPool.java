@@ -1,5 +1,6 @@
 package io.flotilla.host;
 
+import io.flotilla.engine.routing.RoutingErrors;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.request.CallerFuture;
@@ -38,8 +39,9 @@ final class SessionPool {
 
     private static final class Waiter extends CallerFuture<ClientSession> {
         final long deadlineNs;
+final MemoryLimit limit;
 
-        Waiter(long deadlineNs) {
+Waiter(long deadlineNs, MemoryLimit limit) { this.limit = limit;
             this.deadlineNs = deadlineNs;
         }
     }
@@ -89,7 +91,7 @@ final class SessionPool {
                             + " have reached the memory limit; back off"));
         }
         limit.release(OPENING_BYTES);
-        Waiter waiter = new Waiter(deadlineNs);
+        Waiter waiter = new Waiter(deadlineNs, limit);
         CompletableFuture<ClientSession> result = waiter.whenComplete((opened, failure) -> limit.release(weight));
         enqueue(groupId, waiter);
         watchDeadline(groupId, waiter);
@@ -166,7 +168,8 @@ final class SessionPool {
                                     + " did not open a session before the deadline; check that it has a leader and a quorum"));
             return;
         }
-        requests.delay(groupId, Math.min(CHECK_NS, remainingNs), (nothing, refusal) -> {
+        if (waiter.limit.shouldShed()) { fail(groupId, waiter, RoutingErrors.stalled(groupId)); return; }
+requests.delay(groupId, Math.min(CHECK_NS, remainingNs), (nothing, refusal) -> {
             if (refusal == null) {
                 watchDeadline(groupId, waiter);
             } else {

@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import io.flotilla.config.Limits;
 import io.flotilla.HostMetrics;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.Update;
@@ -17,8 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Blocks come from memory, or from the log store after a restart or an eviction. Owned by the step worker.
  */
 final class ApplyFeed {
-    /** The maximum number of entries in one task, which bounds how long it occupies an apply thread. */
-    private static final long MAX_ENTRIES = 16_384;
+    
 
     /** A task takes no further block once it has this many uncompressed bytes. */
     private static final long MAX_TASK_BYTES = 4 << 20;
@@ -73,11 +73,13 @@ final class ApplyFeed {
      * has not started.
      */
     long heldBytes() {
-        long bytes = busy && applied + 1 < raft.firstIndexInMemory() && !task().started ? taskBytes : 0;
-        for (int i = 0; i < fromStore.size(); i++) {
-            bytes += fromStore.get(i).length();
-        }
-        return bytes;
+        if (busy && task().started && task().low < task().high) { return 0; }
+long bytes = busy && applied + 1 < raft.firstIndexInMemory() && !task().started ? taskBytes : 0;
+for (int i = 0; i < fromStore.size(); i++) {
+// The task may have the first part of a block.
+bytes += busy && taskBytes > 0 && fromStore.get(i).firstIndex() < task().high ? 0 : fromStore.get(i).length();
+}
+return bytes;
     }
 
     /** The bytes of log that were applied since the replica started. */
@@ -137,7 +139,7 @@ final class ApplyFeed {
         if (syncs) {
             syncWanted = false;
             task.syncOnly = true;
-        } else if (applyTo <= applied || !fillTask(Math.min(applyTo, applied + MAX_ENTRIES))) {
+        } else if (applyTo <= applied || !fillTask(Math.min(applyTo, applied + ApplyBatchSize.MAX_ENTRIES))) {
             if (lookups.isEmpty()) {
                 return false;
             }
@@ -186,7 +188,7 @@ final class ApplyFeed {
 
     private ApplyTask task() {
         if (reused == null) {
-            reused = new ApplyTask(replica, machine, services.completions(), services.metrics());
+            reused = new ApplyTask(replica, machine, services);
         }
         return reused;
     }
@@ -206,21 +208,24 @@ final class ApplyFeed {
     private boolean fillTask(long last) {
         ApplyTask task = task();
         long low = applied + 1;
-        long high = last + 1;
+        long high = Math.min(last + 1, low + task.size.next());
         if (!fromStore.isEmpty()) {
             task.blocks.addAll(fromStore);
             high = Math.min(high, fromStore.get(fromStore.size() - 1).lastIndex() + 1);
-            fromStore = List.of();
         } else if (!raft.collect(low, high, task.blocks)) {
             if (!reading) {
                 reading = true;
-                services.readRange(replica, new Update.RangeWanted(0, low, high, READ_BYTES));
+                services.readRange(replica, new Update.RangeWanted(0, low, last + 1, READ_BYTES));
             }
             return false;
         }
         high = Math.min(high, limitBlocks(task.blocks, high) + 1);
         task.low = low;
         task.high = high;
+if (!fromStore.isEmpty()) {
+// Keep the rest for the next task, except for a block whose end may still be overwritten.
+fromStore = fromStore.stream().filter(block -> block.lastIndex() >= task.high && block.lastIndex() <= last).toList();
+}
         replica.requests().proposals().take(low, high, task.batches);
         for (int i = 0; i < task.batches.size(); i++) {
             services.metrics()
@@ -254,7 +259,7 @@ final class ApplyFeed {
     boolean onDone(ApplyTask done) {
         boolean applies = !done.syncOnly && done.low < done.high;
         if (applies) {
-            applied = done.high - 1;
+            applied = done.high - 1; replica.handle().limit().onProgress();
             for (int i = 0; i < done.blocks.size(); i++) {
                 EntryBlock block = done.blocks.get(i);
                 if (block.lastIndex() <= applied) {
@@ -305,7 +310,18 @@ final class ApplyFeed {
         }
     }
 
-    /** Removes the lookups that are in no task yet. */
+    /** Called when the replica stops checking deadlines, although the running task or lookups may never return. */
+void handOverDeadlines(List<LookupTask> runningLookups) {
+long latestNs = services.nowNs() + Limits.MAX_TIMEOUT.toNanos();
+List<Proposal> proposals = new ArrayList<>(0);
+List<ReadRequest> reads = new ArrayList<>(0);
+collectLate(latestNs, proposals, reads);
+runningLookups.forEach(lookup -> lookup.collectLate(latestNs, reads));
+proposals.forEach(services::failAtDeadline);
+reads.forEach(services::failAtDeadline);
+}
+
+/** Removes the lookups that are in no task yet. */
     List<LookupTask> takeLookups() {
         List<LookupTask> all = new ArrayList<>(lookups);
         lookups.clear();

@@ -25,6 +25,9 @@ public final class ApplyTask implements ReplicaMachine.Results {
     private final ReplicaMachine machine;
     private final Completions completions;
     private final Measurements metrics;
+private final ReplicaServices services;
+
+final ApplyBatchSize size = new ApplyBatchSize();
     final List<EntryBlock> blocks = new ArrayList<>();
     final List<ProposalBatch> batches = new ArrayList<>();
     /** Lookups that must not overlap with updates. They run after the entries. */
@@ -53,11 +56,10 @@ public final class ApplyTask implements ReplicaMachine.Results {
     /** Actions that complete callers' futures, to be run on the completion executor. */
     private List<Runnable> completed = List.of();
 
-    ApplyTask(Replica replica, ReplicaMachine machine, Completions completions, Measurements metrics) {
-        this.metrics = metrics;
+    ApplyTask(Replica replica, ReplicaMachine machine, ReplicaServices services) { this.services = services; this.metrics = services.metrics();
         this.replica = replica;
         this.machine = machine;
-        this.completions = completions;
+        this.completions = services.completions();
     }
 
     public Replica replica() {
@@ -86,7 +88,10 @@ public final class ApplyTask implements ReplicaMachine.Results {
                 machine.notifyLeadership(leaderEvent.term(), leaderEvent.started());
             } else if (low < high) {
                 long startNs = metrics.now();
-                machine.apply(decompressedBlocks(), low, high, batches.isEmpty() ? null : this);
+                long beganNs = services.clockNs();
+machine.apply(decompressedBlocks(), low, high, batches.isEmpty() ? null : this);
+// Other entries than commands say nothing about the state machine, but they must end a probe.
+if (machine.commandIndex() >= low || size.next() == 1) { size.onApplied(high - low, services.clockNs() - beganNs); }
                 metrics.recordSince(HostMetrics.Sample.APPLY_NS, startNs);
                 metrics.record(HostMetrics.Sample.APPLY_ENTRIES, high - low);
             }

@@ -84,14 +84,14 @@ public final class ReplicaHandle {
             int worker,
             Membership membership,
             ReplicaMachine machine,
-            MemoryBudget memory) {
+            RequestMemory memory) {
         this.config = config;
         this.groupUid = groupUid;
         this.worker = worker;
         this.witness = membership.isWitness(config.replicaId());
         this.machine = machine;
-        this.memory = memory;
-        this.limit = new ProposalLimit(config.maxUncommittedBytes(), memory);
+        this.memory = memory.budget();
+        this.limit = memory.newLimit(config.maxUncommittedBytes());
         LeaderInfo nobody = new LeaderInfo(config.groupId(), 0, "", 0);
         this.status = new ReplicaStatus(membership, BOOTSTRAP_INDEX, nobody, "waiting", "starting");
     }
@@ -168,7 +168,7 @@ public final class ReplicaHandle {
         String reached = used + Limits.MAX_PAYLOAD_BYTES > config.maxUncommittedBytes()
                 ? "the limit of the group is " + config.maxUncommittedBytes()
                 : "all groups of this host together have " + memory.reservedBytes() + ", and the limit of the host is "
-                        + memory.limitBytes() + "; a group gets at most half of what the others leave";
+                        + memory.limitBytes() + "; a group gets at most half of what the others leave, and groups that make no progress share half of the limit";
         return new FlotillaException.Busy(
                 "group " + config.groupId() + " has " + used + " bytes of proposals in flight; " + reached);
     }

@@ -1,5 +1,6 @@
 package io.flotilla.engine;
 
+import io.flotilla.replica.RequestMemory;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.SnapshotLimits;
 import io.flotilla.engine.flow.PeerLinks;
@@ -10,7 +11,7 @@ import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
 import io.flotilla.engine.runtime.ApplyPool;
-import io.flotilla.engine.runtime.HashThreads;
+import io.flotilla.engine.runtime.BackgroundThreads;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.SnapshotThreads;
 import io.flotilla.engine.snapshot.SnapshotTransfers;
@@ -57,15 +58,14 @@ final class StillWorker {
                 new PeerLinks(transport, clock, 1 << 20, 1),
                 writer,
                 new LogReader(new InMemoryDisk().factory().open(Path.of("in-memory")), clock),
-                pool,
-                pool,
+                pool, pool, pool,
                 new SnapshotThreads(1, clock),
-                new HashThreads(clock),
+                BackgroundThreads.forHashes(clock), BackgroundThreads.forCleanup(clock),
                 new SnapshotDisk().open(),
                 new SnapshotTransfers(SnapshotLimits.DEFAULT, 1 << 20, new SnapshotDisk().open(), clock),
                 new Completions(Runnable::run),
                 new StoreStall(1),
-                new ProposalLimit(1 << 20, new MemoryBudget(1 << 20)),
+                new RequestMemory(1 << 20, clock),
                 new PeerIncarnations("h1", 1),
                 outbound -> {},
                 host -> false,

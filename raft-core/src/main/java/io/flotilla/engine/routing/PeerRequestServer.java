@@ -160,7 +160,7 @@ public final class PeerRequestServer {
         // An administrative call may be the remedy for a group at its limit, such as one whose leader is stuck.
         boolean administrative =
                 request instanceof GroupCallRequest<?> call && !(call.call() instanceof GroupCall.Query);
-        if (!request.acquirePermit(handle.limit()) && !(administrative && request.acquirePermit(host.remoteLimit()))) {
+        if (!request.acquirePermit(handle.limit()) && !(administrative && request.acquirePermit(host.memory().hostCalls()))) {
             request.reject(handle.busyError());
         } else if (groups.admission().mayBypassQueue()) {
             request.start(timers.nowNs());
@@ -174,7 +174,7 @@ public final class PeerRequestServer {
     private void serveHostCall(HostRequest.CallHost call, String fromHost) {
         HostCallRequest local = new HostCallRequest(fromHost, call.service(), call.request(), timeoutNs(call));
         respondWhenDone(local, call, fromHost, result -> HostCallCodec.encodeResult(call.requestId(), result));
-        if (!local.acquirePermit(host.remoteLimit())) {
+        if (!local.acquirePermit(host.memory().hostCalls())) {
             local.reject(new FlotillaException.Busy("too many host calls are queued; back off"));
             return;
         }

@@ -100,6 +100,7 @@ public final class RequestRouter {
     private final RequestTable table = new RequestTable();
     private final LeaderLookup lookup;
     private final TransferPacer transfers;
+private final StalledRequests stalled;
 
     private long nextRequestId;
     private long nextTransferPosition;
@@ -127,7 +128,7 @@ public final class RequestRouter {
         this.outbound = outbound;
         this.userCode = userCode;
         this.lookup = new LeaderLookup(host.peers(), timers, outbound);
-        this.transfers = new TransferPacer(host.maxTransfers());
+        this.transfers = new TransferPacer(host.maxTransfers()); this.stalled = new StalledRequests(table, host.memory(), userCode, timers.nowNs());
         this.nextRequestId = (random >>> (2 * WORKER_BITS) << WORKER_BITS) | worker;
     }
 
@@ -326,14 +327,19 @@ public final class RequestRouter {
     }
 
     private @Nullable FlotillaException tryEnqueue(State state, long key, Entry entry) {
-        if (table.count(state) >= MAX_WAITING) {
+        if (table.count(state) >= MAX_WAITING && !isBelowItsShare(state, key)) {
             return RoutingErrors.tooMany(state, MAX_WAITING);
         }
         table.add(state, key, entry);
         return null;
     }
 
-    private void failIfRefused(Request request, @Nullable FlotillaException refusal) {
+    /** Lets a group wait for its election although groups without a quorum have filled the queue. */
+private boolean isBelowItsShare(State state, long groupId) {
+return state == WAITING_FOR_LEADER && table.count(state) < 2 * MAX_WAITING && table.count(state, groupId) <= MAX_WAITING / 2 / table.keyCount(state);
+}
+
+private void failIfRefused(Request request, @Nullable FlotillaException refusal) {
         if (refusal != null) {
             userCode.fail(request, refusal);
         }
@@ -381,7 +387,7 @@ public final class RequestRouter {
             return new FlotillaException.NoLeader(groupId);
         } else if (host.destroyed().contains(groupId)) {
             return new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId);
-        } else if (!request.acquirePermit(host.remoteLimit())) {
+        } else if (!request.acquirePermit(host.memory().remoteGroup(groupId))) {
             return RoutingErrors.remoteLimitReached();
         }
         table.add(LOOKING_UP_LEADER, groupId, new Entry(request));
@@ -556,7 +562,8 @@ public final class RequestRouter {
             // A chunk request's callback must run on this worker.
             Forwarding.complete(request, response);
         } else {
-            request.future().releasePermit();
+            if (request instanceof RoutedRequest<?> routed && routed.permit() != null) { routed.permit().onProgress(); }
+request.future().releasePermit();
             userCode.run(() -> Forwarding.complete(request, response));
         }
     }
@@ -607,13 +614,18 @@ public final class RequestRouter {
         }
     }
 
-    /** Ends the requests whose deadline has passed, and retries those that wait. Call every few milliseconds. */
+    /** Takes over the deadline of a request that the state machine of a stopped replica may still answer. */
+public void failAtDeadline(Request request) { table.add(State.IN_STATE_MACHINE, 0, new Entry(request)); }
+
+/** Ends the requests whose deadline has passed, and retries those that wait. Call every few milliseconds. */
     public void poll() {
         for (State state : STATES) {
             int limit = state == TRANSFER_QUEUED ? TRANSFER_TIMEOUTS_PER_POLL : Integer.MAX_VALUE;
             table.takeExpired(state, timers.nowNs(), limit).forEach(entry -> expire(state, entry.request()));
         }
-        rerouteUnsent();
+        table.takeIf(State.IN_STATE_MACHINE, entry -> entry.request().future().isDone());
+stalled.shed(timers.nowNs());
+rerouteUnsent();
         retryWaiting();
         pollLookups();
         startTransfers();
@@ -622,7 +634,8 @@ public final class RequestRouter {
     private void expire(State state, Request request) {
         if (request instanceof DelayRequest pause) {
             userCode.run(() -> pause.answer(null));
-        } else if (state == FORWARDED) {
+        } else if (state == State.IN_STATE_MACHINE) { userCode.fail(request, RoutingErrors.stateMachineTimeout(request));
+} else if (state == FORWARDED) {
             fail(request, RoutingErrors.noResponse());
         } else if (state == WAITING_FOR_CREDIT) {
             fail(request, RoutingErrors.linkFull());

@@ -27,7 +27,9 @@ final class RequestTable {
         FORWARDED,
         /** A leadership transfer that waits for earlier ones. The key is its position in the queue. */
         TRANSFER_QUEUED,
-        /** A pause before a retry, which ends at the deadline. The key is 0. */
+        /** The state machine of a replica that has stopped is still working on the request. The key is 0. */
+IN_STATE_MACHINE,
+/** A pause before a retry, which ends at the deadline. The key is 0. */
         PAUSED
     }
 
@@ -63,7 +65,9 @@ final class RequestTable {
         return queues(state).count;
     }
 
-    int keyCount(State state) {
+    int count(State state, long key) { return queues(state).byKey.getOrDefault(key, List.of()).size(); }
+
+int keyCount(State state) {
         return queues(state).byKey.size();
     }
 

@@ -1,5 +1,6 @@
 package io.flotilla.engine.routing;
 
+import io.flotilla.replica.RequestMemory;
 import io.flotilla.engine.identity.DestroyedGroups;
 import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.worker.GroupEvents;
@@ -9,13 +10,13 @@ import io.flotilla.request.MemoryLimit;
 /**
  * The host-wide parts that routing needs.
  *
- * @param remoteLimit limits host calls, and requests for groups that have no local replica
+ * @param memory the budget for requests in flight
  * @param maxTransfers the maximum number of leadership transfers that a step worker has in progress for callers
  */
 public record RoutingContext(
         Peers peers,
         DestroyedGroups destroyed,
-        MemoryLimit remoteLimit,
+        RequestMemory memory,
         GroupEvents events,
         Measurements metrics,
         int maxTransfers,

@@ -1,5 +1,6 @@
 package io.flotilla.engine.routing;
 
+import io.flotilla.request.ReadRequest;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.request.ReadyRequest;
@@ -23,10 +24,18 @@ public final class RoutingErrors {
 
     public static FlotillaException remoteLimitReached() {
         return new FlotillaException.Busy(
-                "too many host calls, and proposals for groups without a replica here, are in flight; back off");
+                "too many host calls, or requests for a group without a replica here, are in flight; back off");
     }
 
-    static FlotillaException tooMany(RequestTable.State state, int limit) {
+    public static FlotillaException stalled(long groupId) {
+return new FlotillaException.Busy("group " + groupId + " makes no progress, and such groups hold half of this host's memory for requests; check its quorum");
+}
+
+static FlotillaException stateMachineTimeout(Request request) {
+return new FlotillaException.DeadlineExceeded(request instanceof ReadRequest ? Outcome.NOT_APPLIED : Outcome.UNKNOWN, "the state machine of group " + request.groupId() + " did not return before the deadline");
+}
+
+static FlotillaException tooMany(RequestTable.State state, int limit) {
         String waiting = switch (state) {
             case PAUSED -> " requests are waiting for a retry";
             case TRANSFER_QUEUED -> " leadership transfers are waiting";

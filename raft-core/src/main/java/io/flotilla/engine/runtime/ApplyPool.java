@@ -1,5 +1,7 @@
 package io.flotilla.engine.runtime;
 
+import java.util.ArrayDeque;
+import io.flotilla.replica.LookupTask;
 import io.flotilla.FlotillaException;
 import io.flotilla.config.Limits;
 import io.flotilla.replica.GroupWork;
@@ -17,18 +19,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A thread pool with a shared queue for user code. Separate pools apply entries and complete futures, run lookups, and
+ * A thread pool with a shared queue for user code. Separate pools apply entries, complete futures, run lookups, and
  * take snapshots. A replica submits one task at a time, so any thread can run any task.
  *
  * <p>{@link #checkForStuckTasks} detects a task that hangs, reports its owner as STUCK, and starts a replacement
- * thread, up to a limit. A replaced thread exits when its task returns.
+ * thread, up to a limit. A replaced thread exits when its task returns. {@link #replaceBlockedThreads} does so much
+ * sooner if other tasks are waiting.
  */
 public final class ApplyPool {
     private static final Logger LOG = LoggerFactory.getLogger(ApplyPool.class);
     /** The maximum number of queued tasks. The step workers buffer any further tasks. */
     private static final int QUEUE_CAPACITY = 1 << 12;
 
-    private final String role;
+    /** A task that has run for this long gives up its place in the pool if other tasks wait. */
+private static final long BLOCKED_NS = 200_000_000L;
+
+private final String role;
     /** The name used to report a stuck task that belongs to no replica. */
     private final String taskName;
 
@@ -39,7 +45,12 @@ public final class ApplyPool {
     /** Copy on write, under this pool's lock. */
     private volatile ApplyWorker[] workers;
     /** The number of threads that were started to replace stuck threads. */
-    private int replaced;
+    private volatile int replaced;
+
+/** The number of replaced threads that the lookups of one replica may hold before its further lookups wait. */
+private final int threadsPerReplica;
+/** The lookups that wait until a replaced thread exits. Guarded by this pool's lock. */
+private final ArrayDeque<Runnable> deferred = new ArrayDeque<>(0);
 
     private int started;
     private volatile boolean stopped;
@@ -58,7 +69,8 @@ public final class ApplyPool {
         this.taskName = taskName;
         this.stuckNs = stuckNs;
         this.clock = clock;
-        workers = new ApplyWorker[count];
+        threadsPerReplica = Math.max(2, count);
+workers = new ApplyWorker[count];
         for (int i = 0; i < count; i++) {
             workers[i] = new ApplyWorker(started++);
         }
@@ -111,6 +123,7 @@ public final class ApplyPool {
             }
         }
         ended = cause;
+takeDeferred().forEach(work -> abandon(work, cause));
         // Either this thread sees a concurrently offered task, or the offering thread sees that the pool has ended.
         VarHandle.fullFence();
         abandonQueued(cause);
@@ -143,7 +156,42 @@ public final class ApplyPool {
         }
     }
 
-    /** The number of queued tasks. Thread safe. */
+    /** Replaces the threads whose task keeps other tasks waiting. Called by step workers, several times a second. */
+public synchronized void replaceBlockedThreads(long nowNs) {
+for (ApplyWorker worker : workers) {
+if (worker.observe(nowNs) != null && nowNs - worker.seenNs >= BLOCKED_NS && idle.get() == 0 && !queue.isEmpty()) { worker.retire(); }
+}
+}
+
+/** Sets a lookup aside if its replica already blocks its share of the threads. Returns whether it did. */
+private boolean tryDefer(LookupTask lookup) {
+synchronized (this) {
+int held = 0;
+for (ApplyWorker worker : workers) {
+if (worker.retired && worker.current instanceof LookupTask other && other.handle() == lookup.handle()) { held++; }
+}
+if (held < threadsPerReplica || stopped) { return false; }
+if (deferred.size() < QUEUE_CAPACITY) { return deferred.add(lookup); }
+}
+lookup.abandon(tooManyLookups());
+return true;
+}
+
+private synchronized List<Runnable> takeDeferred() {
+List<Runnable> all = List.copyOf(deferred);
+deferred.clear();
+return all;
+}
+
+private void resubmitDeferred() {
+for (Runnable lookup : takeDeferred()) { if (!offer(lookup)) { abandon(lookup, tooManyLookups()); } }
+}
+
+private static FlotillaException tooManyLookups() {
+return new FlotillaException.Busy("too many reads wait for slow lookups of the state machine; back off");
+}
+
+/** The number of queued tasks. Thread safe. */
     public int queuedCount() {
         return queue.size();
     }
@@ -176,7 +224,7 @@ public final class ApplyPool {
         }
     }
 
-    private boolean startReplacementThread() {
+    private synchronized boolean startReplacementThread() {
         AgentRunner by = runner;
         AgentRunner.FailureListener listener = onFailure;
         if (replaced == Limits.MAX_REPLACED_THREADS || stopped || by == null || listener == null) {
@@ -233,7 +281,10 @@ public final class ApplyPool {
 
         private int runIteration() {
             if (retired) {
-                removeWorker(this);
+                setIdle(false);
+removeWorker(this);
+resubmitDeferred();
+wakeOne(); // this thread may have been woken for a task
                 stop(0);
                 return 0;
             }
@@ -261,7 +312,8 @@ public final class ApplyPool {
                 if (!queue.isEmpty()) {
                     wakeOne(); // this task may hang, and the next need not wait for it
                 }
-                current = work;
+                if (replaced > 0 && work instanceof LookupTask lookup && tryDefer(lookup)) { done++; continue; }
+current = work;
                 work.run();
                 // An interrupt flag set by user code must not reach another group's code.
                 Thread.interrupted();
@@ -274,16 +326,30 @@ public final class ApplyPool {
             return done;
         }
 
-        private void checkForStuckTasks(long nowNs) {
+        private void retire() {
+if (!retired && startReplacementThread()) {
+retired = true;
+AgentRunner.Running handle = running;
+if (handle != null && current == null) {
+handle.wake(); // the task has just returned, and the thread may be parked
+}
+}
+}
+
+/** Returns the running task if it has made no progress since the last check; otherwise null. */
+private @Nullable Runnable observe(long nowNs) {
             Runnable now = current;
             long progress = now instanceof GroupWork work ? work.progress() : 0;
             if (now == null || now != seen || progress != seenProgress) {
                 seen = now;
                 seenNs = nowNs;
-                seenProgress = progress;
-                return;
-            }
-            if (stuck != null || nowNs - seenNs < stuckNs) {
+                seenProgress = progress; return null; }
+return now;
+}
+
+private void checkForStuckTasks(long nowNs) {
+Runnable now = observe(nowNs);
+if (now == null || stuck != null || nowNs - seenNs < stuckNs) {
                 return;
             }
             String whose = now instanceof GroupWork work
@@ -295,7 +361,7 @@ public final class ApplyPool {
             if (now instanceof GroupWork work) {
                 work.handle().publishStuck(text);
             }
-            retired = startReplacementThread();
+            retire();
             if (retired && now instanceof GroupWork work) {
                 work.releaseThread();
             }

@@ -10,21 +10,24 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs tasks that may call user code, such as completing futures, on the configured executor or the apply threads. They
- * run on the step worker only if that is configured. Owned by the step worker, which buffers tasks while the apply
- * queue is full. After {@link #end}, any thread may call it, and nothing is buffered.
+ * Runs a step worker's tasks that may call user code. Futures complete on the configured executor or the callback
+ * threads, which run no state machine, so a timeout is never late because of one. They complete on the step worker only
+ * if that is configured. Owned by the step worker, which buffers tasks while a pool's queue is full. After
+ * {@link #end}, any thread may call it, and nothing is buffered.
  */
 public final class CallbackExecutor {
     private final Completions completions;
-    private final ApplyPool applyPool;
+    private final BufferedPool applyPool;
+private final BufferedPool callbackPool;
     private final boolean applyWithStep;
-    private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
+    
     /** Why the worker has stopped; null while it runs. */
     private volatile @Nullable FlotillaException ended;
 
-    public CallbackExecutor(Completions completions, ApplyPool applyPool, boolean applyWithStep) {
+    public CallbackExecutor(Completions completions, ApplyPool applyPool, ApplyPool callbackPool, boolean applyWithStep) {
         this.completions = completions;
-        this.applyPool = applyPool;
+        this.applyPool = new BufferedPool(applyPool);
+this.callbackPool = new BufferedPool(callbackPool);
         this.applyWithStep = applyWithStep;
     }
 
@@ -35,7 +38,7 @@ public final class CallbackExecutor {
         if (applyWithStep) {
             work.run();
         } else {
-            runOnPool(work);
+            callbackPool.submit(work);
         }
     }
 
@@ -47,26 +50,18 @@ public final class CallbackExecutor {
 
     /** Runs {@code work} on an apply thread. */
     public void runOnPool(Runnable work) {
-        FlotillaException cause = ended;
-        if (cause != null) {
-            if (!applyPool.offer(work)) {
-                ApplyPool.abandon(work, cause);
-            }
-        } else if (!waiting.isEmpty() || !applyPool.offer(work)) {
-            waiting.add(work);
-        }
+        applyPool.submit(work);
     }
 
     /** Submits the buffered tasks again. */
     public void resubmitBuffered() {
-        while (!waiting.isEmpty() && applyPool.offer(waiting.getFirst())) {
-            waiting.removeFirst();
-        }
+        applyPool.resubmit();
+callbackPool.resubmit();
     }
 
     /** The number of buffered tasks. */
     public int bufferedCount() {
-        return waiting.size();
+        return applyPool.waiting.size() + callbackPool.waiting.size();
     }
 
     /**
@@ -74,9 +69,8 @@ public final class CallbackExecutor {
      */
     public void end(FlotillaException cause) {
         ended = cause;
-        List<Runnable> buffered = List.copyOf(waiting);
-        waiting.clear();
-        buffered.forEach(work -> ApplyPool.abandon(work, cause));
+        applyPool.abandon(cause);
+callbackPool.abandon(cause);
     }
 
     /**
@@ -94,4 +88,25 @@ public final class CallbackExecutor {
         });
         return result;
     }
+
+/** A pool, and the tasks that did not fit into its queue. */
+private final class BufferedPool {
+private final ApplyPool pool;
+private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
+
+BufferedPool(ApplyPool pool) { this.pool = pool; }
+
+void submit(Runnable work) {
+FlotillaException cause = ended;
+if (cause != null) { if (!pool.offer(work)) { ApplyPool.abandon(work, cause); } } else if (!waiting.isEmpty() || !pool.offer(work)) { waiting.add(work); }
+}
+
+void resubmit() { while (!waiting.isEmpty() && pool.offer(waiting.getFirst())) { waiting.removeFirst(); } }
+
+void abandon(FlotillaException cause) {
+List<Runnable> buffered = List.copyOf(waiting);
+waiting.clear();
+buffered.forEach(work -> ApplyPool.abandon(work, cause));
+}
+}
 }

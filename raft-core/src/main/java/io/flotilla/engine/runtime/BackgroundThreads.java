@@ -7,12 +7,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The threads that hash state for consistency checks. They run nothing else, so slow hashes delay only other hashes.
- * The threads start when the first hash task arrives. Thread safe.
+ * Threads for one kind of slow user code. They run nothing else, so a slow task delays only tasks of its kind. The
+ * threads start when the first task arrives. Thread safe.
  */
-public final class HashThreads {
-    private static final int THREADS = 2;
-    /** A hash task counts as stuck after this long. The limit is high because a large state is slow to hash. */
+public final class BackgroundThreads {
+    public static final int THREADS = 2;
+    /** A task counts as stuck after this long. The limit is high because a large state is slow to hash or delete. */
     private static final long STUCK_NS = 600_000_000_000L;
 
     private final ApplyPool pool;
@@ -21,9 +21,11 @@ public final class HashThreads {
 
     private volatile boolean stopped;
 
-    public HashThreads(Clock clock) {
-        this.pool = new ApplyPool("hash", THREADS, STUCK_NS, clock, "the hash of a consistency check");
-    }
+    private BackgroundThreads(String role, String taskName, Clock clock) { this.pool = new ApplyPool(role, THREADS, STUCK_NS, clock, taskName); }
+
+public static BackgroundThreads forHashes(Clock clock) { return new BackgroundThreads("hash", "the hash of a consistency check", clock); }
+
+public static BackgroundThreads forCleanup(Clock clock) { return new BackgroundThreads("cleanup", "ReplicaResolver.deleteState", clock); }
 
     /** Sets the runner that provides the threads when they are needed. */
     public synchronized void start(AgentRunner runner, AgentRunner.FailureListener onFailure) {
@@ -31,10 +33,10 @@ public final class HashThreads {
     }
 
     /**
-     * Queues a hash task, which is dropped if {@link #stop} is called before it runs. Returns false if the queue is
+     * Queues a task, which is dropped if {@link #stop} is called before it runs. Returns false if the queue is
      * full or stopped.
      */
-    public synchronized boolean offer(Runnable hash) {
+    public synchronized boolean offer(Runnable task) {
         if (stopped) {
             return false;
         }
@@ -42,25 +44,25 @@ public final class HashThreads {
             starter.run();
             starter = null;
         }
-        // A pool that stops runs its queued tasks on the closing thread, which must not wait for a hash.
+        // A pool that stops runs its queued tasks on the closing thread, which must not wait for them.
         return pool.offer(() -> {
             if (!stopped) {
-                hash.run();
+                task.run();
             }
         });
     }
 
-    /** Looks for stuck hash tasks. Called periodically by step workers. */
+    /** Looks for stuck tasks. Called periodically by step workers. */
     public void checkForStuckTasks(long nowNs) {
         pool.checkForStuckTasks(nowNs);
     }
 
-    /** Describes each stuck hash task. */
+    /** Describes each stuck task. */
     public List<String> describeStuckTasks() {
         return pool.describeStuckTasks();
     }
 
-    /** Stops the threads. Returns false if a hash is still running after {@code timeoutMs}. */
+    /** Stops the threads. Returns false if a task is still running after {@code timeoutMs}. */
     public boolean stop(long timeoutMs, FlotillaException cause) {
         synchronized (this) {
             stopped = true;
