@@ -27,7 +27,8 @@ import org.agrona.DirectBuffer;
  * kinds 15 and 16 as in {@link InitialMemberCodec},
  * kind 17 {@link HostMessage.Support} {@code u8 step (0 offer, 1 accept, 2 withdraw), i64 groupId, i64 groupUid, i64 replicaId,
  * i64 term, u8 worker, i64 epoch},
- * kind 18 {@link HostMessage.Condition} {@code i64 flushNs, i64 commitNs, u8 slow, u8 lagging, u8 blocked}. Written by {@link FrameWriter}.
+ * kind 18 {@link HostMessage.Condition} {@code i64 flushNs, i64 commitNs, u8 slow, u8 lagging, u8 blocked},
+ * kind 19 {@link HostMessage.Leaving} {@code i64 processIncarnation}. Written by {@link FrameWriter}.
  */
 public final class HostCodec {
     private static final int PINNED = 1;
@@ -47,6 +48,7 @@ public final class HostCodec {
     private static final int INITIAL_MEMBER_ANSWER = 16;
     private static final int SUPPORT = 17;
     private static final int CONDITION = 18;
+private static final int LEAVING = 19;
     private static final int CONDITION_LENGTH = 2 * Long.BYTES + 3 * Byte.BYTES;
     private static final List<Support.Step> SUPPORT_STEPS =
             List.of(Support.Step.OFFER, Support.Step.ACCEPT, Support.Step.WITHDRAW);
@@ -111,7 +113,8 @@ public final class HostCodec {
                 case INITIAL_MEMBER_ANSWER -> sink.accept(InitialMemberCodec.readAnswer(body, buffer, records));
                 case SUPPORT -> sink.accept(readSupport(readAll(body, SUPPORT_LENGTH)));
                 case CONDITION -> sink.accept(readCondition(readAll(body, CONDITION_LENGTH)));
-                default -> skipped++;
+                case LEAVING -> sink.accept(new HostMessage.Leaving(readAll(body, Long.BYTES).readLong()));
+default -> skipped++;
             }
         }
         return skipped;
@@ -305,7 +308,7 @@ public final class HostCodec {
             frame.appendByte(condition.lagging() ? 1 : 0);
             frame.appendByte(condition.blocked() ? 1 : 0);
             return CONDITION;
-        }
+        } else if (message instanceof HostMessage.Leaving leaving) { frame.appendLong(leaving.processIncarnation()); return LEAVING; }
         throw new AssertionError("no encoding for message type " + message.getClass());
     }
 }

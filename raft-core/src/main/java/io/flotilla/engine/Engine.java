@@ -1,5 +1,6 @@
 package io.flotilla.engine;
 
+import io.flotilla.codec.HostMessage;
 import io.flotilla.replica.RequestMemory;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
@@ -269,7 +270,10 @@ this.callbackPool = new ApplyPool("callback", engine.applyWorkers(), stuckNs, cl
         rollbackDetector.onBootstrapped(otherHosts);
     }
 
-    /** Whether the host is disabled because its data belongs to a second cluster. */
+    /** Tells the peers that this host is closing and has never had a replica, so that they can forget it. */
+public void announceLeaving() { workers.broadcast(new HostMessage.Leaving(dispatcher.processIncarnation())); }
+
+/** Whether the host is disabled because its data belongs to a second cluster. */
     public boolean isSplitBrain() {
         return rollbackDetector.isSplitBrain();
     }

@@ -52,7 +52,9 @@ final class InboundDispatcher implements TransportListener {
         return framesDropped.get();
     }
 
-    @Override
+    long processIncarnation() { return processIncarnation; }
+
+@Override
     public byte[] handshake(String hostId) {
         return HandshakeCodec.encode(new Handshake(
                 Handshake.PROTOCOL_VERSION,
@@ -250,7 +252,8 @@ final class InboundDispatcher implements TransportListener {
     private void onHostMessage(String from, HostMessage message) {
         if (message instanceof HostMessage.Pinned pinned) {
             records.onPinnedBy(from, pinned.storeIncarnation());
-        } else if (message instanceof HostMessage.StoreAt at) {
+        } else if (message instanceof HostMessage.Leaving leaving) { if (records.onLeaving(from, leaving.processIncarnation())) { engine.links().forget(from); }
+} else if (message instanceof HostMessage.StoreAt at) {
             engine.rollbackDetector().onStoreAt(from, at.point());
         } else if (message instanceof HostMessage.BootstrapConflict other) {
             workers.of(other.groupId()).post(new WorkerEvent.ConflictReported(other, from));

@@ -81,7 +81,7 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
     }
 
     private void onDestroyed(HostMessage.Destroyed group) {
-        Replica replica = parts.groups.find(group.groupId(), group.groupUid());
+        Replica replica = group.groupUid() == HostMessage.Destroyed.ANY_UID ? parts.groups.find(group.groupId()) : parts.groups.find(group.groupId(), group.groupUid());
         if (replica != null) {
             replica.destroy();
         }

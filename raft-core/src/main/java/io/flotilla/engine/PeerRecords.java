@@ -1,5 +1,7 @@
 package io.flotilla.engine;
 
+import java.util.List;
+import io.flotilla.engine.identity.FeatureReports;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.RecordCodec;
@@ -16,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 record PeerRecords(
         PeerIncarnations incarnations, AddressBook addresses, RollbackDetector rollbackDetector, StepWorkers workers) {
-    /** Called when a peer's handshake was accepted. */
-    void onHandshake(Handshake remote) {
+    /** Called when a peer's handshake was accepted. The handshakes of one peer can arrive on several threads. */
+    synchronized void onHandshake(Handshake remote) { if (addresses.hasLeft(remote)) { return; }
         String hostId = remote.hostId();
         recordFeatures(remote);
         pin(hostId, remote.storeIncarnation());
@@ -26,8 +28,20 @@ record PeerRecords(
         }
     }
 
-    /** Synchronized, because handshakes of one peer can arrive on several threads. */
-    private synchronized void recordFeatures(Handshake remote) {
+    /**
+ * Forgets the address and features of a peer that has closed without any replica, unless this host has a use for it.
+ * Returns whether it did. The records of its store stay, because the peer has persisted that this host keeps them.
+ */
+synchronized boolean onLeaving(String hostId, long processIncarnation) {
+if (!addresses.forget(hostId, processIncarnation)) { return false; }
+incarnations.forgetFeatures(hostId);
+for (String key : List.of(AddressBook.key(hostId), RecordKeys.featuresKey(hostId), FeatureReports.key(hostId))) {
+workers.saveRecord(new WriteBatch.RecordWrite(key, null), () -> {});
+}
+return true;
+}
+
+private void recordFeatures(Handshake remote) {
         String hostId = remote.hostId();
         if (!remote.store().canFollow(rollbackDetector.lastSeenPosition(hostId))) {
             // The handshake was delayed, or its store was rolled back. After a restart, its bits would count as those

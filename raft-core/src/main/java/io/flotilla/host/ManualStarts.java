@@ -68,13 +68,13 @@ final class ManualStarts {
         searchRegistry(group);
         long groupId = group.groupId();
         GroupRegistry found = registry.get();
-        if (found == null || !lifecycle.isRegistryEnabled() || groupId == Placement.METADATA_GROUP) {
+        if (found == null || !lifecycle.needsRegistry(groupId)) {
             lifecycle.start(group, factory, file, null);
             return;
         }
         lifecycle.requireOpen();
         lifecycle.starter.validate(group);
-        if (lifecycle.wasEverHere(groupId)) {
+        if (!lifecycle.isVacant(groupId) || lifecycle.decide(StartRule.Origin.ASSIGNED, groupId, group.replicaId(), 0) != StartRule.Decision.START) {
             throw new FlotillaException.InvalidRequest(
                     "group " + groupId + " has or had a replica on this host; import under another group id");
         }

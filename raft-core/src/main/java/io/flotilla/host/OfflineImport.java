@@ -94,20 +94,35 @@ public final class OfflineImport {
     }
 
     private void requireNoReplica(long groupId, long replicaId) {
-        if (host.records.containsKey(RecordKeys.groupKey(groupId))) {
+        StartRule.Decision decision = StartRule.decide(StartRule.Origin.RESTORE, recordsOf(groupId, replicaId), false);
+if (decision == StartRule.Decision.REFUSE_EXISTING) {
             throw new FlotillaException.InvalidRequest(
                     "group " + groupId + " already has a replica on this host, with id "
                             + host.groupRecord(groupId).replicaId() + "; discard it first if its data is not needed");
         }
-        if (host.records.containsKey(RecordKeys.destroyedKey(groupId))) {
+        if (decision == StartRule.Decision.REFUSE_DESTROYED) {
             throw new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId);
         }
-        String removed = RecordKeys.removedKey(groupId);
-        if (host.records.containsKey(removed)
-                && host.record(removed, RemovedRecord.class).replicaId() >= replicaId) {
+        
+        if (decision != StartRule.Decision.START) {
             throw new FlotillaException.InvalidRequest("group " + groupId + " had replica "
-                    + host.record(removed, RemovedRecord.class).replicaId()
+                    + highestRemovedReplicaId(groupId)
                     + " on this host, and replica ids cannot be reused; give the initial members higher ids");
         }
     }
+
+/** Counts the tombstones of every group uid, because the uid of an import is known only once it is copied. */
+private StartRule.Records recordsOf(long groupId, long replicaId) {
+if (host.records.containsKey(RecordKeys.groupKey(groupId))) { return StartRule.Records.REPLICA; }
+if (host.records.containsKey(RecordKeys.destroyedKey(groupId))) { return StartRule.Records.DESTROYED; }
+long highest = highestRemovedReplicaId(groupId);
+if (highest == 0) { return StartRule.Records.NONE; }
+return highest >= replicaId ? StartRule.Records.TOMBSTONE : StartRule.Records.EARLIER_TOMBSTONE;
+}
+
+private long highestRemovedReplicaId(long groupId) {
+String latest = RecordKeys.removedKey(groupId);
+return host.records.keySet().stream().filter(key -> key.equals(latest) || RecordKeys.isSupersededKey(key))
+.map(key -> host.record(key, RemovedRecord.class)).filter(tombstone -> tombstone.groupId() == groupId).mapToLong(RemovedRecord::replicaId).max().orElse(0);
+}
 }

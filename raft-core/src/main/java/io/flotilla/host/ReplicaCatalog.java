@@ -1,5 +1,7 @@
 package io.flotilla.host;
 
+import io.flotilla.codec.RecordCodec;
+import io.flotilla.spi.WriteBatch;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.StoredRecord;
@@ -87,8 +89,10 @@ public final class ReplicaCatalog {
     private final List<ReplicaKey> uncleaned = new ArrayList<>();
 
     private final Long2ObjectHashMap<Entry> entries = new Long2ObjectHashMap<>();
-    /** By group: the tombstone of the highest replica id that was removed from this host. */
+    /** By group: the tombstone of the last replica that was removed from this host. */
     private final Map<Long, RemovedRecord> removed = new TreeMap<>();
+/** By record key: the tombstones of groups whose id has since been used here with another uid. */
+private final Map<String, RemovedRecord> superseded = new TreeMap<>();
     /** The last initial membership, cached so that consecutive groups with equal members share one object. */
     private List<MembershipEntry> lastInitial = List.of();
 
@@ -109,7 +113,8 @@ public final class ReplicaCatalog {
             } else if (RecordKeys.isRemovedKey(key)) {
                 RemovedRecord tombstone = HostIdentity.decode(key, bytes, RemovedRecord.class);
                 removed.put(tombstone.groupId(), tombstone);
-            } else if (RecordKeys.isCleanupKey(key)) {
+            } else if (RecordKeys.isSupersededKey(key)) { superseded.put(key, HostIdentity.decode(key, bytes, RemovedRecord.class));
+} else if (RecordKeys.isCleanupKey(key)) {
                 RemovedRecord deleted = HostIdentity.decode(key, bytes, RemovedRecord.class);
                 uncleaned.add(new ReplicaKey(deleted.groupId(), deleted.replicaId()));
             } else if (RecordKeys.isReplicaKey(key)) {
@@ -288,19 +293,39 @@ public final class ReplicaCatalog {
         entries.put(entry.group.groupId(), entry);
     }
 
-    /** The highest replica id of the group that was removed from this host; 0 if there is none. */
-    synchronized long highestRemovedReplicaId(long groupId) {
-        RemovedRecord tombstone = removed.get(groupId);
-        return tombstone == null ? 0 : tombstone.replicaId();
-    }
+    /** Whether this host has no replica and no tombstone. */
+public synchronized boolean isEmpty() { return entries.isEmpty() && removed.isEmpty(); }
 
-    /**
-     * Whether the tombstone of that group id belongs to the group with {@code groupUid}, and not to an earlier group
-     * with the same id.
-     */
-    synchronized boolean wasRemoved(long groupId, long groupUid) {
-        RemovedRecord tombstone = removed.get(groupId);
-        return tombstone != null && tombstone.groupUid() == groupUid;
+/** The records that matter for a start of that replica, apart from the destruction of its group. */
+synchronized StartRule.Records recordsOf(long groupId, long replicaId, long groupUid) {
+if (entries.containsKey(groupId)) { return StartRule.Records.REPLICA; }
+if (!removed.containsKey(groupId)) { return StartRule.Records.NONE; }
+RemovedRecord tombstone = tombstoneOf(groupId, groupUid);
+return tombstone != null && tombstone.replicaId() >= replicaId ? StartRule.Records.TOMBSTONE : StartRule.Records.EARLIER_TOMBSTONE;
+}
+
+private @Nullable RemovedRecord tombstoneOf(long groupId, long groupUid) {
+RemovedRecord last = removed.get(groupId);
+return last == null || last.groupUid() == groupUid ? last : superseded.get(RecordKeys.supersededKey(groupId, groupUid));
+}
+
+/** Returns the write, if any, that copies another group uid's tombstone before this replica's can replace it. */
+synchronized List<WriteBatch.RecordWrite> preserveTombstone(GroupRecord replica) {
+RemovedRecord last = removed.get(replica.groupId());
+if (last == null || last.groupUid() == replica.groupUid()) { return List.of(); }
+String key = RecordKeys.supersededKey(last.groupId(), last.groupUid());
+superseded.put(key, last);
+return List.of(new WriteBatch.RecordWrite(key, RecordCodec.encode(last)));
+}
+
+/** The highest replica id that was removed from this host, for the group's latest uid here; 0 if there is none. */
+synchronized long highestRemovedReplicaId(long groupId) {
+RemovedRecord tombstone = tombstoneOf(groupId, uidOf(groupId));
+return tombstone == null ? 0 : tombstone.replicaId();
+}
+
+    /** Whether a replica of the group with that uid was removed from this host. */
+synchronized boolean wasRemoved(long groupId, long groupUid) { return tombstoneOf(groupId, groupUid) != null;
     }
 
     /** Replaces a replica by its tombstone. A newer replica of the group is not affected. */
@@ -308,9 +333,7 @@ public final class ReplicaCatalog {
         Entry entry = entries.get(key.groupId());
         if (entry != null && entry.key().equals(key)) {
             entries.remove(key.groupId());
-            if (key.replicaId() >= highestRemovedReplicaId(key.groupId())) {
-                removed.put(key.groupId(), new RemovedRecord(key.groupId(), key.replicaId(), entry.group.groupUid()));
-            }
+            removed.put(key.groupId(), new RemovedRecord(key.groupId(), key.replicaId(), entry.group.groupUid()));
         }
     }
 

@@ -23,7 +23,7 @@ public final class ReplicaJoins {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaJoins.class);
 
     private final Engine engine;
-    private final ReplicaCatalog catalog;
+    
     private final ReplicaRegistry replicas;
     private final ReplicaLifecycle lifecycle;
     private final StartFailures failures;
@@ -31,12 +31,12 @@ public final class ReplicaJoins {
 
     public ReplicaJoins(
             Engine engine,
-            ReplicaCatalog catalog,
+            
             ReplicaRegistry replicas,
             ReplicaLifecycle lifecycle,
             @Nullable ReplicaResolver resolver) {
         this.engine = engine;
-        this.catalog = catalog;
+        
         this.replicas = replicas;
         this.lifecycle = lifecycle;
         this.failures = lifecycle.failures();
@@ -45,9 +45,9 @@ public final class ReplicaJoins {
 
     void onInvited(Invitation invitation) {
         long groupId = invitation.groupId();
-        boolean current = invitation.replicaId() > catalog.highestRemovedReplicaId(groupId)
+        boolean current = isAllowed(invitation)
                 && invitation.replicaId() != invitation.leaderId()
-                && !engine.destroyedGroups().contains(groupId)
+                
                 && failures.mayJoin(groupId);
         if (current) {
             lifecycle.cleanup.expedite(groupId);
@@ -84,7 +84,12 @@ askResolver(groupId);
         }
     }
 
-    /** Records a failed join. The leader repeats its invitation, so the join is tried again after a pause. */
+    private boolean isAllowed(Invitation invitation) {
+StartRule.Origin origin = invitation.initialMembers() == null ? StartRule.Origin.INVITATION : StartRule.Origin.ASSIGNED;
+return lifecycle.decide(origin, invitation.groupId(), invitation.replicaId(), invitation.groupUid()) == StartRule.Decision.START;
+}
+
+/** Records a failed join. The leader repeats its invitation, so the join is tried again after a pause. */
     private void onJoinFailed(long groupId, ReplicaSlot slot, FlotillaException cause) {
         synchronized (lifecycle.lock) {
             if (lifecycle.isCancelled(slot)) {

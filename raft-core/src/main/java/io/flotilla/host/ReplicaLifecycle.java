@@ -106,10 +106,26 @@ stopped.complete(null);
     }
 
     void requireBootstrapAllowed(long groupId) {
-        if (registryEnabled && groupId != Placement.METADATA_GROUP) {
-            throw registryEnabledError(groupId);
-        }
-    }
+        if (needsRegistry(groupId)) { throw registryEnabledError(groupId); } }
+
+boolean needsRegistry(long groupId) { return registryEnabled && groupId != Placement.METADATA_GROUP; }
+
+/** Applies {@link StartRule} to this host's records. {@code groupUid} is 0 if it is not known yet. */
+StartRule.Decision decide(StartRule.Origin origin, long groupId, long replicaId, long groupUid) {
+StartRule.Records records = engine.destroyedGroups().contains(groupId) ? StartRule.Records.DESTROYED : catalog.recordsOf(groupId, replicaId, groupUid);
+return StartRule.decide(origin, records, needsRegistry(groupId));
+}
+
+private void throwIfRefused(StartRule.Decision decision, long groupId) {
+switch (decision) {
+case START, AWAIT_INVITATION -> {}
+case REFUSE_DESTROYED -> throw new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId);
+case REFUSE_EXISTING -> throw new FlotillaException.InvalidRequest("group " + groupId + " already has a replica on this host; import under another group id");
+case REFUSE_REMOVED -> throw new FlotillaException.InvalidRequest("replica " + catalog.highestRemovedReplicaId(groupId) + " of group " + groupId + " was removed from this host; rejoin with GroupConfig.joining");
+case REFUSE_UNKNOWN -> throw ReplicaStarter.neverStarted(groupId);
+case REFUSE_UNREGISTERED -> throw registryEnabledError(groupId);
+}
+}
 
     static FlotillaException registryEnabledError(long groupId) {
         return new FlotillaException.InvalidRequest(
@@ -128,7 +144,9 @@ stopped.complete(null);
         CompletableFuture<@Nullable Void> opened;
         synchronized (lock) {
             requireOpen();
-            boolean joins = group.replicaId() == GroupConfig.JOINING && catalog.get(groupId) == null;
+            StartRule.Origin origin = registered != null ? StartRule.Origin.ASSIGNED : StartRule.Origin.of(group, imported != null);
+StartRule.Decision decision = decide(origin, groupId, group.replicaId(), 0);
+boolean joins = decision == StartRule.Decision.AWAIT_INVITATION;
             ReplicaSlot before = slots.get(groupId);
             if (before != null
                     && before.resolved
@@ -147,9 +165,7 @@ stopped.complete(null);
                 awaitInvitation(group, factory);
                 return;
             }
-            if (registered == null && group.founders() != null && catalog.get(groupId) == null) {
-                requireBootstrapAllowed(groupId);
-            }
+            throwIfRefused(decision, groupId);
             slots.put(groupId, slot);
             opened = slot.beginOpening();
         }

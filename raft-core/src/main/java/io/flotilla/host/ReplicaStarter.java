@@ -123,12 +123,8 @@ public final class ReplicaStarter {
                             factory,
                             stop)
                     : bootstrapFrom(imported, group, group.foundingMembership(), factory, stop);
-        } else if (imported == null) {
-            prepared = restart(entry, group, entry.isWitness() ? WitnessMachine.FACTORY : factory, stop);
         } else {
-            throw new FlotillaException.InvalidRequest(
-                    "group " + group.groupId() + " already has a replica on this host; import under another group id");
-        }
+            prepared = restart(entry, group, entry.isWitness() ? WitnessMachine.FACTORY : factory, stop); }
         GroupRecord record = prepared.entry.group;
         engine.addresses().onMembership(record.initialMembership());
         if (needsAcceptance(record)) {
@@ -144,10 +140,7 @@ public final class ReplicaStarter {
             StateMachineFactory factory,
             @Nullable Path imported,
             StopSignal stop) {
-        if (catalog.get(group.groupId()) != null) {
-            throw new FlotillaException.InvalidRequest(
-                    "group " + group.groupId() + " already has a replica on this host");
-        }
+        
         requireInitialMember(group);
         engine.onJoined();
         return imported != null
@@ -211,16 +204,8 @@ public final class ReplicaStarter {
     }
 
     private void requireInitialMember(GroupConfig group) {
-        long removed = catalog.highestRemovedReplicaId(group.groupId());
-        if (removed != 0) {
-            throw new FlotillaException.InvalidRequest("replica " + removed + " of group " + group.groupId()
-                    + " was removed from this host; rejoin with GroupConfig.joining");
-        }
-        if (group.founders() == null) {
-            throw neverStarted(group.groupId());
-        }
         requireValidHosts(group);
-        String host = group.founders().get(group.replicaId());
+        String host = group.foundingMembership().voters().get(group.replicaId());
         if (!config.hostId().equals(host)) {
             throw new FlotillaException.InvalidRequest("replica " + group.replicaId() + " of group " + group.groupId()
                     + " belongs to host \"" + host + "\", this is host \"" + config.hostId() + "\"");
@@ -452,7 +437,8 @@ public final class ReplicaStarter {
                 records.add(bound);
             }
         }
-        if (!handle.config().equals(entry.settings)) {
+        records.addAll(catalog.preserveTombstone(entry.group));
+if (!handle.config().equals(entry.settings)) {
             records.add(new RecordWrite(
                     RecordKeys.settingsKey(groupId),
                     RecordCodec.encode(new StoredRecord.SettingsRecord(handle.config()))));

@@ -1,5 +1,6 @@
 package io.flotilla.host;
 
+import io.flotilla.raft.Repair;
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.GroupUid;
 import io.flotilla.codec.StoredRecord.GroupRecord;
@@ -29,8 +30,9 @@ import java.util.List;
  *
  * @param group the group record to store
  * @param snapshot the snapshot record to store; the state machine has not installed the snapshot yet
+ * @param term the term in which the group starts
  */
-public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot) {
+public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long term) {
     /**
      * Copies {@code file} into {@code storage}, where it is durable when this returns. Blocks.
      *
@@ -122,14 +124,16 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot) {
         } catch (IOException e) {
             throw new FlotillaException.SnapshotFailed("snapshot " + name + " cannot be written: " + e, e);
         }
-        return new SnapshotImport(
+        // Under the same id, the group reuses the indexes of the writes after the backup, as it does after a repair.
+long term = was.groupId() == groupId ? Repair.nextTerm(was.term(), members.highestReplicaId()) : was.term();
+return new SnapshotImport(
                 new GroupRecord(groupId, founding.replicaId(), groupUid, was.kindCode(), members),
                 new SnapshotRecord(
-                        groupId, groupUid, name, was.index(), was.term(), was.commandIndex(), length, checksum, true));
+                        groupId, groupUid, name, was.index(), was.term(), was.commandIndex(), length, checksum, true), term);
     }
 
     public HardState hardState() {
-        return new HardState(snapshot.term(), 0, snapshot.index());
+        return new HardState(term, 0, snapshot.index());
     }
 
     /** The write that starts the new replica's log after the snapshot. */

@@ -103,7 +103,10 @@ public final class PeerLinks {
         peer.wasHeard = true;
     }
 
-    /** The outbound connection is new or broken, or has dropped frames. */
+    /** Stops reporting a peer that has left, until its next handshake. */
+public void forget(String hostId) { Peer peer = peer(hostId); peer.wasHeard = false; peer.link.reset(); }
+
+/** The outbound connection is new or broken, or has dropped frames. */
     public void onConnectionChanged(String hostId) {
         link(hostId).reset();
     }

@@ -1,5 +1,6 @@
 package io.flotilla.engine.identity;
 
+import java.util.ArrayDeque;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.StoredRecord.AddressRecord;
 import io.flotilla.model.AdvertisedAddress;
@@ -54,7 +55,10 @@ public final class AddressBook {
     private final TreeMap<String, String> placed = new TreeMap<>();
     private TreeMap<String, String> members = new TreeMap<>();
     private TreeMap<String, Advertised> advertised = new TreeMap<>();
-    private final TreeSet<String> connected = new TreeSet<>();
+    /** The process incarnation in the latest handshake of each host that has connected and not left. */
+private final TreeMap<String, Long> connected = new TreeMap<>();
+/** The incarnations of the last processes that have left. A handshake on another connection may still arrive. */
+private final ArrayDeque<Long> left = new ArrayDeque<>();
     /** The hosts for which a warning about an ignored address has been logged. */
     private final TreeSet<String> ignoredHosts = new TreeSet<>();
 
@@ -184,11 +188,11 @@ public final class AddressBook {
     /** Learns the address from an accepted handshake. Returns whether it has changed, and so must be persisted. */
     public synchronized boolean onHandshake(Handshake remote) {
         String host = remote.hostId();
-        if (!configured.containsKey(host) && !members.containsKey(host) && !connected.contains(host) && isFull()) {
+        if (!configured.containsKey(host) && !members.containsKey(host) && !connected.containsKey(host) && isFull()) {
             warnOnce(host, "too many hosts have connected that are neither configured nor group members");
             return false;
         }
-        boolean first = connected.add(host);
+        boolean first = connected.put(host, remote.processIncarnation()) == null;
         Advertised before = advertised.get(host);
         boolean changed = storeAdvertised(host, remote);
         if (changed && before != null) {
@@ -204,7 +208,20 @@ public final class AddressBook {
         return changed;
     }
 
-    /** Stores the advertised address, and returns whether it has changed. */
+    /** Stops dialling a host, unless this book {@link #contains} it or it has restarted. Returns whether it did. */
+public synchronized boolean forget(String hostId, long processIncarnation) {
+if (contains(hostId) || !connected.remove(hostId, processIncarnation)) { return false; }
+if (left.size() == MAX_UNKNOWN_HOSTS) { left.removeFirst(); }
+left.addLast(processIncarnation);
+advertised.remove(hostId);
+publishLearned();
+return true;
+}
+
+/** Whether a handshake comes from a process that was forgotten. */
+public synchronized boolean hasLeft(Handshake remote) { return left.contains(remote.processIncarnation()); }
+
+/** Stores the advertised address, and returns whether it has changed. */
     private boolean storeAdvertised(String host, Handshake remote) {
         String address = usableOrEmpty(host, remote.address());
         Advertised before = advertised.get(host);
@@ -219,7 +236,7 @@ public final class AddressBook {
     }
 
     private boolean isFull() {
-        long unknown = connected.stream()
+        long unknown = connected.keySet().stream()
                 .filter(host -> !configured.containsKey(host) && !members.containsKey(host))
                 .count();
         return unknown >= MAX_UNKNOWN_HOSTS;
@@ -279,7 +296,7 @@ public final class AddressBook {
     private SortedMap<String, List<String>> addressesByHost() {
         TreeSet<String> hosts = new TreeSet<>(configured.keySet());
         hosts.addAll(members.keySet());
-        hosts.addAll(connected);
+        hosts.addAll(connected.keySet());
         hosts.addAll(placed.keySet());
         SortedMap<String, List<String>> all = new TreeMap<>();
         for (String host : hosts) {

@@ -85,10 +85,15 @@ public final class FeatureReports {
 
     private RecordWrite beginWrite(PeerFeatures features) {
         writing.put(features.hostId(), features);
-        return new RecordWrite(PREFIX + features.hostId(), RecordCodec.encode(new FeatureReportRecord(features)));
+        return new RecordWrite(key(features.hostId()), RecordCodec.encode(new FeatureReportRecord(features)));
     }
 
-    private boolean isNewer(PeerFeatures report) {
+    /** The key of the record with a host's report. */
+public static String key(String hostId) { return PREFIX + hostId; }
+
+synchronized void forget(String hostId) { byHost.remove(hostId); }
+
+private boolean isNewer(PeerFeatures report) {
         PeerFeatures known = byHost.get(report.hostId());
         return known == null
                 || ((known.store() == 0 || known.store() == report.store()) && report.opening() > known.opening());

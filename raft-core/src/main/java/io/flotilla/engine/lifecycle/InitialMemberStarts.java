@@ -1,5 +1,6 @@
 package io.flotilla.engine.lifecycle;
 
+import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.HostMessage.InitialMemberAnswer;
 import io.flotilla.codec.HostMessage.InitialMemberAnswer.Verdict;
 import io.flotilla.codec.HostMessage.InitialMemberQuery;
@@ -219,7 +220,7 @@ public final class InitialMemberStarts {
     /** Deletes the local replica of a destroyed group, if that replica is waiting for other initial members. */
     public void onDestroyed(long groupId, long groupUid) {
         absent.remove(groupId);
-        ReplicaHandle handle = waiting(groupId, groupUid);
+        ReplicaHandle handle = groupUid == HostMessage.Destroyed.ANY_UID ? lifecycle.waitingReplica(groupId) : waiting(groupId, groupUid);
         if (handle != null) {
             handle.publishDestruction();
             delete(handle);

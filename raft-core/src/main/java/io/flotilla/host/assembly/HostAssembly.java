@@ -84,6 +84,7 @@ public final class HostAssembly {
     private final NodeHostConfig config;
     private final DirectoryGuard.Guarded directory;
     private final LogDb store;
+private final ReplicaCatalog catalog;
     private final HostSubscriptions subscriptions;
     private final ConditionReporter condition;
     private final List<AgentRunner.Running> agents = new ArrayList<>();
@@ -107,9 +108,9 @@ public final class HostAssembly {
             this.transport = created;
             running = new Engine(config, store, created, clock, random, events);
             this.engine = running;
-            ReplicaCatalog catalog = new ReplicaCatalog(store, engine.snapshots());
+            this.catalog = new ReplicaCatalog(store, engine.snapshots());
             this.lifecycle = new ReplicaLifecycle(config, engine, catalog, replicas, resolver);
-            ReplicaJoins joins = new ReplicaJoins(engine, catalog, replicas, lifecycle, resolver);
+            ReplicaJoins joins = new ReplicaJoins(engine, replicas, lifecycle, resolver);
             this.requests = new RequestIntake(config.hostId(), engine, lifecycle, replicas);
             this.calls = new GroupCalls(requests, replicas, random.nextLong());
             this.sessions = new HostSessions(requests, calls);
@@ -131,7 +132,7 @@ public final class HostAssembly {
                     new ConsistencyChecks(engine, requests, calls, hostCalls),
                     creator,
                     this::groupRegistry);
-            this.subscriptions = new HostSubscriptions(engine, replicas, requests, calls, hostCalls, store);
+            this.subscriptions = new HostSubscriptions(engine, replicas, requests, calls, hostCalls, groups, store);
             this.reads = new HostReads(requests, calls, store, subscriptions);
             this.condition = new ConditionReporter(engine, replicas);
             this.status =
@@ -139,7 +140,7 @@ public final class HostAssembly {
             events.connect(
                     engine, catalog, lifecycle, joins, new GroupCallServer(requests, config.placement()), hostCalls);
             this.placement =
-                    config.placement() ? new HostPlacement(placementContext(catalog, creator), store.records()) : null;
+                    config.placement() ? new HostPlacement(placementContext( creator), store.records()) : null;
             store.releaseRecovered();
             startAgents(clock);
         } catch (LogDbException | TransportException | RuntimeException | Error e) {
@@ -192,7 +193,7 @@ public final class HostAssembly {
         }
     }
 
-    private PlacementContext placementContext(ReplicaCatalog catalog, GroupCreator creator) {
+    private PlacementContext placementContext( GroupCreator creator) {
         return new PlacementContext(
                 engine,
                 transport,
@@ -284,7 +285,8 @@ public final class HostAssembly {
         try {
             agents.forEach(agent -> agent.stop(AGENT_STOP_MS));
             subscriptions.close(AGENT_STOP_MS);
-            List<Runnable> closing = new ArrayList<>();
+            if (catalog.isEmpty()) { engine.announceLeaving(); }
+List<Runnable> closing = new ArrayList<>();
             for (ReplicaHandle handle : replicas.all()) {
                 handle.machine().stopSaving();
                 closing.add(() -> {

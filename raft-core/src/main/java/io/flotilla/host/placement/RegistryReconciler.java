@@ -108,7 +108,7 @@ final class RegistryReconciler {
                             + group.replicas().stream()
                                     .map(ClusterView.Replica::hostId)
                                     .toList()
-                            + "; stop and delete its remaining replicas");
+                            + "; repeat Groups.forceDestroy, or stop and delete its remaining replicas");
                 }
             }
         }

@@ -1,5 +1,6 @@
 package io.flotilla.host.subscription;
 
+import io.flotilla.Groups;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostCalls;
 import io.flotilla.LogEntry;
@@ -45,15 +46,14 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
             ReplicaRegistry replicas,
             RequestIntake requests,
             GroupCalls calls,
-            HostCalls hostCalls,
-            LogDb store) {
+            HostCalls hostCalls, Groups groups, LogDb store) {
         FetchLoop loop = new FetchLoop(engine);
         this.host = new SubscriptionContext(
                 engine,
                 replicas,
                 requests,
                 calls,
-                hostCalls,
+                hostCalls, groups,
                 loop,
                 new LogServer(loop, requests, store),
                 new FetchBudget(),

@@ -1,5 +1,6 @@
 package io.flotilla.host.subscription;
 
+import io.flotilla.GroupState;
 import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
 import io.flotilla.Outcome;
@@ -58,6 +59,8 @@ final class LogFetcher {
     private int failedRounds;
     private @Nullable CompletableFuture<LogFetch.Batch> localFetch;
     private boolean cancelled;
+/** Whether the registry has reported that the group was destroyed. */
+private boolean destroyed;
 
     LogFetcher(
             SubscriptionContext host,
@@ -241,9 +244,7 @@ final class LogFetcher {
                 || (cause instanceof FlotillaException.Unavailable
                         && !host.requests().canRoute(groupId)
                         && !anyMemberAnswered());
-        if (permanent) {
-            onError.accept(cause);
-        } else {
+        if (permanent) { onError.accept(cause); } else if (destroyed) { onError.accept(new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId)); } else { if (cause instanceof FlotillaException.UnknownGroup) { askRegistry(); }
             endRound();
         }
     }
@@ -254,7 +255,12 @@ final class LogFetcher {
                         || failure instanceof FlotillaException.LogCompacted);
     }
 
-    private void endRound() {
+    /** If all replicas were lost before the group was destroyed, no host has a tombstone, and only the registry knows. */
+private void askRegistry() {
+host.loop().whenComplete(host.groups().state(groupId, host.requests().attemptTimeout()), state -> destroyed |= state == GroupState.DESTROYED, noRegistry -> {});
+}
+
+private void endRound() {
         FlotillaException permanent = permanentFailure();
         if (permanent != null) {
             onError.accept(permanent);

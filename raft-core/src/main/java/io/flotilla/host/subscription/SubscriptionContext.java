@@ -1,5 +1,6 @@
 package io.flotilla.host.subscription;
 
+import io.flotilla.Groups;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostCalls;
 import io.flotilla.codec.Handshake;
@@ -16,7 +17,7 @@ record SubscriptionContext(
         ReplicaRegistry replicas,
         RequestIntake requests,
         GroupCalls calls,
-        HostCalls hostCalls,
+        HostCalls hostCalls, Groups groups,
         FetchLoop loop,
         LogServer server,
         FetchBudget budget,
