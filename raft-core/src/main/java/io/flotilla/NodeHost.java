@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * one day.
  *
  * <p>Callbacks chained without an executor run on the configured completion executor, or by default on the engine's
- * apply threads, where they must not block. Blocking methods are documented as such, and throw
+ * apply or callback threads, where they must not block. Blocking methods are documented as such, and throw
  * {@link FlotillaException.WouldDeadlock} when called from a callback or an engine thread.
  */
 public final class NodeHost implements AutoCloseable {

@@ -48,7 +48,7 @@ public final class HostCodec {
     private static final int INITIAL_MEMBER_ANSWER = 16;
     private static final int SUPPORT = 17;
     private static final int CONDITION = 18;
-private static final int LEAVING = 19;
+    private static final int LEAVING = 19;
     private static final int CONDITION_LENGTH = 2 * Long.BYTES + 3 * Byte.BYTES;
     private static final List<Support.Step> SUPPORT_STEPS =
             List.of(Support.Step.OFFER, Support.Step.ACCEPT, Support.Step.WITHDRAW);
@@ -113,8 +113,10 @@ private static final int LEAVING = 19;
                 case INITIAL_MEMBER_ANSWER -> sink.accept(InitialMemberCodec.readAnswer(body, buffer, records));
                 case SUPPORT -> sink.accept(readSupport(readAll(body, SUPPORT_LENGTH)));
                 case CONDITION -> sink.accept(readCondition(readAll(body, CONDITION_LENGTH)));
-                case LEAVING -> sink.accept(new HostMessage.Leaving(readAll(body, Long.BYTES).readLong()));
-default -> skipped++;
+                case LEAVING ->
+                    sink.accept(
+                            new HostMessage.Leaving(readAll(body, Long.BYTES).readLong()));
+                default -> skipped++;
             }
         }
         return skipped;
@@ -308,7 +310,10 @@ default -> skipped++;
             frame.appendByte(condition.lagging() ? 1 : 0);
             frame.appendByte(condition.blocked() ? 1 : 0);
             return CONDITION;
-        } else if (message instanceof HostMessage.Leaving leaving) { frame.appendLong(leaving.processIncarnation()); return LEAVING; }
+        } else if (message instanceof HostMessage.Leaving leaving) {
+            frame.appendLong(leaving.processIncarnation());
+            return LEAVING;
+        }
         throw new AssertionError("no encoding for message type " + message.getClass());
     }
 }

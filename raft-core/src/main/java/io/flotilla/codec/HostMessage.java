@@ -51,13 +51,13 @@ public sealed interface HostMessage {
     record LeaderLookupResponse(long groupId, long groupUid, String leaderHost) implements HostMessage {}
 
     /** The destruction of this group is committed, in its own log or in the registry. */
-record Destroyed(long groupId, long groupUid) implements HostMessage {
-/** Stands for every group with this id, including one that was restored from a backup. */
-public static final long ANY_UID = 0;
-}
+    record Destroyed(long groupId, long groupUid) implements HostMessage {
+        /** Stands for every group with this id, including one that was restored from a backup. */
+        public static final long ANY_UID = 0;
+    }
 
-/** The sender's process is closing, and its store has no replica and no tombstone. */
-record Leaving(long processIncarnation) implements HostMessage {}
+    /** The sender's process is closing, and its store has no replica and no tombstone. */
+    record Leaving(long processIncarnation) implements HostMessage {}
 
     /**
      * The sender has started or stopped draining. A draining host wants no leaderships, and repeats this message

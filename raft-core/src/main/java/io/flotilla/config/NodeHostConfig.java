@@ -202,7 +202,7 @@ public final class NodeHostConfig {
         return values.metrics;
     }
 
-    /** The executor that completes callers' futures; null for the engine's apply threads. */
+    /** The executor that completes callers' futures; null for the engine's own threads. */
     public @Nullable Executor completionExecutor() {
         return values.completionExecutor;
     }
@@ -301,9 +301,9 @@ public final class NodeHostConfig {
         }
 
         /**
-         * Completes callers' futures on {@code executor} instead of the engine's apply threads. Callbacks chained
+         * Completes callers' futures on {@code executor} instead of the engine's own threads. Callbacks chained
          * without an executor run there too. The executor must not run tasks on the submitting thread. Tasks that it
-         * rejects run on the apply threads.
+         * rejects run on the engine's threads.
          */
         public Builder completionExecutor(Executor executor) {
             completionExecutor = executor;

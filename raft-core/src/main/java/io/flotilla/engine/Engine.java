@@ -1,10 +1,9 @@
 package io.flotilla.engine;
 
-import io.flotilla.codec.HostMessage;
-import io.flotilla.replica.RequestMemory;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.Handshake;
+import io.flotilla.codec.HostMessage;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.Limits;
 import io.flotilla.config.NodeHostConfig;
@@ -29,11 +28,9 @@ import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.Gauges;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.WorkerEvent;
-import io.flotilla.model.MemoryBudget;
 import io.flotilla.replica.Completions;
-import io.flotilla.replica.ProposalLimit;
+import io.flotilla.replica.RequestMemory;
 import io.flotilla.request.Measurements;
-import io.flotilla.request.MemoryLimit;
 import io.flotilla.snapshot.FileSnapshotStorage;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
@@ -65,8 +62,6 @@ public final class Engine {
 
     private final Map<String, String> deadAgents = new ConcurrentSkipListMap<>();
 
-    
-
     private static final long SLOW_STORE_MS = 1_000;
 
     private final EngineContext context;
@@ -81,7 +76,7 @@ public final class Engine {
     private final RequestMemory memory;
     private final ApplyPool applyPool;
     private final ApplyPool readPool;
-private final ApplyPool callbackPool;
+    private final ApplyPool callbackPool;
     private final SnapshotThreads snapshotThreads;
     private final SnapshotStorage snapshots;
     private final SnapshotTransfers transfers;
@@ -149,7 +144,7 @@ private final ApplyPool callbackPool;
         long stuckNs = TimeUnit.MILLISECONDS.toNanos(engine.stuckAfterMs());
         this.applyPool = new ApplyPool("apply", engine.applyWorkers(), stuckNs, clock);
         this.readPool = new ApplyPool("read", engine.readWorkers(), stuckNs, clock);
-this.callbackPool = new ApplyPool("callback", engine.applyWorkers(), stuckNs, clock);
+        this.callbackPool = new ApplyPool("callback", engine.applyWorkers(), stuckNs, clock);
         this.snapshots = FileSnapshotStorage.of(config);
         this.snapshotThreads = new SnapshotThreads(engine.applyWorkers(), clock);
         this.transfers =
@@ -181,9 +176,11 @@ this.callbackPool = new ApplyPool("callback", engine.applyWorkers(), stuckNs, cl
                 logWriter,
                 logReader,
                 applyPool,
-                readPool, callbackPool,
+                readPool,
+                callbackPool,
                 snapshotThreads,
-                BackgroundThreads.forHashes(clock), BackgroundThreads.forCleanup(clock),
+                BackgroundThreads.forHashes(clock),
+                BackgroundThreads.forCleanup(clock),
                 snapshots,
                 transfers,
                 new Completions(config.completionExecutor()),
@@ -208,10 +205,12 @@ this.callbackPool = new ApplyPool("callback", engine.applyWorkers(), stuckNs, cl
         storeRuns.add(reader);
         applyPool.start(threads, this::onAgentFailure);
         if (hasApplyThreads) {
-            readPool.start(threads, this::onAgentFailure); callbackPool.start(threads, this::onAgentFailure);
+            readPool.start(threads, this::onAgentFailure);
+            callbackPool.start(threads, this::onAgentFailure);
         }
         snapshotThreads.start(threads, this::onAgentFailure);
-        context.hashThreads().start(threads, this::onAgentFailure); context.cleanupThreads().start(threads, this::onAgentFailure);
+        context.hashThreads().start(threads, this::onAgentFailure);
+        context.cleanupThreads().start(threads, this::onAgentFailure);
         transfers.start(threads, this::onAgentFailure);
         for (StepWorker worker : workers.all()) {
             AgentRunner.Running run = (loop != null ? loop : threads).start(worker, this::onAgentFailure);
@@ -271,9 +270,11 @@ this.callbackPool = new ApplyPool("callback", engine.applyWorkers(), stuckNs, cl
     }
 
     /** Tells the peers that this host is closing and has never had a replica, so that they can forget it. */
-public void announceLeaving() { workers.broadcast(new HostMessage.Leaving(dispatcher.processIncarnation())); }
+    public void announceLeaving() {
+        workers.broadcast(new HostMessage.Leaving(dispatcher.processIncarnation()));
+    }
 
-/** Whether the host is disabled because its data belongs to a second cluster. */
+    /** Whether the host is disabled because its data belongs to a second cluster. */
     public boolean isSplitBrain() {
         return rollbackDetector.isSplitBrain();
     }
@@ -343,9 +344,11 @@ public void announceLeaving() { workers.broadcast(new HostMessage.Leaving(dispat
     }
 
     /** Queues the deletion of a replica's state; false if the queue is full or the host is closing. */
-public boolean runCleanup(Runnable cleanup) { return context.cleanupThreads().offer(cleanup); }
+    public boolean runCleanup(Runnable cleanup) {
+        return context.cleanupThreads().offer(cleanup);
+    }
 
-/** Runs a computation on an apply thread, or on the calling thread if the pool is full or stopped. */
+    /** Runs a computation on an apply thread, or on the calling thread if the pool is full or stopped. */
     public void runOnPool(Runnable work) {
         if (!applyPool.offer(work)) {
             work.run();
@@ -364,8 +367,6 @@ public boolean runCleanup(Runnable cleanup) { return context.cleanupThreads().of
     public RequestMemory memory() {
         return memory;
     }
-
-    
 
     public PeerIncarnations incarnations() {
         return incarnations;
@@ -424,7 +425,9 @@ public boolean runCleanup(Runnable cleanup) { return context.cleanupThreads().of
     /** Describes each call into user code that has not returned in time. */
     public List<String> describeStuckCalls() {
         List<String> text = applyPool.describeStuckTasks();
-        text.addAll(readPool.describeStuckTasks()); text.addAll(callbackPool.describeStuckTasks()); text.addAll(context.cleanupThreads().describeStuckTasks());
+        text.addAll(readPool.describeStuckTasks());
+        text.addAll(callbackPool.describeStuckTasks());
+        text.addAll(context.cleanupThreads().describeStuckTasks());
         text.addAll(snapshotThreads.pool().describeStuckTasks());
         text.addAll(context.hashThreads().describeStuckTasks());
         text.addAll(transfers.describeStuckTasks());

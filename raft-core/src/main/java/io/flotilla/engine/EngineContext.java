@@ -1,6 +1,5 @@
 package io.flotilla.engine;
 
-import io.flotilla.replica.RequestMemory;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.identity.AddressBook;
@@ -20,7 +19,7 @@ import io.flotilla.engine.snapshot.SnapshotTransfers;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.replica.Completions;
-import io.flotilla.replica.ProposalLimit;
+import io.flotilla.replica.RequestMemory;
 import io.flotilla.request.Measurements;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.RandomSource;
@@ -47,9 +46,11 @@ record EngineContext(
         LogWriter logWriter,
         LogReader logReader,
         ApplyPool applyPool,
-        ApplyPool readPool, ApplyPool callbackPool,
+        ApplyPool readPool,
+        ApplyPool callbackPool,
         SnapshotThreads snapshotThreads,
-        BackgroundThreads hashThreads, BackgroundThreads cleanupThreads,
+        BackgroundThreads hashThreads,
+        BackgroundThreads cleanupThreads,
         SnapshotStorage snapshotStorage,
         SnapshotTransfers transfers,
         Completions completions,

@@ -78,8 +78,8 @@ final class EngineShutdown {
             LOG.error("not every state machine was closed in time");
         }
         ended &= tryStep("stop the apply threads", () -> context.applyPool().stop(STOP_TIMEOUT_MS, cause));
-ended &= tryStep("stop callbacks", () -> context.callbackPool().stop(STOP_TIMEOUT_MS, cause));
-ended &= tryStep("stop cleanups", () -> context.cleanupThreads().stop(STOP_TIMEOUT_MS, cause));
+        ended &= tryStep("stop callbacks", () -> context.callbackPool().stop(STOP_TIMEOUT_MS, cause));
+        ended &= tryStep("stop cleanups", () -> context.cleanupThreads().stop(STOP_TIMEOUT_MS, cause));
         if (!ended) {
             LOG.error("abandoning threads that are stuck in user code");
         }

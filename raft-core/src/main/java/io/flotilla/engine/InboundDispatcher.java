@@ -52,9 +52,11 @@ final class InboundDispatcher implements TransportListener {
         return framesDropped.get();
     }
 
-    long processIncarnation() { return processIncarnation; }
+    long processIncarnation() {
+        return processIncarnation;
+    }
 
-@Override
+    @Override
     public byte[] handshake(String hostId) {
         return HandshakeCodec.encode(new Handshake(
                 Handshake.PROTOCOL_VERSION,
@@ -252,8 +254,11 @@ final class InboundDispatcher implements TransportListener {
     private void onHostMessage(String from, HostMessage message) {
         if (message instanceof HostMessage.Pinned pinned) {
             records.onPinnedBy(from, pinned.storeIncarnation());
-        } else if (message instanceof HostMessage.Leaving leaving) { if (records.onLeaving(from, leaving.processIncarnation())) { engine.links().forget(from); }
-} else if (message instanceof HostMessage.StoreAt at) {
+        } else if (message instanceof HostMessage.Leaving leaving) {
+            if (records.onLeaving(from, leaving.processIncarnation())) {
+                engine.links().forget(from);
+            }
+        } else if (message instanceof HostMessage.StoreAt at) {
             engine.rollbackDetector().onStoreAt(from, at.point());
         } else if (message instanceof HostMessage.BootstrapConflict other) {
             workers.of(other.groupId()).post(new WorkerEvent.ConflictReported(other, from));

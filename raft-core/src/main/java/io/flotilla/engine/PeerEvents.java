@@ -81,7 +81,9 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
     }
 
     private void onDestroyed(HostMessage.Destroyed group) {
-        Replica replica = group.groupUid() == HostMessage.Destroyed.ANY_UID ? parts.groups.find(group.groupId()) : parts.groups.find(group.groupId(), group.groupUid());
+        Replica replica = group.groupUid() == HostMessage.Destroyed.ANY_UID
+                ? parts.groups.find(group.groupId())
+                : parts.groups.find(group.groupId(), group.groupUid());
         if (replica != null) {
             replica.destroy();
         }

@@ -1,16 +1,16 @@
 package io.flotilla.engine;
 
-import java.util.List;
-import io.flotilla.engine.identity.FeatureReports;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.engine.identity.AddressBook;
+import io.flotilla.engine.identity.FeatureReports;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.spi.WriteBatch;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
 record PeerRecords(
         PeerIncarnations incarnations, AddressBook addresses, RollbackDetector rollbackDetector, StepWorkers workers) {
     /** Called when a peer's handshake was accepted. The handshakes of one peer can arrive on several threads. */
-    synchronized void onHandshake(Handshake remote) { if (addresses.hasLeft(remote)) { return; }
+    synchronized void onHandshake(Handshake remote) {
+        if (addresses.hasLeft(remote)) {
+            return;
+        }
         String hostId = remote.hostId();
         recordFeatures(remote);
         pin(hostId, remote.storeIncarnation());
@@ -29,19 +32,22 @@ record PeerRecords(
     }
 
     /**
- * Forgets the address and features of a peer that has closed without any replica, unless this host has a use for it.
- * Returns whether it did. The records of its store stay, because the peer has persisted that this host keeps them.
- */
-synchronized boolean onLeaving(String hostId, long processIncarnation) {
-if (!addresses.forget(hostId, processIncarnation)) { return false; }
-incarnations.forgetFeatures(hostId);
-for (String key : List.of(AddressBook.key(hostId), RecordKeys.featuresKey(hostId), FeatureReports.key(hostId))) {
-workers.saveRecord(new WriteBatch.RecordWrite(key, null), () -> {});
-}
-return true;
-}
+     * Forgets the address and features of a peer that has closed without any replica, unless this host has a use for it.
+     * Returns whether it did. The records of its store stay, because the peer has persisted that this host keeps them.
+     */
+    synchronized boolean onLeaving(String hostId, long processIncarnation) {
+        if (!addresses.forget(hostId, processIncarnation)) {
+            return false;
+        }
+        incarnations.forgetFeatures(hostId);
+        for (String key :
+                List.of(AddressBook.key(hostId), RecordKeys.featuresKey(hostId), FeatureReports.key(hostId))) {
+            workers.saveRecord(new WriteBatch.RecordWrite(key, null), () -> {});
+        }
+        return true;
+    }
 
-private void recordFeatures(Handshake remote) {
+    private void recordFeatures(Handshake remote) {
         String hostId = remote.hostId();
         if (!remote.store().canFollow(rollbackDetector.lastSeenPosition(hostId))) {
             // The handshake was delayed, or its store was rolled back. After a restart, its bits would count as those

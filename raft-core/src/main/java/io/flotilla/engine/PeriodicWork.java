@@ -35,7 +35,9 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
     public void runHousekeeping() {
         long nowNs = parts.timers.nowNs();
         parts.context.applyPool().checkForStuckTasks(nowNs);
-        parts.context.readPool().checkForStuckTasks(nowNs); parts.context.callbackPool().checkForStuckTasks(nowNs); parts.context.cleanupThreads().checkForStuckTasks(nowNs);
+        parts.context.readPool().checkForStuckTasks(nowNs);
+        parts.context.callbackPool().checkForStuckTasks(nowNs);
+        parts.context.cleanupThreads().checkForStuckTasks(nowNs);
         parts.context.snapshotThreads().pool().checkForStuckTasks(nowNs);
         parts.context.hashThreads().checkForStuckTasks(nowNs);
         parts.context.transfers().checkForStuckTasks(nowNs);
@@ -103,7 +105,9 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
     }
 
     @Override
-    public void beat(boolean storeStalled) { parts.context.applyPool().replaceBlockedThreads(parts.timers.nowNs()); parts.context.readPool().replaceBlockedThreads(parts.timers.nowNs());
+    public void beat(boolean storeStalled) {
+        parts.context.applyPool().replaceBlockedThreads(parts.timers.nowNs());
+        parts.context.readPool().replaceBlockedThreads(parts.timers.nowNs());
         parts.hibernation.onHeartbeatInterval(storeStalled);
         parts.hibernation.retryUnstartedMembers(parts.context.transport());
     }

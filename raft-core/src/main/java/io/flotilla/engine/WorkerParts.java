@@ -82,7 +82,8 @@ final class WorkerParts {
         outbound = new Outbound(context.links(), timers::nowNs, inbox::wake);
         appends = new AppendFlow(groups, outbound, context.logReader(), inbox);
         refusedAppends = new RefusedAppends(groups, timers);
-        userCode = new CallbackExecutor(context.completions(), context.applyPool(), context.callbackPool(), config.applyWithStep());
+        userCode = new CallbackExecutor(
+                context.completions(), context.applyPool(), context.callbackPool(), config.applyWithStep());
         RoutingContext routing = context.routing();
         router = new RequestRouter(
                 number, context.random().nextLong(), routing, groups, starting, timers, inbox, outbound, userCode);

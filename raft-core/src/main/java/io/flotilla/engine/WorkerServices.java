@@ -222,8 +222,10 @@ final class WorkerServices implements ReplicaServices {
         userCode.run(completing);
     }
 
-@Override
-public void failAtDeadline(Request request) { router.failAtDeadline(request); }
+    @Override
+    public void failAtDeadline(Request request) {
+        router.failAtDeadline(request);
+    }
 
     @Override
     public void onFailure(ReplicaKey key, String reason, @Nullable Throwable cause) {

@@ -74,7 +74,9 @@ final class ManualStarts {
         }
         lifecycle.requireOpen();
         lifecycle.starter.validate(group);
-        if (!lifecycle.isVacant(groupId) || lifecycle.decide(StartRule.Origin.ASSIGNED, groupId, group.replicaId(), 0) != StartRule.Decision.START) {
+        if (!lifecycle.isVacant(groupId)
+                || lifecycle.decide(StartRule.Origin.ASSIGNED, groupId, group.replicaId(), 0)
+                        != StartRule.Decision.START) {
             throw new FlotillaException.InvalidRequest(
                     "group " + groupId + " has or had a replica on this host; import under another group id");
         }

@@ -95,7 +95,7 @@ public final class OfflineImport {
 
     private void requireNoReplica(long groupId, long replicaId) {
         StartRule.Decision decision = StartRule.decide(StartRule.Origin.RESTORE, recordsOf(groupId, replicaId), false);
-if (decision == StartRule.Decision.REFUSE_EXISTING) {
+        if (decision == StartRule.Decision.REFUSE_EXISTING) {
             throw new FlotillaException.InvalidRequest(
                     "group " + groupId + " already has a replica on this host, with id "
                             + host.groupRecord(groupId).replicaId() + "; discard it first if its data is not needed");
@@ -103,7 +103,7 @@ if (decision == StartRule.Decision.REFUSE_EXISTING) {
         if (decision == StartRule.Decision.REFUSE_DESTROYED) {
             throw new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId);
         }
-        
+
         if (decision != StartRule.Decision.START) {
             throw new FlotillaException.InvalidRequest("group " + groupId + " had replica "
                     + highestRemovedReplicaId(groupId)
@@ -111,18 +111,29 @@ if (decision == StartRule.Decision.REFUSE_EXISTING) {
         }
     }
 
-/** Counts the tombstones of every group uid, because the uid of an import is known only once it is copied. */
-private StartRule.Records recordsOf(long groupId, long replicaId) {
-if (host.records.containsKey(RecordKeys.groupKey(groupId))) { return StartRule.Records.REPLICA; }
-if (host.records.containsKey(RecordKeys.destroyedKey(groupId))) { return StartRule.Records.DESTROYED; }
-long highest = highestRemovedReplicaId(groupId);
-if (highest == 0) { return StartRule.Records.NONE; }
-return highest >= replicaId ? StartRule.Records.TOMBSTONE : StartRule.Records.EARLIER_TOMBSTONE;
-}
+    /** Counts the tombstones of every group uid, because the uid of an import is known only once it is copied. */
+    private StartRule.Records recordsOf(long groupId, long replicaId) {
+        if (host.records.containsKey(RecordKeys.groupKey(groupId))) {
+            return StartRule.Records.REPLICA;
+        }
+        if (host.records.containsKey(RecordKeys.destroyedKey(groupId))) {
+            return StartRule.Records.DESTROYED;
+        }
+        long highest = highestRemovedReplicaId(groupId);
+        if (highest == 0) {
+            return StartRule.Records.NONE;
+        }
+        return highest >= replicaId ? StartRule.Records.TOMBSTONE : StartRule.Records.EARLIER_TOMBSTONE;
+    }
 
-private long highestRemovedReplicaId(long groupId) {
-String latest = RecordKeys.removedKey(groupId);
-return host.records.keySet().stream().filter(key -> key.equals(latest) || RecordKeys.isSupersededKey(key))
-.map(key -> host.record(key, RemovedRecord.class)).filter(tombstone -> tombstone.groupId() == groupId).mapToLong(RemovedRecord::replicaId).max().orElse(0);
-}
+    private long highestRemovedReplicaId(long groupId) {
+        String latest = RecordKeys.removedKey(groupId);
+        return host.records.keySet().stream()
+                .filter(key -> key.equals(latest) || RecordKeys.isSupersededKey(key))
+                .map(key -> host.record(key, RemovedRecord.class))
+                .filter(tombstone -> tombstone.groupId() == groupId)
+                .mapToLong(RemovedRecord::replicaId)
+                .max()
+                .orElse(0);
+    }
 }

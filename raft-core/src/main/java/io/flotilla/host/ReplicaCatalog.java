@@ -1,9 +1,8 @@
 package io.flotilla.host;
 
-import io.flotilla.codec.RecordCodec;
-import io.flotilla.spi.WriteBatch;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.codec.StoredRecord.GroupRecord;
 import io.flotilla.codec.StoredRecord.MembershipsRecord;
@@ -26,6 +25,7 @@ import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.RecoveredLog;
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.StoredReplica;
+import io.flotilla.spi.WriteBatch;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -91,8 +91,8 @@ public final class ReplicaCatalog {
     private final Long2ObjectHashMap<Entry> entries = new Long2ObjectHashMap<>();
     /** By group: the tombstone of the last replica that was removed from this host. */
     private final Map<Long, RemovedRecord> removed = new TreeMap<>();
-/** By record key: the tombstones of groups whose id has since been used here with another uid. */
-private final Map<String, RemovedRecord> superseded = new TreeMap<>();
+    /** By record key: the tombstones of groups whose id has since been used here with another uid. */
+    private final Map<String, RemovedRecord> superseded = new TreeMap<>();
     /** The last initial membership, cached so that consecutive groups with equal members share one object. */
     private List<MembershipEntry> lastInitial = List.of();
 
@@ -113,8 +113,9 @@ private final Map<String, RemovedRecord> superseded = new TreeMap<>();
             } else if (RecordKeys.isRemovedKey(key)) {
                 RemovedRecord tombstone = HostIdentity.decode(key, bytes, RemovedRecord.class);
                 removed.put(tombstone.groupId(), tombstone);
-            } else if (RecordKeys.isSupersededKey(key)) { superseded.put(key, HostIdentity.decode(key, bytes, RemovedRecord.class));
-} else if (RecordKeys.isCleanupKey(key)) {
+            } else if (RecordKeys.isSupersededKey(key)) {
+                superseded.put(key, HostIdentity.decode(key, bytes, RemovedRecord.class));
+            } else if (RecordKeys.isCleanupKey(key)) {
                 RemovedRecord deleted = HostIdentity.decode(key, bytes, RemovedRecord.class);
                 uncleaned.add(new ReplicaKey(deleted.groupId(), deleted.replicaId()));
             } else if (RecordKeys.isReplicaKey(key)) {
@@ -294,38 +295,51 @@ private final Map<String, RemovedRecord> superseded = new TreeMap<>();
     }
 
     /** Whether this host has no replica and no tombstone. */
-public synchronized boolean isEmpty() { return entries.isEmpty() && removed.isEmpty(); }
+    public synchronized boolean isEmpty() {
+        return entries.isEmpty() && removed.isEmpty();
+    }
 
-/** The records that matter for a start of that replica, apart from the destruction of its group. */
-synchronized StartRule.Records recordsOf(long groupId, long replicaId, long groupUid) {
-if (entries.containsKey(groupId)) { return StartRule.Records.REPLICA; }
-if (!removed.containsKey(groupId)) { return StartRule.Records.NONE; }
-RemovedRecord tombstone = tombstoneOf(groupId, groupUid);
-return tombstone != null && tombstone.replicaId() >= replicaId ? StartRule.Records.TOMBSTONE : StartRule.Records.EARLIER_TOMBSTONE;
-}
+    /** The records that matter for a start of that replica, apart from the destruction of its group. */
+    synchronized StartRule.Records recordsOf(long groupId, long replicaId, long groupUid) {
+        if (entries.containsKey(groupId)) {
+            return StartRule.Records.REPLICA;
+        }
+        if (!removed.containsKey(groupId)) {
+            return StartRule.Records.NONE;
+        }
+        RemovedRecord tombstone = tombstoneOf(groupId, groupUid);
+        return tombstone != null && tombstone.replicaId() >= replicaId
+                ? StartRule.Records.TOMBSTONE
+                : StartRule.Records.EARLIER_TOMBSTONE;
+    }
 
-private @Nullable RemovedRecord tombstoneOf(long groupId, long groupUid) {
-RemovedRecord last = removed.get(groupId);
-return last == null || last.groupUid() == groupUid ? last : superseded.get(RecordKeys.supersededKey(groupId, groupUid));
-}
+    private @Nullable RemovedRecord tombstoneOf(long groupId, long groupUid) {
+        RemovedRecord last = removed.get(groupId);
+        return last == null || last.groupUid() == groupUid
+                ? last
+                : superseded.get(RecordKeys.supersededKey(groupId, groupUid));
+    }
 
-/** Returns the write, if any, that copies another group uid's tombstone before this replica's can replace it. */
-synchronized List<WriteBatch.RecordWrite> preserveTombstone(GroupRecord replica) {
-RemovedRecord last = removed.get(replica.groupId());
-if (last == null || last.groupUid() == replica.groupUid()) { return List.of(); }
-String key = RecordKeys.supersededKey(last.groupId(), last.groupUid());
-superseded.put(key, last);
-return List.of(new WriteBatch.RecordWrite(key, RecordCodec.encode(last)));
-}
+    /** Returns the write, if any, that copies another group uid's tombstone before this replica's can replace it. */
+    synchronized List<WriteBatch.RecordWrite> preserveTombstone(GroupRecord replica) {
+        RemovedRecord last = removed.get(replica.groupId());
+        if (last == null || last.groupUid() == replica.groupUid()) {
+            return List.of();
+        }
+        String key = RecordKeys.supersededKey(last.groupId(), last.groupUid());
+        superseded.put(key, last);
+        return List.of(new WriteBatch.RecordWrite(key, RecordCodec.encode(last)));
+    }
 
-/** The highest replica id that was removed from this host, for the group's latest uid here; 0 if there is none. */
-synchronized long highestRemovedReplicaId(long groupId) {
-RemovedRecord tombstone = tombstoneOf(groupId, uidOf(groupId));
-return tombstone == null ? 0 : tombstone.replicaId();
-}
+    /** The highest replica id that was removed from this host, for the group's latest uid here; 0 if there is none. */
+    synchronized long highestRemovedReplicaId(long groupId) {
+        RemovedRecord tombstone = tombstoneOf(groupId, uidOf(groupId));
+        return tombstone == null ? 0 : tombstone.replicaId();
+    }
 
     /** Whether a replica of the group with that uid was removed from this host. */
-synchronized boolean wasRemoved(long groupId, long groupUid) { return tombstoneOf(groupId, groupUid) != null;
+    synchronized boolean wasRemoved(long groupId, long groupUid) {
+        return tombstoneOf(groupId, groupUid) != null;
     }
 
     /** Replaces a replica by its tombstone. A newer replica of the group is not affected. */

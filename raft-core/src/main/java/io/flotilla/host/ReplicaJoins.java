@@ -23,20 +23,17 @@ public final class ReplicaJoins {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaJoins.class);
 
     private final Engine engine;
-    
+
     private final ReplicaRegistry replicas;
     private final ReplicaLifecycle lifecycle;
     private final StartFailures failures;
     private final @Nullable ReplicaResolver resolver;
 
     public ReplicaJoins(
-            Engine engine,
-            
-            ReplicaRegistry replicas,
-            ReplicaLifecycle lifecycle,
-            @Nullable ReplicaResolver resolver) {
+            Engine engine, ReplicaRegistry replicas, ReplicaLifecycle lifecycle, @Nullable ReplicaResolver resolver) {
+
         this.engine = engine;
-        
+
         this.replicas = replicas;
         this.lifecycle = lifecycle;
         this.failures = lifecycle.failures();
@@ -45,13 +42,12 @@ public final class ReplicaJoins {
 
     void onInvited(Invitation invitation) {
         long groupId = invitation.groupId();
-        boolean current = isAllowed(invitation)
-                && invitation.replicaId() != invitation.leaderId()
-                
-                && failures.mayJoin(groupId);
+        boolean current =
+                isAllowed(invitation) && invitation.replicaId() != invitation.leaderId() && failures.mayJoin(groupId);
+
         if (current) {
             lifecycle.cleanup.expedite(groupId);
-askResolver(groupId);
+            askResolver(groupId);
         }
         CompletableFuture<@Nullable Void> opened;
         ReplicaSlot slot;
@@ -85,11 +81,13 @@ askResolver(groupId);
     }
 
     private boolean isAllowed(Invitation invitation) {
-StartRule.Origin origin = invitation.initialMembers() == null ? StartRule.Origin.INVITATION : StartRule.Origin.ASSIGNED;
-return lifecycle.decide(origin, invitation.groupId(), invitation.replicaId(), invitation.groupUid()) == StartRule.Decision.START;
-}
+        StartRule.Origin origin =
+                invitation.initialMembers() == null ? StartRule.Origin.INVITATION : StartRule.Origin.ASSIGNED;
+        return lifecycle.decide(origin, invitation.groupId(), invitation.replicaId(), invitation.groupUid())
+                == StartRule.Decision.START;
+    }
 
-/** Records a failed join. The leader repeats its invitation, so the join is tried again after a pause. */
+    /** Records a failed join. The leader repeats its invitation, so the join is tried again after a pause. */
     private void onJoinFailed(long groupId, ReplicaSlot slot, FlotillaException cause) {
         synchronized (lifecycle.lock) {
             if (lifecycle.isCancelled(slot)) {

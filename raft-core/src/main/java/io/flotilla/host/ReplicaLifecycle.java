@@ -14,6 +14,7 @@ import io.flotilla.model.Membership;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.placement.Placement;
 import io.flotilla.raft.InitialState;
+import io.flotilla.replica.Completions;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.rsm.WitnessMachine;
 import io.flotilla.spi.WriteBatch.RecordWrite;
@@ -51,6 +52,7 @@ public final class ReplicaLifecycle {
     private final @Nullable ReplicaResolver resolver;
     final StateCleanup cleanup;
     private final StartFailures failures;
+    private final Completions completions;
     private final ReplicaRegistry replicas;
     /** Guards {@link #slots} and their states. {@link ReplicaJoins} shares it. */
     final Object lock = new Object();
@@ -71,20 +73,26 @@ public final class ReplicaLifecycle {
         this.starter = new ReplicaStarter(config, engine, catalog);
         this.replicas = replicas;
         this.resolver = resolver;
+        this.completions = new Completions(config.completionExecutor());
         this.failures = new StartFailures(engine.clock());
         this.cleanup = new StateCleanup(resolver, engine);
-        catalog.pendingCleanups().forEach(this::resumeCleanup); }
+        catalog.pendingCleanups().forEach(this::resumeCleanup);
+    }
 
-/** Repeats the cleanup of an earlier process. The group's slot stays occupied until that is done. */
-private void resumeCleanup(ReplicaKey key) {
-ReplicaSlot slot = new ReplicaSlot(WitnessMachine.FACTORY, null);
-CompletableFuture<@Nullable Void> stopped = slot.beginStopping();
-synchronized (lock) { slots.put(key.groupId(), slot); }
-var unused = cleanup.start(key).thenRun(() -> {
-synchronized (lock) { slots.remove(key.groupId()); }
-stopped.complete(null);
-});
-}
+    /** Repeats the cleanup of an earlier process. The group's slot stays occupied until that is done. */
+    private void resumeCleanup(ReplicaKey key) {
+        ReplicaSlot slot = new ReplicaSlot(WitnessMachine.FACTORY, null);
+        CompletableFuture<@Nullable Void> stopped = slot.beginStopping();
+        synchronized (lock) {
+            slots.put(key.groupId(), slot);
+        }
+        var unused = cleanup.start(key).thenRun(() -> {
+            synchronized (lock) {
+                slots.remove(key.groupId());
+            }
+            stopped.complete(null);
+        });
+    }
 
     /** Starts a replica, or waits for an invitation to join. Blocks while the state machine opens. */
     public void start(GroupConfig group, StateMachineFactory factory) {
@@ -106,26 +114,37 @@ stopped.complete(null);
     }
 
     void requireBootstrapAllowed(long groupId) {
-        if (needsRegistry(groupId)) { throw registryEnabledError(groupId); } }
+        if (needsRegistry(groupId)) {
+            throw registryEnabledError(groupId);
+        }
+    }
 
-boolean needsRegistry(long groupId) { return registryEnabled && groupId != Placement.METADATA_GROUP; }
+    boolean needsRegistry(long groupId) {
+        return registryEnabled && groupId != Placement.METADATA_GROUP;
+    }
 
-/** Applies {@link StartRule} to this host's records. {@code groupUid} is 0 if it is not known yet. */
-StartRule.Decision decide(StartRule.Origin origin, long groupId, long replicaId, long groupUid) {
-StartRule.Records records = engine.destroyedGroups().contains(groupId) ? StartRule.Records.DESTROYED : catalog.recordsOf(groupId, replicaId, groupUid);
-return StartRule.decide(origin, records, needsRegistry(groupId));
-}
+    /** Applies {@link StartRule} to this host's records. {@code groupUid} is 0 if it is not known yet. */
+    StartRule.Decision decide(StartRule.Origin origin, long groupId, long replicaId, long groupUid) {
+        StartRule.Records records = engine.destroyedGroups().contains(groupId)
+                ? StartRule.Records.DESTROYED
+                : catalog.recordsOf(groupId, replicaId, groupUid);
+        return StartRule.decide(origin, records, needsRegistry(groupId));
+    }
 
-private void throwIfRefused(StartRule.Decision decision, long groupId) {
-switch (decision) {
-case START, AWAIT_INVITATION -> {}
-case REFUSE_DESTROYED -> throw new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId);
-case REFUSE_EXISTING -> throw new FlotillaException.InvalidRequest("group " + groupId + " already has a replica on this host; import under another group id");
-case REFUSE_REMOVED -> throw new FlotillaException.InvalidRequest("replica " + catalog.highestRemovedReplicaId(groupId) + " of group " + groupId + " was removed from this host; rejoin with GroupConfig.joining");
-case REFUSE_UNKNOWN -> throw ReplicaStarter.neverStarted(groupId);
-case REFUSE_UNREGISTERED -> throw registryEnabledError(groupId);
-}
-}
+    private void throwIfRefused(StartRule.Decision decision, long groupId) {
+        switch (decision) {
+            case START, AWAIT_INVITATION -> {}
+            case REFUSE_DESTROYED -> throw new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId);
+            case REFUSE_EXISTING ->
+                throw new FlotillaException.InvalidRequest(
+                        "group " + groupId + " already has a replica on this host; import under another group id");
+            case REFUSE_REMOVED ->
+                throw new FlotillaException.InvalidRequest("replica " + catalog.highestRemovedReplicaId(groupId)
+                        + " of group " + groupId + " was removed from this host; rejoin with GroupConfig.joining");
+            case REFUSE_UNKNOWN -> throw ReplicaStarter.neverStarted(groupId);
+            case REFUSE_UNREGISTERED -> throw registryEnabledError(groupId);
+        }
+    }
 
     static FlotillaException registryEnabledError(long groupId) {
         return new FlotillaException.InvalidRequest(
@@ -144,9 +163,10 @@ case REFUSE_UNREGISTERED -> throw registryEnabledError(groupId);
         CompletableFuture<@Nullable Void> opened;
         synchronized (lock) {
             requireOpen();
-            StartRule.Origin origin = registered != null ? StartRule.Origin.ASSIGNED : StartRule.Origin.of(group, imported != null);
-StartRule.Decision decision = decide(origin, groupId, group.replicaId(), 0);
-boolean joins = decision == StartRule.Decision.AWAIT_INVITATION;
+            StartRule.Origin origin =
+                    registered != null ? StartRule.Origin.ASSIGNED : StartRule.Origin.of(group, imported != null);
+            StartRule.Decision decision = decide(origin, groupId, group.replicaId(), 0);
+            boolean joins = decision == StartRule.Decision.AWAIT_INVITATION;
             ReplicaSlot before = slots.get(groupId);
             if (before != null
                     && before.resolved
@@ -213,7 +233,8 @@ boolean joins = decision == StartRule.Decision.AWAIT_INVITATION;
         synchronized (lock) {
             ReplicaSlot slot = slots.get(groupId);
             ReplicaHandle handle = replicas.get(groupId);
-            if (slot == null || !(handle == null ? isBeingCleanedUp(groupId, slot) : slot.resumed || handle.isRemoved())) {
+            if (slot == null
+                    || !(handle == null ? isBeingCleanedUp(groupId, slot) : slot.resumed || handle.isRemoved())) {
                 return;
             }
             stopped = release(groupId, slot, handle);
@@ -222,7 +243,7 @@ boolean joins = decision == StartRule.Decision.AWAIT_INVITATION;
             }
         }
         cleanup.expedite(groupId);
-try {
+        try {
             engine.await(stopped, RELEASE_TIMEOUT);
         } catch (FlotillaException.DeadlineExceeded e) {
             throw new FlotillaException.Unavailable(
@@ -233,10 +254,13 @@ try {
     }
 
     private boolean isBeingCleanedUp(long groupId, ReplicaSlot slot) {
-return slot.state() == State.STOPPING && slot.opened().isDone() && catalog.get(groupId) == null && hasReplicaOrTombstone(groupId);
-}
+        return slot.state() == State.STOPPING
+                && slot.opened().isDone()
+                && catalog.get(groupId) == null
+                && hasReplicaOrTombstone(groupId);
+    }
 
-private FlotillaException occupiedError(long groupId, ReplicaSlot slot) {
+    private FlotillaException occupiedError(long groupId, ReplicaSlot slot) {
         ReplicaHandle handle = replicas.get(groupId);
         String state;
         if (slot.state() == State.STOPPING) {
@@ -419,9 +443,11 @@ private FlotillaException occupiedError(long groupId, ReplicaSlot slot) {
                 .handle((restart, cause) -> restart)
                 .thenCombine(slot.opened(), (restart, nothing) -> restart)
                 // Closing a state machine may block, so it must not happen on a callback thread.
-.thenComposeAsync(restart -> handle == null
-                        ? DONE
-                        : MachineOpener.release(handle).thenRun(() -> catalog.onStopped(handle, restart)), engine::runOnPool)
+                .thenComposeAsync(
+                        restart -> handle == null
+                                ? DONE
+                                : MachineOpener.release(handle).thenRun(() -> catalog.onStopped(handle, restart)),
+                        engine::runOnPool)
                 .thenCompose(nothing -> handle != null && isTombstoneDurable(handle, workerStopped)
                         ? cleanup.start(handle.key())
                         : DONE)
@@ -434,16 +460,24 @@ private FlotillaException occupiedError(long groupId, ReplicaSlot slot) {
                             awaitInvitation(handle.config(), slot.factory);
                         }
                     }
-                    return workerStopped.whenComplete((restart, cause) -> {
-                        if (cause == null) {
-                            stopped.complete(null);
-                        } else {
-                            stopped.completeExceptionally(cause);
-                        }
-                    });
+                    return workerStopped.whenCompleteAsync(
+                            (restart, cause) -> {
+                                if (cause == null) {
+                                    stopped.complete(null);
+                                } else {
+                                    stopped.completeExceptionally(cause);
+                                }
+                            },
+                            this::runCompletion);
                 });
         engine.workers().of(groupId).submit(new Control.Stop(groupId, workerStopped));
         return stopped;
+    }
+
+    private void runCompletion(Runnable completing) {
+        if (!completions.trySubmit(completing)) {
+            completing.run();
+        }
     }
 
     /** Whether the tombstone of a replica that has left its worker is durable. */

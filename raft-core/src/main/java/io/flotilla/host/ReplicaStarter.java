@@ -124,7 +124,8 @@ public final class ReplicaStarter {
                             stop)
                     : bootstrapFrom(imported, group, group.foundingMembership(), factory, stop);
         } else {
-            prepared = restart(entry, group, entry.isWitness() ? WitnessMachine.FACTORY : factory, stop); }
+            prepared = restart(entry, group, entry.isWitness() ? WitnessMachine.FACTORY : factory, stop);
+        }
         GroupRecord record = prepared.entry.group;
         engine.addresses().onMembership(record.initialMembership());
         if (needsAcceptance(record)) {
@@ -140,7 +141,7 @@ public final class ReplicaStarter {
             StateMachineFactory factory,
             @Nullable Path imported,
             StopSignal stop) {
-        
+
         requireInitialMember(group);
         engine.onJoined();
         return imported != null
@@ -438,7 +439,7 @@ public final class ReplicaStarter {
             }
         }
         records.addAll(catalog.preserveTombstone(entry.group));
-if (!handle.config().equals(entry.settings)) {
+        if (!handle.config().equals(entry.settings)) {
             records.add(new RecordWrite(
                     RecordKeys.settingsKey(groupId),
                     RecordCodec.encode(new StoredRecord.SettingsRecord(handle.config()))));

@@ -111,8 +111,10 @@ public final class RequestIntake {
             if (forGroup && request.routing() == Routing.LOCAL_ONLY) {
                 return noReplica(request.groupId());
             }
-            MemoryLimit limit = forGroup ? engine.memory().remoteGroup(request.groupId()) : engine.memory().hostCalls();
-return request.acquirePermit(limit) ? null : RoutingErrors.remoteLimitReached();
+            MemoryLimit limit = forGroup
+                    ? engine.memory().remoteGroup(request.groupId())
+                    : engine.memory().hostCalls();
+            return request.acquirePermit(limit) ? null : RoutingErrors.remoteLimitReached();
         }
         if (engine.isStoreFull()) {
             return new FlotillaException.Busy("the disk of this host's log store is full; free some space");

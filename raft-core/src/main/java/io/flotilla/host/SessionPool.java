@@ -1,8 +1,8 @@
 package io.flotilla.host;
 
-import io.flotilla.engine.routing.RoutingErrors;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.engine.routing.RoutingErrors;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.MemoryLimit;
 import io.flotilla.request.RoutedRequest;
@@ -39,9 +39,10 @@ final class SessionPool {
 
     private static final class Waiter extends CallerFuture<ClientSession> {
         final long deadlineNs;
-final MemoryLimit limit;
+        final MemoryLimit limit;
 
-Waiter(long deadlineNs, MemoryLimit limit) { this.limit = limit;
+        Waiter(long deadlineNs, MemoryLimit limit) {
+            this.limit = limit;
             this.deadlineNs = deadlineNs;
         }
     }
@@ -168,8 +169,11 @@ Waiter(long deadlineNs, MemoryLimit limit) { this.limit = limit;
                                     + " did not open a session before the deadline; check that it has a leader and a quorum"));
             return;
         }
-        if (waiter.limit.shouldShed()) { fail(groupId, waiter, RoutingErrors.stalled(groupId)); return; }
-requests.delay(groupId, Math.min(CHECK_NS, remainingNs), (nothing, refusal) -> {
+        if (waiter.limit.shouldShed()) {
+            fail(groupId, waiter, RoutingErrors.stalled(groupId));
+            return;
+        }
+        requests.delay(groupId, Math.min(CHECK_NS, remainingNs), (nothing, refusal) -> {
             if (refusal == null) {
                 watchDeadline(groupId, waiter);
             } else {

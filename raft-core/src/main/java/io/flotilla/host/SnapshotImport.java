@@ -1,6 +1,5 @@
 package io.flotilla.host;
 
-import io.flotilla.raft.Repair;
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.GroupUid;
 import io.flotilla.codec.StoredRecord.GroupRecord;
@@ -12,6 +11,7 @@ import io.flotilla.model.LogWrite;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.ReplicaKey;
+import io.flotilla.raft.Repair;
 import io.flotilla.snapshot.FileSnapshotStorage;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotReader;
@@ -125,11 +125,12 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
             throw new FlotillaException.SnapshotFailed("snapshot " + name + " cannot be written: " + e, e);
         }
         // Under the same id, the group reuses the indexes of the writes after the backup, as it does after a repair.
-long term = was.groupId() == groupId ? Repair.nextTerm(was.term(), members.highestReplicaId()) : was.term();
-return new SnapshotImport(
+        long term = was.groupId() == groupId ? Repair.nextTerm(was.term(), members.highestReplicaId()) : was.term();
+        return new SnapshotImport(
                 new GroupRecord(groupId, founding.replicaId(), groupUid, was.kindCode(), members),
                 new SnapshotRecord(
-                        groupId, groupUid, name, was.index(), was.term(), was.commandIndex(), length, checksum, true), term);
+                        groupId, groupUid, name, was.index(), was.term(), was.commandIndex(), length, checksum, true),
+                term);
     }
 
     public HardState hardState() {

@@ -1,13 +1,13 @@
 package io.flotilla.host;
 
-import java.util.LinkedHashMap;
-import io.flotilla.engine.runtime.BackgroundThreads;
-import java.util.Map;
 import io.flotilla.ReplicaResolver;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.engine.runtime.BackgroundThreads;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.WriteBatch.RecordWrite;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,12 +24,12 @@ final class StateCleanup {
     private final @Nullable ReplicaResolver resolver;
     private final Engine engine;
 
-private record Pending(ReplicaKey key, CompletableFuture<@Nullable Void> done) {}
+    private record Pending(ReplicaKey key, CompletableFuture<@Nullable Void> done) {}
 
-/** By group id, in order of arrival. Guarded by {@code this}, as is {@link #running}. */
-private final Map<Long, Pending> waiting = new LinkedHashMap<>();
+    /** By group id, in order of arrival. Guarded by {@code this}, as is {@link #running}. */
+    private final Map<Long, Pending> waiting = new LinkedHashMap<>();
 
-private int running;
+    private int running;
 
     StateCleanup(@Nullable ReplicaResolver resolver, Engine engine) {
         this.resolver = resolver;
@@ -39,29 +39,49 @@ private int running;
     /** Queues a cleanup. Completes normally even if the cleanup fails, and never if the host closes first. */
     CompletableFuture<@Nullable Void> start(ReplicaKey key) {
         CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
-        if (resolver == null) { done.complete(null); return done; }
-synchronized (this) { waiting.put(key.groupId(), new Pending(key, done)); submitWaiting(); }
-return done;
-}
+        if (resolver == null) {
+            done.complete(null);
+            return done;
+        }
+        synchronized (this) {
+            waiting.put(key.groupId(), new Pending(key, done));
+            submitWaiting();
+        }
+        return done;
+    }
 
-/** Lets the cleanup of a group skip the queue, because a new replica of that group waits for it. */
-synchronized void expedite(long groupId) {
-Pending pending = waiting.get(groupId);
-if (pending != null) { trySubmit(pending); }
-}
+    /** Lets the cleanup of a group skip the queue, because a new replica of that group waits for it. */
+    synchronized void expedite(long groupId) {
+        Pending pending = waiting.get(groupId);
+        if (pending != null) {
+            trySubmit(pending);
+        }
+    }
 
-private synchronized void submitWaiting() {
-if (running < BackgroundThreads.THREADS && !waiting.isEmpty()) { trySubmit(waiting.values().iterator().next()); }
-}
+    private synchronized void submitWaiting() {
+        if (running < BackgroundThreads.THREADS && !waiting.isEmpty()) {
+            trySubmit(waiting.values().iterator().next());
+        }
+    }
 
-private void trySubmit(Pending pending) {
-boolean queued = engine.runCleanup(() -> { run(pending.key); onEnded(); pending.done.complete(null); });
-if (queued) { running++; waiting.remove(pending.key.groupId()); }
-}
+    private void trySubmit(Pending pending) {
+        boolean queued = engine.runCleanup(() -> {
+            run(pending.key);
+            onEnded();
+            pending.done.complete(null);
+        });
+        if (queued) {
+            running++;
+            waiting.remove(pending.key.groupId());
+        }
+    }
 
-private synchronized void onEnded() { running--; submitWaiting(); }
+    private synchronized void onEnded() {
+        running--;
+        submitWaiting();
+    }
 
-private void run(ReplicaKey key) {
+    private void run(ReplicaKey key) {
         if (resolver == null) {
             return;
         }

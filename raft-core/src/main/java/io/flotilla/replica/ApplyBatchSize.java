@@ -7,35 +7,39 @@ package io.flotilla.replica;
  * while tasks take too long, an occasional task of one entry measures that cost, and a task may take a multiple of it.
  */
 final class ApplyBatchSize {
-static final int MAX_ENTRIES = 16_384;
+    static final int MAX_ENTRIES = 16_384;
 
-private static final int FIRST_ENTRIES = 256;
-private static final long SLICE_NS = 20_000_000L;
-private static final int FIXED_COST_FACTOR = 4;
-private static final int MAX_GROWTH = 8;
-private static final int LONG_TASKS_PER_PROBE = 4;
+    private static final int FIRST_ENTRIES = 256;
+    private static final long SLICE_NS = 20_000_000L;
+    private static final int FIXED_COST_FACTOR = 4;
+    private static final int MAX_GROWTH = 8;
+    private static final int LONG_TASKS_PER_PROBE = 4;
 
-private long limit = FIRST_ENTRIES;
-/** An upper bound on the cost of a batch apart from its entries; 0 until it is measured. */
-private long fixedNs;
-/** The number of tasks that have used up their time since {@link #fixedNs} was measured. */
-private int longTasks;
+    private long limit = FIRST_ENTRIES;
+    /** An upper bound on the cost of a batch apart from its entries; 0 until it is measured. */
+    private long fixedNs;
+    /** The number of tasks that have used up their time since {@link #fixedNs} was measured. */
+    private int longTasks;
 
-/** The maximum number of entries in the next task. */
-long next() { return longTasks >= LONG_TASKS_PER_PROBE ? 1 : limit; }
+    /** The maximum number of entries in the next task. */
+    long next() {
+        return longTasks >= LONG_TASKS_PER_PROBE ? 1 : limit;
+    }
 
-void onApplied(long entries, long durationNs) {
-if (entries == 1) {
-fixedNs = durationNs;
-longTasks = 0;
-limit = Math.max(limit, FIXED_COST_FACTOR);
-return;
-}
-fixedNs = Math.min(fixedNs, durationNs);
-long targetNs = SLICE_NS + FIXED_COST_FACTOR * fixedNs;
-if (durationNs > targetNs / 2) { longTasks++; }
-long fitting = entries * targetNs / Math.max(1, durationNs);
-long largest = Math.min(MAX_ENTRIES, Math.max(limit, MAX_GROWTH * entries));
-limit = Math.max(1, Math.min(fitting, largest));
-}
+    void onApplied(long entries, long durationNs) {
+        if (entries == 1) {
+            fixedNs = durationNs;
+            longTasks = 0;
+            limit = Math.max(limit, FIXED_COST_FACTOR);
+            return;
+        }
+        fixedNs = Math.min(fixedNs, durationNs);
+        long targetNs = SLICE_NS + FIXED_COST_FACTOR * fixedNs;
+        if (durationNs > targetNs / 2) {
+            longTasks++;
+        }
+        long fitting = entries * targetNs / Math.max(1, durationNs);
+        long largest = Math.min(MAX_ENTRIES, Math.max(limit, MAX_GROWTH * entries));
+        limit = Math.max(1, Math.min(fitting, largest));
+    }
 }

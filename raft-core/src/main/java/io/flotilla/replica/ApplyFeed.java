@@ -1,7 +1,7 @@
 package io.flotilla.replica;
 
-import io.flotilla.config.Limits;
 import io.flotilla.HostMetrics;
+import io.flotilla.config.Limits;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.Update;
 import io.flotilla.raft.RaftNode;
@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  * Blocks come from memory, or from the log store after a restart or an eviction. Owned by the step worker.
  */
 final class ApplyFeed {
-    
 
     /** A task takes no further block once it has this many uncompressed bytes. */
     private static final long MAX_TASK_BYTES = 4 << 20;
@@ -73,13 +72,17 @@ final class ApplyFeed {
      * has not started.
      */
     long heldBytes() {
-        if (busy && task().started && task().low < task().high) { return 0; }
-long bytes = busy && applied + 1 < raft.firstIndexInMemory() && !task().started ? taskBytes : 0;
-for (int i = 0; i < fromStore.size(); i++) {
-// The task may have the first part of a block.
-bytes += busy && taskBytes > 0 && fromStore.get(i).firstIndex() < task().high ? 0 : fromStore.get(i).length();
-}
-return bytes;
+        if (busy && task().started && task().low < task().high) {
+            return 0;
+        }
+        long bytes = busy && applied + 1 < raft.firstIndexInMemory() && !task().started ? taskBytes : 0;
+        for (int i = 0; i < fromStore.size(); i++) {
+            // The task may have the first part of a block.
+            bytes += busy && taskBytes > 0 && fromStore.get(i).firstIndex() < task().high
+                    ? 0
+                    : fromStore.get(i).length();
+        }
+        return bytes;
     }
 
     /** The bytes of log that were applied since the replica started. */
@@ -222,10 +225,12 @@ return bytes;
         high = Math.min(high, limitBlocks(task.blocks, high) + 1);
         task.low = low;
         task.high = high;
-if (!fromStore.isEmpty()) {
-// Keep the rest for the next task, except for a block whose end may still be overwritten.
-fromStore = fromStore.stream().filter(block -> block.lastIndex() >= task.high && block.lastIndex() <= last).toList();
-}
+        if (!fromStore.isEmpty()) {
+            // Keep the rest for the next task, except for a block whose end may still be overwritten.
+            fromStore = fromStore.stream()
+                    .filter(block -> block.lastIndex() >= task.high && block.lastIndex() <= last)
+                    .toList();
+        }
         replica.requests().proposals().take(low, high, task.batches);
         for (int i = 0; i < task.batches.size(); i++) {
             services.metrics()
@@ -259,7 +264,8 @@ fromStore = fromStore.stream().filter(block -> block.lastIndex() >= task.high &&
     boolean onDone(ApplyTask done) {
         boolean applies = !done.syncOnly && done.low < done.high;
         if (applies) {
-            applied = done.high - 1; replica.handle().limit().onProgress();
+            applied = done.high - 1;
+            replica.handle().limit().onProgress();
             for (int i = 0; i < done.blocks.size(); i++) {
                 EntryBlock block = done.blocks.get(i);
                 if (block.lastIndex() <= applied) {
@@ -311,17 +317,17 @@ fromStore = fromStore.stream().filter(block -> block.lastIndex() >= task.high &&
     }
 
     /** Called when the replica stops checking deadlines, although the running task or lookups may never return. */
-void handOverDeadlines(List<LookupTask> runningLookups) {
-long latestNs = services.nowNs() + Limits.MAX_TIMEOUT.toNanos();
-List<Proposal> proposals = new ArrayList<>(0);
-List<ReadRequest> reads = new ArrayList<>(0);
-collectLate(latestNs, proposals, reads);
-runningLookups.forEach(lookup -> lookup.collectLate(latestNs, reads));
-proposals.forEach(services::failAtDeadline);
-reads.forEach(services::failAtDeadline);
-}
+    void handOverDeadlines(List<LookupTask> runningLookups) {
+        long latestNs = services.nowNs() + Limits.MAX_TIMEOUT.toNanos();
+        List<Proposal> proposals = new ArrayList<>(0);
+        List<ReadRequest> reads = new ArrayList<>(0);
+        collectLate(latestNs, proposals, reads);
+        runningLookups.forEach(lookup -> lookup.collectLate(latestNs, reads));
+        proposals.forEach(services::failAtDeadline);
+        reads.forEach(services::failAtDeadline);
+    }
 
-/** Removes the lookups that are in no task yet. */
+    /** Removes the lookups that are in no task yet. */
     List<LookupTask> takeLookups() {
         List<LookupTask> all = new ArrayList<>(lookups);
         lookups.clear();

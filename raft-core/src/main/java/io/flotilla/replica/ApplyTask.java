@@ -25,9 +25,9 @@ public final class ApplyTask implements ReplicaMachine.Results {
     private final ReplicaMachine machine;
     private final Completions completions;
     private final Measurements metrics;
-private final ReplicaServices services;
+    private final ReplicaServices services;
 
-final ApplyBatchSize size = new ApplyBatchSize();
+    final ApplyBatchSize size = new ApplyBatchSize();
     final List<EntryBlock> blocks = new ArrayList<>();
     final List<ProposalBatch> batches = new ArrayList<>();
     /** Lookups that must not overlap with updates. They run after the entries. */
@@ -56,7 +56,9 @@ final ApplyBatchSize size = new ApplyBatchSize();
     /** Actions that complete callers' futures, to be run on the completion executor. */
     private List<Runnable> completed = List.of();
 
-    ApplyTask(Replica replica, ReplicaMachine machine, ReplicaServices services) { this.services = services; this.metrics = services.metrics();
+    ApplyTask(Replica replica, ReplicaMachine machine, ReplicaServices services) {
+        this.services = services;
+        this.metrics = services.metrics();
         this.replica = replica;
         this.machine = machine;
         this.completions = services.completions();
@@ -89,9 +91,11 @@ final ApplyBatchSize size = new ApplyBatchSize();
             } else if (low < high) {
                 long startNs = metrics.now();
                 long beganNs = services.clockNs();
-machine.apply(decompressedBlocks(), low, high, batches.isEmpty() ? null : this);
-// Other entries than commands say nothing about the state machine, but they must end a probe.
-if (machine.commandIndex() >= low || size.next() == 1) { size.onApplied(high - low, services.clockNs() - beganNs); }
+                machine.apply(decompressedBlocks(), low, high, batches.isEmpty() ? null : this);
+                // Other entries than commands say nothing about the state machine, but they must end a probe.
+                if (machine.commandIndex() >= low || size.next() == 1) {
+                    size.onApplied(high - low, services.clockNs() - beganNs);
+                }
                 metrics.recordSince(HostMetrics.Sample.APPLY_NS, startNs);
                 metrics.record(HostMetrics.Sample.APPLY_ENTRIES, high - low);
             }

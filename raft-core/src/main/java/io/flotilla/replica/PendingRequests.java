@@ -486,7 +486,7 @@ final class PendingRequests {
         failReads(reads.takeAll(), cause);
         failReads(indexedReads.take(Long.MAX_VALUE), cause);
         feed.takeLookups().forEach(lookup -> abandon(lookup, cause));
-feed.handOverDeadlines(lookups);
+        feed.handOverDeadlines(lookups);
         awaitingReady.forEach(request -> services.fail(request, cause));
         awaitingReady.clear();
         changes.fail(cause);

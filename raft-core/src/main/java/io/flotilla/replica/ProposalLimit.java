@@ -1,9 +1,9 @@
 package io.flotilla.replica;
 
-import org.jspecify.annotations.Nullable;
 import io.flotilla.model.MemoryBudget;
 import io.flotilla.request.MemoryLimit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the bytes that the proposals of one group hold until they are applied. It borrows memory in fixed-size
@@ -31,20 +31,22 @@ public final class ProposalLimit implements MemoryLimit {
     /** Whether {@link #retire} was called. Guarded by {@code this}, as are all changes to the borrowed portions. */
     private boolean retired;
 
-/** Null if this limit never counts as stalled. */
-private final @Nullable RequestMemory host;
-/** Whether the group has held memory without progress since {@link #waitingSinceNs}. Written under the lock. */
-private volatile boolean waiting;
+    /** Null if this limit never counts as stalled. */
+    private final @Nullable RequestMemory host;
+    /** Whether the group has held memory without progress since {@link #waitingSinceNs}. Written under the lock. */
+    private volatile boolean waiting;
 
-private long waitingSinceNs;
-/** The borrowed bytes that count against the share of stalled groups. */
-private long stalledBytes;
+    private long waitingSinceNs;
+    /** The borrowed bytes that count against the share of stalled groups. */
+    private long stalledBytes;
 
     /** @param limitBytes the group's limit, capped at 32 GiB */
-    public ProposalLimit(long limitBytes, MemoryBudget memory) { this(limitBytes, memory, null); }
+    public ProposalLimit(long limitBytes, MemoryBudget memory) {
+        this(limitBytes, memory, null);
+    }
 
-ProposalLimit(long limitBytes, MemoryBudget memory, @Nullable RequestMemory host) {
-this.host = host;
+    ProposalLimit(long limitBytes, MemoryBudget memory, @Nullable RequestMemory host) {
+        this.host = host;
         this.limitBytes = Math.min(limitBytes, MAX_BYTES);
         this.memory = memory;
     }
@@ -78,34 +80,53 @@ this.host = host;
     }
 
     @Override
-public void onProgress() {
-if (waiting) { synchronized (this) { waiting = false; setStalledBytes(0); } }
-}
+    public void onProgress() {
+        if (waiting) {
+            synchronized (this) {
+                waiting = false;
+                setStalledBytes(0);
+            }
+        }
+    }
 
-@Override
-public synchronized boolean shouldShed() { return exceedsStalledShare(0); }
+    @Override
+    public synchronized boolean shouldShed() {
+        return exceedsStalledShare(0);
+    }
 
-/** Finds out whether the group is stalled, and if so, whether {@code moreBytes} exceed the share of such groups. */
-private boolean exceedsStalledShare(long moreBytes) {
-if (host == null || borrowedBytes() == 0 || !host.isUnderPressure()) { return false; }
-long nowNs = host.nowNs();
-if (!waiting) { waitingSinceNs = nowNs; waiting = true; }
-if (nowNs - waitingSinceNs < RequestMemory.STALLED_AFTER_NS) { return false; }
-setStalledBytes(borrowedBytes());
-return !host.fitsStalledShare(moreBytes);
-}
+    /** Finds out whether the group is stalled, and if so, whether {@code moreBytes} exceed the share of such groups. */
+    private boolean exceedsStalledShare(long moreBytes) {
+        if (host == null || borrowedBytes() == 0 || !host.isUnderPressure()) {
+            return false;
+        }
+        long nowNs = host.nowNs();
+        if (!waiting) {
+            waitingSinceNs = nowNs;
+            waiting = true;
+        }
+        if (nowNs - waitingSinceNs < RequestMemory.STALLED_AFTER_NS) {
+            return false;
+        }
+        setStalledBytes(borrowedBytes());
+        return !host.fitsStalledShare(moreBytes);
+    }
 
-private void onBorrowedChanged() {
-if (borrowedBytes() == 0) {
-onProgress(); // the next request finds out whether the group has recovered
-} else if (stalledBytes > 0) { setStalledBytes(borrowedBytes()); }
-}
+    private void onBorrowedChanged() {
+        if (borrowedBytes() == 0) {
+            onProgress(); // the next request finds out whether the group has recovered
+        } else if (stalledBytes > 0) {
+            setStalledBytes(borrowedBytes());
+        }
+    }
 
-private void setStalledBytes(long bytes) {
-if (host != null && bytes != stalledBytes) { host.addStalledBytes(bytes - stalledBytes); stalledBytes = bytes; }
-}
+    private void setStalledBytes(long bytes) {
+        if (host != null && bytes != stalledBytes) {
+            host.addStalledBytes(bytes - stalledBytes);
+            stalledBytes = bytes;
+        }
+    }
 
-/** Grants no more permits, and returns all portions to the host's budget. */
+    /** Grants no more permits, and returns all portions to the host's budget. */
     synchronized void retire() {
         retired = true;
         returnSparePortions();
@@ -141,9 +162,12 @@ if (host != null && bytes != stalledBytes) { host.addStalledBytes(bytes - stalle
      */
     private boolean tryTakePortions(long held, long count) {
         long freeAfter = (memory.limitBytes() - memory.reservedBytes()) / PORTION_BYTES - count;
-        boolean lent = (held == 0 || held + count <= freeAfter) && !exceedsStalledShare(count * PORTION_BYTES) && memory.tryReserve(count * PORTION_BYTES);
+        boolean lent = (held == 0 || held + count <= freeAfter)
+                && !exceedsStalledShare(count * PORTION_BYTES)
+                && memory.tryReserve(count * PORTION_BYTES);
         if (lent) {
-            state.addAndGet(count * ONE_PORTION); onBorrowedChanged();
+            state.addAndGet(count * ONE_PORTION);
+            onBorrowedChanged();
         }
         return lent;
     }
@@ -153,7 +177,8 @@ if (host != null && bytes != stalledBytes) { host.addStalledBytes(bytes - stalle
         long kept = portionsToKeep(before);
         while (kept < before / ONE_PORTION) {
             if (state.compareAndSet(before, (kept * ONE_PORTION) | (before & BYTES_MASK))) {
-                memory.release((before / ONE_PORTION - kept) * PORTION_BYTES); onBorrowedChanged();
+                memory.release((before / ONE_PORTION - kept) * PORTION_BYTES);
+                onBorrowedChanged();
                 return;
             }
             before = state.get();

@@ -168,7 +168,8 @@ public final class ReplicaHandle {
         String reached = used + Limits.MAX_PAYLOAD_BYTES > config.maxUncommittedBytes()
                 ? "the limit of the group is " + config.maxUncommittedBytes()
                 : "all groups of this host together have " + memory.reservedBytes() + ", and the limit of the host is "
-                        + memory.limitBytes() + "; a group gets at most half of what the others leave, and groups that make no progress share half of the limit";
+                        + memory.limitBytes()
+                        + "; a group gets at most half of what the others leave, and groups that make no progress share half of the limit";
         return new FlotillaException.Busy(
                 "group " + config.groupId() + " has " + used + " bytes of proposals in flight; " + reached);
     }

@@ -91,8 +91,8 @@ public interface ReplicaServices {
     /** Runs {@code completing}, which completes callers' futures, on a thread for user code. */
     void runCallback(Runnable completing);
 
-/** Fails a request at its deadline, unless the state machine has answered it by then. */
-void failAtDeadline(Request request);
+    /** Fails a request at its deadline, unless the state machine has answered it by then. */
+    void failAtDeadline(Request request);
 
     /** Persists and logs the quarantine of a replica. */
     void onFailure(ReplicaKey key, String reason, @Nullable Throwable cause);

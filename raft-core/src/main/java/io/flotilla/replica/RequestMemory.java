@@ -1,11 +1,11 @@
 package io.flotilla.replica;
 
-import java.util.concurrent.ConcurrentSkipListMap;
-import io.flotilla.request.MemoryLimit;
-import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
 import io.flotilla.model.MemoryBudget;
+import io.flotilla.request.MemoryLimit;
 import io.flotilla.spi.Clock;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A host's budget for requests in flight, from which each group's {@link ProposalLimit} borrows. A group is
@@ -13,55 +13,69 @@ import io.flotilla.spi.Clock;
  * not they have a replica here. Thread safe.
  */
 public final class RequestMemory {
-static final long STALLED_AFTER_NS = 1_000_000_000L;
-/** The limit for all host calls, and for each group without a local replica. */
-private static final long MAX_REMOTE_BYTES = 64 << 20;
+    static final long STALLED_AFTER_NS = 1_000_000_000L;
+    /** The limit for all host calls, and for each group without a local replica. */
+    private static final long MAX_REMOTE_BYTES = 64 << 20;
 
-private static final int MIN_SWEEP_INTERVAL = 1024;
+    private static final int MIN_SWEEP_INTERVAL = 1024;
 
-private final MemoryBudget budget;
-private final Clock clock;
-private final ProposalLimit hostCalls;
-private final AtomicLong stalledBytes = new AtomicLong();
-private final Map<Long, ProposalLimit> remoteGroups = new ConcurrentSkipListMap<>();
-/** The number of remote groups to add before the unused ones are removed. Guarded by {@code this}. */
-private int untilSweep = MIN_SWEEP_INTERVAL;
+    private final MemoryBudget budget;
+    private final Clock clock;
+    private final ProposalLimit hostCalls;
+    private final AtomicLong stalledBytes = new AtomicLong();
+    private final Map<Long, ProposalLimit> remoteGroups = new ConcurrentSkipListMap<>();
+    /** The number of remote groups to add before the unused ones are removed. Guarded by {@code this}. */
+    private int untilSweep = MIN_SWEEP_INTERVAL;
 
-public RequestMemory(long limitBytes, Clock clock) {
-this.budget = new MemoryBudget(limitBytes);
-this.clock = clock;
-this.hostCalls = new ProposalLimit(MAX_REMOTE_BYTES, budget);
-}
+    public RequestMemory(long limitBytes, Clock clock) {
+        this.budget = new MemoryBudget(limitBytes);
+        this.clock = clock;
+        this.hostCalls = new ProposalLimit(MAX_REMOTE_BYTES, budget);
+    }
 
-public MemoryBudget budget() { return budget; }
+    public MemoryBudget budget() {
+        return budget;
+    }
 
-/** The limit for host calls, and for administrative calls to a group that is at its own limit. */
-public MemoryLimit hostCalls() { return hostCalls; }
+    /** The limit for host calls, and for administrative calls to a group that is at its own limit. */
+    public MemoryLimit hostCalls() {
+        return hostCalls;
+    }
 
-/** The limit of a group that has no replica on this host. */
-public MemoryLimit remoteGroup(long groupId) {
-ProposalLimit limit = remoteGroups.get(groupId);
-return limit != null ? limit : addRemoteGroup(groupId);
-}
+    /** The limit of a group that has no replica on this host. */
+    public MemoryLimit remoteGroup(long groupId) {
+        ProposalLimit limit = remoteGroups.get(groupId);
+        return limit != null ? limit : addRemoteGroup(groupId);
+    }
 
-private synchronized ProposalLimit addRemoteGroup(long groupId) {
-if (--untilSweep == 0) {
-// A limit that another thread is about to use keeps working, and still counts against the budget.
-remoteGroups.values().removeIf(limit -> limit.bytes() == 0);
-untilSweep = MIN_SWEEP_INTERVAL + remoteGroups.size();
-}
-return remoteGroups.computeIfAbsent(groupId, id -> newLimit(MAX_REMOTE_BYTES));
-}
+    private synchronized ProposalLimit addRemoteGroup(long groupId) {
+        if (--untilSweep == 0) {
+            // A limit that another thread is about to use keeps working, and still counts against the budget.
+            remoteGroups.values().removeIf(limit -> limit.bytes() == 0);
+            untilSweep = MIN_SWEEP_INTERVAL + remoteGroups.size();
+        }
+        return remoteGroups.computeIfAbsent(groupId, id -> newLimit(MAX_REMOTE_BYTES));
+    }
 
-ProposalLimit newLimit(long limitBytes) { return new ProposalLimit(limitBytes, budget, this); }
+    ProposalLimit newLimit(long limitBytes) {
+        return new ProposalLimit(limitBytes, budget, this);
+    }
 
-/** Whether enough memory is in use to look for stalled groups. Below that, requests do not read the clock. */
-public boolean isUnderPressure() { return budget.reservedBytes() > budget.limitBytes() / 4; }
+    /** Whether enough memory is in use to look for stalled groups. Below that, requests do not read the clock. */
+    public boolean isUnderPressure() {
+        return budget.reservedBytes() > budget.limitBytes() / 4;
+    }
 
-/** Whether the stalled groups would stay within their share with {@code bytes} more. */
-boolean fitsStalledShare(long bytes) { return stalledBytes.get() + bytes <= budget.limitBytes() / 2; }
+    /** Whether the stalled groups would stay within their share with {@code bytes} more. */
+    boolean fitsStalledShare(long bytes) {
+        return stalledBytes.get() + bytes <= budget.limitBytes() / 2;
+    }
 
-void addStalledBytes(long bytes) { stalledBytes.addAndGet(bytes); }
+    void addStalledBytes(long bytes) {
+        stalledBytes.addAndGet(bytes);
+    }
 
-long nowNs() { return clock.nanoTime(); }
+    long nowNs() {
+        return clock.nanoTime();
+    }
 }

@@ -8,9 +8,11 @@ public interface MemoryLimit {
     /** Releases bytes that {@link #tryAcquire} has counted. */
     void release(long bytes);
 
-/** Called when the group has applied an entry or answered a request. */
-default void onProgress() {}
+    /** Called when the group has applied an entry or answered a request. */
+    default void onProgress() {}
 
-/** Whether waiting requests should fail, because the group is stalled and such groups hold more than their share. */
-default boolean shouldShed() { return false; }
+    /** Whether waiting requests should fail, because the group is stalled and such groups hold more than their share. */
+    default boolean shouldShed() {
+        return false;
+    }
 }

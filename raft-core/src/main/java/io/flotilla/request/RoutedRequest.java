@@ -59,9 +59,11 @@ public abstract sealed class RoutedRequest<T extends @Nullable Object> extends T
     }
 
     /** The limit that the permit counts against; null if the request holds none. */
-public final @Nullable MemoryLimit permit() { return permit; }
+    public final @Nullable MemoryLimit permit() {
+        return permit;
+    }
 
-/**
+    /**
      * Hands the permit to the caller, which releases the permits of a whole batch together. Returns the permit's size
      * in bytes.
      */

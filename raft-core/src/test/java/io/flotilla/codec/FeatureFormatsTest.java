@@ -89,6 +89,7 @@ class FeatureFormatsTest {
                 host("Draining", new HostMessage.Draining(true)),
                 host("LeaderCount", new HostMessage.LeaderCount(258)),
                 host("Condition", new HostMessage.Condition(1, 2, true, false, true)),
+                host("Leaving", new HostMessage.Leaving(UID)),
                 host("Pulse", new HostMessage.Pulse(2, 5, true, GROUP, 1000)),
                 host("PeerFeatures", new HostMessage.PeerFeatures("b", UID, 3, 0xf35)),
                 host("InitialMemberQuery", new HostMessage.InitialMemberQuery(GROUP, UID, 2, 3, true)),

@@ -1,6 +1,5 @@
 package io.flotilla.engine;
 
-import io.flotilla.replica.RequestMemory;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.SnapshotLimits;
 import io.flotilla.engine.flow.PeerLinks;
@@ -16,9 +15,8 @@ import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.SnapshotThreads;
 import io.flotilla.engine.snapshot.SnapshotTransfers;
 import io.flotilla.engine.worker.GroupEvents;
-import io.flotilla.model.MemoryBudget;
 import io.flotilla.replica.Completions;
-import io.flotilla.replica.ProposalLimit;
+import io.flotilla.replica.RequestMemory;
 import io.flotilla.request.Measurements;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.Transport;
@@ -58,9 +56,12 @@ final class StillWorker {
                 new PeerLinks(transport, clock, 1 << 20, 1),
                 writer,
                 new LogReader(new InMemoryDisk().factory().open(Path.of("in-memory")), clock),
-                pool, pool, pool,
+                pool,
+                pool,
+                pool,
                 new SnapshotThreads(1, clock),
-                BackgroundThreads.forHashes(clock), BackgroundThreads.forCleanup(clock),
+                BackgroundThreads.forHashes(clock),
+                BackgroundThreads.forCleanup(clock),
                 new SnapshotDisk().open(),
                 new SnapshotTransfers(SnapshotLimits.DEFAULT, 1 << 20, new SnapshotDisk().open(), clock),
                 new Completions(Runnable::run),

@@ -38,6 +38,8 @@ final class Endpoint implements Transport {
     private final FrameChecksum checksum = new FrameChecksum();
     private @Nullable TransportListener listener;
     private boolean closed;
+    /** Whether the process has closed this endpoint, and has not just crashed. */
+    private boolean closedCleanly;
 
     /** The listen address. */
     private final String address;
@@ -304,7 +306,7 @@ final class Endpoint implements Transport {
     public Map<String, ConnectionInfo> connections() {
         Map<String, ConnectionInfo> all = new TreeMap<>();
         for (Lane lane : lanes) {
-            if (lane.target != host.index()) {
+            if (lane.target != host.index() && (book == null || book.containsKey(SimHost.nameOf(lane.target)))) {
                 boolean up = lane.connectedTo != null;
                 all.put(
                         SimHost.nameOf(lane.target),
@@ -316,6 +318,7 @@ final class Endpoint implements Transport {
 
     @Override
     public void close() {
+        closedCleanly |= !closed;
         vanish();
     }
 
@@ -460,7 +463,7 @@ final class Endpoint implements Transport {
         @Override
         protected void happen() {
             Endpoint other = lane.connectedTo;
-            if (closed || other == null || other.closed || lane.connection != connection) {
+            if ((closed && !outlivesClose()) || other == null || other.closed || lane.connection != connection) {
                 return;
             }
             long now = world.nowNs();
@@ -473,6 +476,14 @@ final class Endpoint implements Transport {
                 leaveWire();
                 arrive(other);
             }
+        }
+
+        /** The last announcements of a process still arrive, unless its successor is already running. */
+        private boolean outlivesClose() {
+            return closedCleanly
+                    && network.listening(host.index()) == null
+                    && bytes.length > FrameCodec.TYPE_OFFSET
+                    && bytes[FrameCodec.TYPE_OFFSET] == FrameType.HOST.code();
         }
 
         /** With TCP semantics, frames wait until the connection times out. Otherwise Raft messages are lost. */

@@ -69,7 +69,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
     }
 
     /** Blocks the calling agent for this long in virtual time. Other callers, such as a test, are not delayed. */
-    private void block(long ns) {
+    void block(long ns) {
         SimAgent agent = current;
         // If an event has run since the agent got its turn, the caller may be that event.
         if (ns > 0 && agent != null && currentAtStep == world.steps()) {
@@ -188,7 +188,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
             this.mayBlock = pace == Pace.DISK
                     ? SlowLogDb.isNeeded(world.shape())
                     : SlowStateMachine.isNeeded(world.shape())
-                            && agent.roleName().matches("(apply|snapshot|recovery)-.*");
+                            && agent.roleName().matches("(apply|read|cleanup|snapshot|recovery)-.*");
         }
 
         void startIteration(boolean timer) {

@@ -294,6 +294,9 @@ public final class SimStore implements LogDb {
         }
 
         private List<RecoveredLog> withoutHidden(List<RecoveredLog> all) {
+            if (hiddenGroup == 0) {
+                return all;
+            }
             List<RecoveredLog> seen = all.stream()
                     .filter(log -> log.key().groupId() != hiddenGroup)
                     .toList();

@@ -211,6 +211,11 @@ public final class Stage {
         present(running, hostId).agents.hang(roleNames);
     }
 
+    /** Makes the calling user code of a host take this long. Needs {@link Setting#UPDATE_US}, and the caller must hold no lock. */
+    public void block(String hostId, long ms) {
+        present(running, hostId).agents.block(ms * MS);
+    }
+
     /** Hangs or resumes the reads and writes of a host's store. */
     public void hangStore(String hostId, boolean hangs) {
         hang(hostId, hangs ? new String[] {"log", "log-reader"} : new String[0]);

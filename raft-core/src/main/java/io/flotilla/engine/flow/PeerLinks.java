@@ -104,9 +104,13 @@ public final class PeerLinks {
     }
 
     /** Stops reporting a peer that has left, until its next handshake. */
-public void forget(String hostId) { Peer peer = peer(hostId); peer.wasHeard = false; peer.link.reset(); }
+    public void forget(String hostId) {
+        Peer peer = peer(hostId);
+        peer.wasHeard = false;
+        peer.link.reset();
+    }
 
-/** The outbound connection is new or broken, or has dropped frames. */
+    /** The outbound connection is new or broken, or has dropped frames. */
     public void onConnectionChanged(String hostId) {
         link(hostId).reset();
     }

@@ -1,12 +1,12 @@
 package io.flotilla.engine.identity;
 
-import java.util.ArrayDeque;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.StoredRecord.AddressRecord;
 import io.flotilla.model.AdvertisedAddress;
 import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
 import io.flotilla.spi.Transport;
+import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -56,9 +56,9 @@ public final class AddressBook {
     private TreeMap<String, String> members = new TreeMap<>();
     private TreeMap<String, Advertised> advertised = new TreeMap<>();
     /** The process incarnation in the latest handshake of each host that has connected and not left. */
-private final TreeMap<String, Long> connected = new TreeMap<>();
-/** The incarnations of the last processes that have left. A handshake on another connection may still arrive. */
-private final ArrayDeque<Long> left = new ArrayDeque<>();
+    private final TreeMap<String, Long> connected = new TreeMap<>();
+    /** The incarnations of the last processes that have left. A handshake on another connection may still arrive. */
+    private final ArrayDeque<Long> left = new ArrayDeque<>();
     /** The hosts for which a warning about an ignored address has been logged. */
     private final TreeSet<String> ignoredHosts = new TreeSet<>();
 
@@ -209,19 +209,25 @@ private final ArrayDeque<Long> left = new ArrayDeque<>();
     }
 
     /** Stops dialling a host, unless this book {@link #contains} it or it has restarted. Returns whether it did. */
-public synchronized boolean forget(String hostId, long processIncarnation) {
-if (contains(hostId) || !connected.remove(hostId, processIncarnation)) { return false; }
-if (left.size() == MAX_UNKNOWN_HOSTS) { left.removeFirst(); }
-left.addLast(processIncarnation);
-advertised.remove(hostId);
-publishLearned();
-return true;
-}
+    public synchronized boolean forget(String hostId, long processIncarnation) {
+        if (contains(hostId) || !connected.remove(hostId, processIncarnation)) {
+            return false;
+        }
+        if (left.size() == MAX_UNKNOWN_HOSTS) {
+            left.removeFirst();
+        }
+        left.addLast(processIncarnation);
+        advertised.remove(hostId);
+        publishLearned();
+        return true;
+    }
 
-/** Whether a handshake comes from a process that was forgotten. */
-public synchronized boolean hasLeft(Handshake remote) { return left.contains(remote.processIncarnation()); }
+    /** Whether a handshake comes from a process that was forgotten. */
+    public synchronized boolean hasLeft(Handshake remote) {
+        return left.contains(remote.processIncarnation());
+    }
 
-/** Stores the advertised address, and returns whether it has changed. */
+    /** Stores the advertised address, and returns whether it has changed. */
     private boolean storeAdvertised(String host, Handshake remote) {
         String address = usableOrEmpty(host, remote.address());
         Advertised before = advertised.get(host);

@@ -89,11 +89,15 @@ public final class FeatureReports {
     }
 
     /** The key of the record with a host's report. */
-public static String key(String hostId) { return PREFIX + hostId; }
+    public static String key(String hostId) {
+        return PREFIX + hostId;
+    }
 
-synchronized void forget(String hostId) { byHost.remove(hostId); }
+    synchronized void forget(String hostId) {
+        byHost.remove(hostId);
+    }
 
-private boolean isNewer(PeerFeatures report) {
+    private boolean isNewer(PeerFeatures report) {
         PeerFeatures known = byHost.get(report.hostId());
         return known == null
                 || ((known.store() == 0 || known.store() == report.store()) && report.opening() > known.opening());

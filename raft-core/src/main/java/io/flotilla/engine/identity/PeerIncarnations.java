@@ -147,9 +147,13 @@ public final class PeerIncarnations {
     }
 
     /** Forgets what a peer that has left supports. Its next handshake tells that again. */
-public synchronized void forgetFeatures(String hostId) { featuresByHost.remove(hostId); loads.forget(hostId); reports.forget(hostId); }
+    public synchronized void forgetFeatures(String hostId) {
+        featuresByHost.remove(hostId);
+        loads.forget(hostId);
+        reports.forget(hostId);
+    }
 
-synchronized void restoreFeatures(String hostId, long features) {
+    synchronized void restoreFeatures(String hostId, long features) {
         featuresByHost.put(hostId, features);
     }
 

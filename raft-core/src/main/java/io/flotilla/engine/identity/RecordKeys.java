@@ -11,7 +11,7 @@ public final class RecordKeys {
     private static final String MEMBERSHIPS_PREFIX = "members/";
     private static final String REMOVED_PREFIX = "removed/";
     private static final String SUPERSEDED_PREFIX = "superseded/";
-private static final String SNAPSHOT_PREFIX = "snapshot/";
+    private static final String SNAPSHOT_PREFIX = "snapshot/";
     private static final String SETTINGS_PREFIX = "settings/";
     static final String FEATURES_PREFIX = "features/";
     static final String DESTROYED_PREFIX = "destroyed/";
@@ -51,11 +51,15 @@ private static final String SNAPSHOT_PREFIX = "snapshot/";
     }
 
     /** Key of a copy of a tombstone, made when a group with the same id and another uid gets a replica on this host. */
-public static String supersededKey(long groupId, long groupUid) { return SUPERSEDED_PREFIX + groupId + "/" + groupUid; }
+    public static String supersededKey(long groupId, long groupUid) {
+        return SUPERSEDED_PREFIX + groupId + "/" + groupUid;
+    }
 
-public static boolean isSupersededKey(String key) { return key.startsWith(SUPERSEDED_PREFIX); }
+    public static boolean isSupersededKey(String key) {
+        return key.startsWith(SUPERSEDED_PREFIX);
+    }
 
-public static boolean isRemovedKey(String key) {
+    public static boolean isRemovedKey(String key) {
         return key.startsWith(REMOVED_PREFIX);
     }
 

@@ -104,7 +104,9 @@ public final class InitialMemberChecks {
             if (!query.started() && member != null && member.storeIncarnation() != 0) {
                 // The membership records the member's store, so the leader invites the member once the leader is awake.
                 groups.touch(replica);
-if (replica.failure() == null && replica.raft().leaderId() == 0 && !member.witness()) { invite(replica, query, host); }
+                if (replica.failure() == null && replica.raft().leaderId() == 0 && !member.witness()) {
+                    invite(replica, query, host);
+                }
                 return;
             }
         }
@@ -122,15 +124,23 @@ if (replica.failure() == null && replica.raft().leaderId() == 0 && !member.witne
     }
 
     /**
- * Invites a member in place of the leader, whose election may need that member's vote. This is as safe as the leader's
- * invitation: a committed membership records the store, and the store has never had the replica. Term 0 makes a replica
- * that has started in the meantime ignore the message.
- */
-private void invite(Replica replica, InitialMemberQuery query, String host) {
-outbound.send(host, new Message.Invite(query.groupId(), query.groupUid(), replica.key().replicaId(), query.replicaId(), 0, query.store()));
-}
+     * Invites a member in place of the leader, whose election may need that member's vote. This is as safe as the leader's
+     * invitation: a committed membership records the store, and the store has never had the replica. Term 0 makes a replica
+     * that has started in the meantime ignore the message.
+     */
+    private void invite(Replica replica, InitialMemberQuery query, String host) {
+        outbound.send(
+                host,
+                new Message.Invite(
+                        query.groupId(),
+                        query.groupUid(),
+                        replica.key().replicaId(),
+                        query.replicaId(),
+                        0,
+                        query.store()));
+    }
 
-private void answer(InitialMemberQuery query, String host, Verdict verdict, @Nullable Membership initial) {
+    private void answer(InitialMemberQuery query, String host, Verdict verdict, @Nullable Membership initial) {
         outbound.send(
                 host,
                 new InitialMemberAnswer(

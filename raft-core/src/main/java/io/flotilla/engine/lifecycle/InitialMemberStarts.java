@@ -220,7 +220,9 @@ public final class InitialMemberStarts {
     /** Deletes the local replica of a destroyed group, if that replica is waiting for other initial members. */
     public void onDestroyed(long groupId, long groupUid) {
         absent.remove(groupId);
-        ReplicaHandle handle = groupUid == HostMessage.Destroyed.ANY_UID ? lifecycle.waitingReplica(groupId) : waiting(groupId, groupUid);
+        ReplicaHandle handle = groupUid == HostMessage.Destroyed.ANY_UID
+                ? lifecycle.waitingReplica(groupId)
+                : waiting(groupId, groupUid);
         if (handle != null) {
             handle.publishDestruction();
             delete(handle);

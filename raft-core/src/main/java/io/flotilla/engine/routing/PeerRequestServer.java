@@ -160,7 +160,8 @@ public final class PeerRequestServer {
         // An administrative call may be the remedy for a group at its limit, such as one whose leader is stuck.
         boolean administrative =
                 request instanceof GroupCallRequest<?> call && !(call.call() instanceof GroupCall.Query);
-        if (!request.acquirePermit(handle.limit()) && !(administrative && request.acquirePermit(host.memory().hostCalls()))) {
+        if (!request.acquirePermit(handle.limit())
+                && !(administrative && request.acquirePermit(host.memory().hostCalls()))) {
             request.reject(handle.busyError());
         } else if (groups.admission().mayBypassQueue()) {
             request.start(timers.nowNs());

@@ -100,7 +100,7 @@ public final class RequestRouter {
     private final RequestTable table = new RequestTable();
     private final LeaderLookup lookup;
     private final TransferPacer transfers;
-private final StalledRequests stalled;
+    private final StalledRequests stalled;
 
     private long nextRequestId;
     private long nextTransferPosition;
@@ -128,7 +128,8 @@ private final StalledRequests stalled;
         this.outbound = outbound;
         this.userCode = userCode;
         this.lookup = new LeaderLookup(host.peers(), timers, outbound);
-        this.transfers = new TransferPacer(host.maxTransfers()); this.stalled = new StalledRequests(table, host.memory(), userCode, timers.nowNs());
+        this.transfers = new TransferPacer(host.maxTransfers());
+        this.stalled = new StalledRequests(table, host.memory(), userCode, timers.nowNs());
         this.nextRequestId = (random >>> (2 * WORKER_BITS) << WORKER_BITS) | worker;
     }
 
@@ -335,11 +336,13 @@ private final StalledRequests stalled;
     }
 
     /** Lets a group wait for its election although groups without a quorum have filled the queue. */
-private boolean isBelowItsShare(State state, long groupId) {
-return state == WAITING_FOR_LEADER && table.count(state) < 2 * MAX_WAITING && table.count(state, groupId) <= MAX_WAITING / 2 / table.keyCount(state);
-}
+    private boolean isBelowItsShare(State state, long groupId) {
+        return state == WAITING_FOR_LEADER
+                && table.count(state) < 2 * MAX_WAITING
+                && table.count(state, groupId) <= MAX_WAITING / 2 / table.keyCount(state);
+    }
 
-private void failIfRefused(Request request, @Nullable FlotillaException refusal) {
+    private void failIfRefused(Request request, @Nullable FlotillaException refusal) {
         if (refusal != null) {
             userCode.fail(request, refusal);
         }
@@ -562,8 +565,10 @@ private void failIfRefused(Request request, @Nullable FlotillaException refusal)
             // A chunk request's callback must run on this worker.
             Forwarding.complete(request, response);
         } else {
-            if (request instanceof RoutedRequest<?> routed && routed.permit() != null) { routed.permit().onProgress(); }
-request.future().releasePermit();
+            if (request instanceof RoutedRequest<?> routed && routed.permit() != null) {
+                routed.permit().onProgress();
+            }
+            request.future().releasePermit();
             userCode.run(() -> Forwarding.complete(request, response));
         }
     }
@@ -615,17 +620,19 @@ request.future().releasePermit();
     }
 
     /** Takes over the deadline of a request that the state machine of a stopped replica may still answer. */
-public void failAtDeadline(Request request) { table.add(State.IN_STATE_MACHINE, 0, new Entry(request)); }
+    public void failAtDeadline(Request request) {
+        table.add(State.IN_STATE_MACHINE, 0, new Entry(request));
+    }
 
-/** Ends the requests whose deadline has passed, and retries those that wait. Call every few milliseconds. */
+    /** Ends the requests whose deadline has passed, and retries those that wait. Call every few milliseconds. */
     public void poll() {
         for (State state : STATES) {
             int limit = state == TRANSFER_QUEUED ? TRANSFER_TIMEOUTS_PER_POLL : Integer.MAX_VALUE;
             table.takeExpired(state, timers.nowNs(), limit).forEach(entry -> expire(state, entry.request()));
         }
         table.takeIf(State.IN_STATE_MACHINE, entry -> entry.request().future().isDone());
-stalled.shed(timers.nowNs());
-rerouteUnsent();
+        stalled.shed(timers.nowNs());
+        rerouteUnsent();
         retryWaiting();
         pollLookups();
         startTransfers();
@@ -634,8 +641,9 @@ rerouteUnsent();
     private void expire(State state, Request request) {
         if (request instanceof DelayRequest pause) {
             userCode.run(() -> pause.answer(null));
-        } else if (state == State.IN_STATE_MACHINE) { userCode.fail(request, RoutingErrors.stateMachineTimeout(request));
-} else if (state == FORWARDED) {
+        } else if (state == State.IN_STATE_MACHINE) {
+            userCode.fail(request, RoutingErrors.stateMachineTimeout(request));
+        } else if (state == FORWARDED) {
             fail(request, RoutingErrors.noResponse());
         } else if (state == WAITING_FOR_CREDIT) {
             fail(request, RoutingErrors.linkFull());

@@ -28,8 +28,8 @@ final class RequestTable {
         /** A leadership transfer that waits for earlier ones. The key is its position in the queue. */
         TRANSFER_QUEUED,
         /** The state machine of a replica that has stopped is still working on the request. The key is 0. */
-IN_STATE_MACHINE,
-/** A pause before a retry, which ends at the deadline. The key is 0. */
+        IN_STATE_MACHINE,
+        /** A pause before a retry, which ends at the deadline. The key is 0. */
         PAUSED
     }
 
@@ -65,9 +65,11 @@ IN_STATE_MACHINE,
         return queues(state).count;
     }
 
-    int count(State state, long key) { return queues(state).byKey.getOrDefault(key, List.of()).size(); }
+    int count(State state, long key) {
+        return queues(state).byKey.getOrDefault(key, List.of()).size();
+    }
 
-int keyCount(State state) {
+    int keyCount(State state) {
         return queues(state).byKey.size();
     }
 

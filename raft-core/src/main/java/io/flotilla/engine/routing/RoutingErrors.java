@@ -1,8 +1,8 @@
 package io.flotilla.engine.routing;
 
-import io.flotilla.request.ReadRequest;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReadyRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
@@ -28,14 +28,17 @@ public final class RoutingErrors {
     }
 
     public static FlotillaException stalled(long groupId) {
-return new FlotillaException.Busy("group " + groupId + " makes no progress, and such groups hold half of this host's memory for requests; check its quorum");
-}
+        return new FlotillaException.Busy("group " + groupId
+                + " makes no progress, and such groups hold half of this host's memory for requests; check its quorum");
+    }
 
-static FlotillaException stateMachineTimeout(Request request) {
-return new FlotillaException.DeadlineExceeded(request instanceof ReadRequest ? Outcome.NOT_APPLIED : Outcome.UNKNOWN, "the state machine of group " + request.groupId() + " did not return before the deadline");
-}
+    static FlotillaException stateMachineTimeout(Request request) {
+        return new FlotillaException.DeadlineExceeded(
+                request instanceof ReadRequest ? Outcome.NOT_APPLIED : Outcome.UNKNOWN,
+                "the state machine of group " + request.groupId() + " did not return before the deadline");
+    }
 
-static FlotillaException tooMany(RequestTable.State state, int limit) {
+    static FlotillaException tooMany(RequestTable.State state, int limit) {
         String waiting = switch (state) {
             case PAUSED -> " requests are waiting for a retry";
             case TRANSFER_QUEUED -> " leadership transfers are waiting";

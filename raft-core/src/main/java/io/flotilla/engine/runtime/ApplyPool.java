@@ -1,15 +1,15 @@
 package io.flotilla.engine.runtime;
 
-import java.util.ArrayDeque;
-import io.flotilla.replica.LookupTask;
 import io.flotilla.FlotillaException;
 import io.flotilla.config.Limits;
 import io.flotilla.replica.GroupWork;
+import io.flotilla.replica.LookupTask;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.EngineAgent;
 import java.lang.invoke.VarHandle;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -32,9 +32,9 @@ public final class ApplyPool {
     private static final int QUEUE_CAPACITY = 1 << 12;
 
     /** A task that has run for this long gives up its place in the pool if other tasks wait. */
-private static final long BLOCKED_NS = 200_000_000L;
+    private static final long BLOCKED_NS = 200_000_000L;
 
-private final String role;
+    private final String role;
     /** The name used to report a stuck task that belongs to no replica. */
     private final String taskName;
 
@@ -47,10 +47,10 @@ private final String role;
     /** The number of threads that were started to replace stuck threads. */
     private volatile int replaced;
 
-/** The number of replaced threads that the lookups of one replica may hold before its further lookups wait. */
-private final int threadsPerReplica;
-/** The lookups that wait until a replaced thread exits. Guarded by this pool's lock. */
-private final ArrayDeque<Runnable> deferred = new ArrayDeque<>(0);
+    /** The number of replaced threads that the lookups of one replica may hold before its further lookups wait. */
+    private final int threadsPerReplica;
+    /** The lookups that wait until a replaced thread exits. Guarded by this pool's lock. */
+    private final ArrayDeque<Runnable> deferred = new ArrayDeque<>(0);
 
     private int started;
     private volatile boolean stopped;
@@ -70,7 +70,7 @@ private final ArrayDeque<Runnable> deferred = new ArrayDeque<>(0);
         this.stuckNs = stuckNs;
         this.clock = clock;
         threadsPerReplica = Math.max(2, count);
-workers = new ApplyWorker[count];
+        workers = new ApplyWorker[count];
         for (int i = 0; i < count; i++) {
             workers[i] = new ApplyWorker(started++);
         }
@@ -123,7 +123,7 @@ workers = new ApplyWorker[count];
             }
         }
         ended = cause;
-takeDeferred().forEach(work -> abandon(work, cause));
+        takeDeferred().forEach(work -> abandon(work, cause));
         // Either this thread sees a concurrently offered task, or the offering thread sees that the pool has ended.
         VarHandle.fullFence();
         abandonQueued(cause);
@@ -157,41 +157,56 @@ takeDeferred().forEach(work -> abandon(work, cause));
     }
 
     /** Replaces the threads whose task keeps other tasks waiting. Called by step workers, several times a second. */
-public synchronized void replaceBlockedThreads(long nowNs) {
-for (ApplyWorker worker : workers) {
-if (worker.observe(nowNs) != null && nowNs - worker.seenNs >= BLOCKED_NS && idle.get() == 0 && !queue.isEmpty()) { worker.retire(); }
-}
-}
+    public synchronized void replaceBlockedThreads(long nowNs) {
+        for (ApplyWorker worker : workers) {
+            if (worker.observe(nowNs) != null
+                    && nowNs - worker.seenNs >= BLOCKED_NS
+                    && idle.get() == 0
+                    && !queue.isEmpty()) {
+                worker.retire();
+            }
+        }
+    }
 
-/** Sets a lookup aside if its replica already blocks its share of the threads. Returns whether it did. */
-private boolean tryDefer(LookupTask lookup) {
-synchronized (this) {
-int held = 0;
-for (ApplyWorker worker : workers) {
-if (worker.retired && worker.current instanceof LookupTask other && other.handle() == lookup.handle()) { held++; }
-}
-if (held < threadsPerReplica || stopped) { return false; }
-if (deferred.size() < QUEUE_CAPACITY) { return deferred.add(lookup); }
-}
-lookup.abandon(tooManyLookups());
-return true;
-}
+    /** Sets a lookup aside if its replica already blocks its share of the threads. Returns whether it did. */
+    private boolean tryDefer(LookupTask lookup) {
+        synchronized (this) {
+            int held = 0;
+            for (ApplyWorker worker : workers) {
+                if (worker.retired && worker.current instanceof LookupTask other && other.handle() == lookup.handle()) {
+                    held++;
+                }
+            }
+            if (held < threadsPerReplica || stopped) {
+                return false;
+            }
+            if (deferred.size() < QUEUE_CAPACITY) {
+                return deferred.add(lookup);
+            }
+        }
+        lookup.abandon(tooManyLookups());
+        return true;
+    }
 
-private synchronized List<Runnable> takeDeferred() {
-List<Runnable> all = List.copyOf(deferred);
-deferred.clear();
-return all;
-}
+    private synchronized List<Runnable> takeDeferred() {
+        List<Runnable> all = List.copyOf(deferred);
+        deferred.clear();
+        return all;
+    }
 
-private void resubmitDeferred() {
-for (Runnable lookup : takeDeferred()) { if (!offer(lookup)) { abandon(lookup, tooManyLookups()); } }
-}
+    private void resubmitDeferred() {
+        for (Runnable lookup : takeDeferred()) {
+            if (!offer(lookup)) {
+                abandon(lookup, tooManyLookups());
+            }
+        }
+    }
 
-private static FlotillaException tooManyLookups() {
-return new FlotillaException.Busy("too many reads wait for slow lookups of the state machine; back off");
-}
+    private static FlotillaException tooManyLookups() {
+        return new FlotillaException.Busy("too many reads wait for slow lookups of the state machine; back off");
+    }
 
-/** The number of queued tasks. Thread safe. */
+    /** The number of queued tasks. Thread safe. */
     public int queuedCount() {
         return queue.size();
     }
@@ -282,9 +297,9 @@ return new FlotillaException.Busy("too many reads wait for slow lookups of the s
         private int runIteration() {
             if (retired) {
                 setIdle(false);
-removeWorker(this);
-resubmitDeferred();
-wakeOne(); // this thread may have been woken for a task
+                removeWorker(this);
+                resubmitDeferred();
+                wakeOne(); // this thread may have been woken for a task
                 stop(0);
                 return 0;
             }
@@ -312,8 +327,11 @@ wakeOne(); // this thread may have been woken for a task
                 if (!queue.isEmpty()) {
                     wakeOne(); // this task may hang, and the next need not wait for it
                 }
-                if (replaced > 0 && work instanceof LookupTask lookup && tryDefer(lookup)) { done++; continue; }
-current = work;
+                if (replaced > 0 && work instanceof LookupTask lookup && tryDefer(lookup)) {
+                    done++;
+                    continue;
+                }
+                current = work;
                 work.run();
                 // An interrupt flag set by user code must not reach another group's code.
                 Thread.interrupted();
@@ -327,29 +345,31 @@ current = work;
         }
 
         private void retire() {
-if (!retired && startReplacementThread()) {
-retired = true;
-AgentRunner.Running handle = running;
-if (handle != null && current == null) {
-handle.wake(); // the task has just returned, and the thread may be parked
-}
-}
-}
+            if (!retired && startReplacementThread()) {
+                retired = true;
+                AgentRunner.Running handle = running;
+                if (handle != null && current == null) {
+                    handle.wake(); // the task has just returned, and the thread may be parked
+                }
+            }
+        }
 
-/** Returns the running task if it has made no progress since the last check; otherwise null. */
-private @Nullable Runnable observe(long nowNs) {
+        /** Returns the running task if it has made no progress since the last check; otherwise null. */
+        private @Nullable Runnable observe(long nowNs) {
             Runnable now = current;
             long progress = now instanceof GroupWork work ? work.progress() : 0;
             if (now == null || now != seen || progress != seenProgress) {
                 seen = now;
                 seenNs = nowNs;
-                seenProgress = progress; return null; }
-return now;
-}
+                seenProgress = progress;
+                return null;
+            }
+            return now;
+        }
 
-private void checkForStuckTasks(long nowNs) {
-Runnable now = observe(nowNs);
-if (now == null || stuck != null || nowNs - seenNs < stuckNs) {
+        private void checkForStuckTasks(long nowNs) {
+            Runnable now = observe(nowNs);
+            if (now == null || stuck != null || nowNs - seenNs < stuckNs) {
                 return;
             }
             String whose = now instanceof GroupWork work

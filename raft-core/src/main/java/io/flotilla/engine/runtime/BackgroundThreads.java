@@ -21,11 +21,17 @@ public final class BackgroundThreads {
 
     private volatile boolean stopped;
 
-    private BackgroundThreads(String role, String taskName, Clock clock) { this.pool = new ApplyPool(role, THREADS, STUCK_NS, clock, taskName); }
+    private BackgroundThreads(String role, String taskName, Clock clock) {
+        this.pool = new ApplyPool(role, THREADS, STUCK_NS, clock, taskName);
+    }
 
-public static BackgroundThreads forHashes(Clock clock) { return new BackgroundThreads("hash", "the hash of a consistency check", clock); }
+    public static BackgroundThreads forHashes(Clock clock) {
+        return new BackgroundThreads("hash", "the hash of a consistency check", clock);
+    }
 
-public static BackgroundThreads forCleanup(Clock clock) { return new BackgroundThreads("cleanup", "ReplicaResolver.deleteState", clock); }
+    public static BackgroundThreads forCleanup(Clock clock) {
+        return new BackgroundThreads("cleanup", "ReplicaResolver.deleteState", clock);
+    }
 
     /** Sets the runner that provides the threads when they are needed. */
     public synchronized void start(AgentRunner runner, AgentRunner.FailureListener onFailure) {

@@ -18,16 +18,17 @@ import org.jspecify.annotations.Nullable;
 public final class CallbackExecutor {
     private final Completions completions;
     private final BufferedPool applyPool;
-private final BufferedPool callbackPool;
+    private final BufferedPool callbackPool;
     private final boolean applyWithStep;
-    
+
     /** Why the worker has stopped; null while it runs. */
     private volatile @Nullable FlotillaException ended;
 
-    public CallbackExecutor(Completions completions, ApplyPool applyPool, ApplyPool callbackPool, boolean applyWithStep) {
+    public CallbackExecutor(
+            Completions completions, ApplyPool applyPool, ApplyPool callbackPool, boolean applyWithStep) {
         this.completions = completions;
         this.applyPool = new BufferedPool(applyPool);
-this.callbackPool = new BufferedPool(callbackPool);
+        this.callbackPool = new BufferedPool(callbackPool);
         this.applyWithStep = applyWithStep;
     }
 
@@ -56,7 +57,7 @@ this.callbackPool = new BufferedPool(callbackPool);
     /** Submits the buffered tasks again. */
     public void resubmitBuffered() {
         applyPool.resubmit();
-callbackPool.resubmit();
+        callbackPool.resubmit();
     }
 
     /** The number of buffered tasks. */
@@ -70,7 +71,7 @@ callbackPool.resubmit();
     public void end(FlotillaException cause) {
         ended = cause;
         applyPool.abandon(cause);
-callbackPool.abandon(cause);
+        callbackPool.abandon(cause);
     }
 
     /**
@@ -89,24 +90,36 @@ callbackPool.abandon(cause);
         return result;
     }
 
-/** A pool, and the tasks that did not fit into its queue. */
-private final class BufferedPool {
-private final ApplyPool pool;
-private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
+    /** A pool, and the tasks that did not fit into its queue. */
+    private final class BufferedPool {
+        private final ApplyPool pool;
+        private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
 
-BufferedPool(ApplyPool pool) { this.pool = pool; }
+        BufferedPool(ApplyPool pool) {
+            this.pool = pool;
+        }
 
-void submit(Runnable work) {
-FlotillaException cause = ended;
-if (cause != null) { if (!pool.offer(work)) { ApplyPool.abandon(work, cause); } } else if (!waiting.isEmpty() || !pool.offer(work)) { waiting.add(work); }
-}
+        void submit(Runnable work) {
+            FlotillaException cause = ended;
+            if (cause != null) {
+                if (!pool.offer(work)) {
+                    ApplyPool.abandon(work, cause);
+                }
+            } else if (!waiting.isEmpty() || !pool.offer(work)) {
+                waiting.add(work);
+            }
+        }
 
-void resubmit() { while (!waiting.isEmpty() && pool.offer(waiting.getFirst())) { waiting.removeFirst(); } }
+        void resubmit() {
+            while (!waiting.isEmpty() && pool.offer(waiting.getFirst())) {
+                waiting.removeFirst();
+            }
+        }
 
-void abandon(FlotillaException cause) {
-List<Runnable> buffered = List.copyOf(waiting);
-waiting.clear();
-buffered.forEach(work -> ApplyPool.abandon(work, cause));
-}
-}
+        void abandon(FlotillaException cause) {
+            List<Runnable> buffered = List.copyOf(waiting);
+            waiting.clear();
+            buffered.forEach(work -> ApplyPool.abandon(work, cause));
+        }
+    }
 }

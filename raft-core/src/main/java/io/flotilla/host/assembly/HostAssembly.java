@@ -84,7 +84,7 @@ public final class HostAssembly {
     private final NodeHostConfig config;
     private final DirectoryGuard.Guarded directory;
     private final LogDb store;
-private final ReplicaCatalog catalog;
+    private final ReplicaCatalog catalog;
     private final HostSubscriptions subscriptions;
     private final ConditionReporter condition;
     private final List<AgentRunner.Running> agents = new ArrayList<>();
@@ -139,8 +139,7 @@ private final ReplicaCatalog catalog;
                     new HostStatus(config.hostId(), engine, transport, lifecycle, joins, replicas, this::agentProblems);
             events.connect(
                     engine, catalog, lifecycle, joins, new GroupCallServer(requests, config.placement()), hostCalls);
-            this.placement =
-                    config.placement() ? new HostPlacement(placementContext( creator), store.records()) : null;
+            this.placement = config.placement() ? new HostPlacement(placementContext(creator), store.records()) : null;
             store.releaseRecovered();
             startAgents(clock);
         } catch (LogDbException | TransportException | RuntimeException | Error e) {
@@ -193,7 +192,7 @@ private final ReplicaCatalog catalog;
         }
     }
 
-    private PlacementContext placementContext( GroupCreator creator) {
+    private PlacementContext placementContext(GroupCreator creator) {
         return new PlacementContext(
                 engine,
                 transport,
@@ -285,8 +284,10 @@ private final ReplicaCatalog catalog;
         try {
             agents.forEach(agent -> agent.stop(AGENT_STOP_MS));
             subscriptions.close(AGENT_STOP_MS);
-            if (catalog.isEmpty()) { engine.announceLeaving(); }
-List<Runnable> closing = new ArrayList<>();
+            if (catalog.isEmpty()) {
+                engine.announceLeaving();
+            }
+            List<Runnable> closing = new ArrayList<>();
             for (ReplicaHandle handle : replicas.all()) {
                 handle.machine().stopSaving();
                 closing.add(() -> {

@@ -1,9 +1,9 @@
 package io.flotilla.host.placement;
 
-import io.flotilla.codec.HostMessage;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
 import io.flotilla.Outcome;
+import io.flotilla.codec.HostMessage;
 import io.flotilla.host.Deadline;
 import io.flotilla.host.Futures;
 import io.flotilla.host.GroupCreator;
@@ -126,14 +126,17 @@ record RegistryClient(PlacementContext host, Placement placement, RegistryReques
     public CompletableFuture<@Nullable Void> forceDestroy(long groupId, Duration timeout) {
         GroupCreator.requireApplicationGroup(groupId);
         Deadline deadline = new Deadline(host.requests(), timeout);
-        CompletableFuture<@Nullable Void> recorded = destroyRegistered(groupId, deadline, record -> record.state() == GroupState.ABSENT
+        CompletableFuture<@Nullable Void> recorded = destroyRegistered(
+                groupId,
+                deadline,
+                record -> record.state() == GroupState.ABSENT
                         ? CompletableFuture.completedFuture(record)
                         : registry.advance(record, GroupState.DESTROYED, deadline.step()));
-return Futures.map(recorded, nothing -> {
-// A group that was restored from a backup has another uid than its record.
-host.engine().workers().announceDestroyed(groupId, HostMessage.Destroyed.ANY_UID);
-return null;
-});
+        return Futures.map(recorded, nothing -> {
+            // A group that was restored from a backup has another uid than its record.
+            host.engine().workers().announceDestroyed(groupId, HostMessage.Destroyed.ANY_UID);
+            return null;
+        });
     }
 
     private CompletableFuture<@Nullable Void> destroyRegistered(

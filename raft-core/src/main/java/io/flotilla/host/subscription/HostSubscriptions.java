@@ -1,7 +1,7 @@
 package io.flotilla.host.subscription;
 
-import io.flotilla.Groups;
 import io.flotilla.FlotillaException;
+import io.flotilla.Groups;
 import io.flotilla.HostCalls;
 import io.flotilla.LogEntry;
 import io.flotilla.Outcome;
@@ -46,14 +46,17 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
             ReplicaRegistry replicas,
             RequestIntake requests,
             GroupCalls calls,
-            HostCalls hostCalls, Groups groups, LogDb store) {
+            HostCalls hostCalls,
+            Groups groups,
+            LogDb store) {
         FetchLoop loop = new FetchLoop(engine);
         this.host = new SubscriptionContext(
                 engine,
                 replicas,
                 requests,
                 calls,
-                hostCalls, groups,
+                hostCalls,
+                groups,
                 loop,
                 new LogServer(loop, requests, store),
                 new FetchBudget(),

@@ -1,7 +1,7 @@
 package io.flotilla.host.subscription;
 
-import io.flotilla.GroupState;
 import io.flotilla.FlotillaException;
+import io.flotilla.GroupState;
 import io.flotilla.LogEntry;
 import io.flotilla.Outcome;
 import io.flotilla.codec.LogFetch;
@@ -59,8 +59,8 @@ final class LogFetcher {
     private int failedRounds;
     private @Nullable CompletableFuture<LogFetch.Batch> localFetch;
     private boolean cancelled;
-/** Whether the registry has reported that the group was destroyed. */
-private boolean destroyed;
+    /** Whether the registry has reported that the group was destroyed. */
+    private boolean destroyed;
 
     LogFetcher(
             SubscriptionContext host,
@@ -244,7 +244,14 @@ private boolean destroyed;
                 || (cause instanceof FlotillaException.Unavailable
                         && !host.requests().canRoute(groupId)
                         && !anyMemberAnswered());
-        if (permanent) { onError.accept(cause); } else if (destroyed) { onError.accept(new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId)); } else { if (cause instanceof FlotillaException.UnknownGroup) { askRegistry(); }
+        if (permanent) {
+            onError.accept(cause);
+        } else if (destroyed) {
+            onError.accept(new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId));
+        } else {
+            if (cause instanceof FlotillaException.UnknownGroup) {
+                askRegistry();
+            }
             endRound();
         }
     }
@@ -256,11 +263,15 @@ private boolean destroyed;
     }
 
     /** If all replicas were lost before the group was destroyed, no host has a tombstone, and only the registry knows. */
-private void askRegistry() {
-host.loop().whenComplete(host.groups().state(groupId, host.requests().attemptTimeout()), state -> destroyed |= state == GroupState.DESTROYED, noRegistry -> {});
-}
+    private void askRegistry() {
+        host.loop()
+                .whenComplete(
+                        host.groups().state(groupId, host.requests().attemptTimeout()),
+                        state -> destroyed |= state == GroupState.DESTROYED,
+                        noRegistry -> {});
+    }
 
-private void endRound() {
+    private void endRound() {
         FlotillaException permanent = permanentFailure();
         if (permanent != null) {
             onError.accept(permanent);

@@ -1,7 +1,7 @@
 package io.flotilla.host.subscription;
 
-import io.flotilla.Groups;
 import io.flotilla.FlotillaException;
+import io.flotilla.Groups;
 import io.flotilla.HostCalls;
 import io.flotilla.codec.Handshake;
 import io.flotilla.engine.Engine;
@@ -17,7 +17,8 @@ record SubscriptionContext(
         ReplicaRegistry replicas,
         RequestIntake requests,
         GroupCalls calls,
-        HostCalls hostCalls, Groups groups,
+        HostCalls hostCalls,
+        Groups groups,
         FetchLoop loop,
         LogServer server,
         FetchBudget budget,

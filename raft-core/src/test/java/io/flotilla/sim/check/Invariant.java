@@ -79,7 +79,8 @@ public enum Invariant {
     CONVERGES("after faults end, replicas and placement converge without any request"),
     SERVING_LEADERS("a replica that cannot serve is not ready, and neither gets nor keeps leadership"),
     FAULT_CONTAINED("one faulty host or stuck move does not stop groups that have a healthy quorum"),
-    HONEST_HEALTH("health reports a host that cannot serve, and a move that cannot proceed, with the reason");
+    HONEST_HEALTH("health reports a host that cannot serve, and a move that cannot proceed, with the reason"),
+    GROUPS_ISOLATED("a dead, slow or hung group leaves the others their memory and threads, and no cleanup is dropped");
 
     private final String sentence;
 

@@ -60,6 +60,11 @@ public final class FleetCoverage {
             "timer fired",
             "writes lost in a repair"));
 
+    public FleetCoverage() {
+        List.of(Neighbours.Kind.values()).forEach(kind -> missing.add("episode " + kind));
+        List.of(Histories.Kind.values()).forEach(kind -> missing.add("episode " + kind));
+    }
+
     /** Counts the situations of a finished run as reached. */
     public void add(FleetSimulation finished) {
         missing.removeAll(finished.reached().keySet());

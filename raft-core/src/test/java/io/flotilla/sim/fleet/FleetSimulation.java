@@ -17,7 +17,7 @@ import org.agrona.IoUtil;
 /**
  * Runs one seed of the fleet simulation: operations and faults under load, a recovery, then one lasting fault or an
  * outage and a second recovery. Some runs then stall a disk during a membership change, repair a group and inject
- * faults again, or change a host's release. At the end all hosts close.
+ * faults again, or change a host's release. At the end all hosts close, and an {@link Episode} follows.
  */
 public final class FleetSimulation {
     private static final int TRACE_LINES = Integer.getInteger("sim.trace", 150);
@@ -97,9 +97,25 @@ public final class FleetSimulation {
             recovery.run();
         }
         cluster.hosts.forEach(FleetHost::close);
+        runEpisode(exports);
         World world = cluster.world;
         return new RunReport(
                 seed, world.events(), generator.performed(), world.passedNs(), calls.succeeded(), true, world.hash());
+    }
+
+    private void runEpisode(Path exports) {
+        Neighbours.Kind[] neighbours = Neighbours.Kind.values();
+        Histories.Kind[] histories = Histories.Kind.values();
+        int number = (int) cluster.numbers.below(neighbours.length + histories.length);
+        String name =
+                "episode " + (number < neighbours.length ? neighbours[number] : histories[number - neighbours.length]);
+        cluster.log(name);
+        cluster.reach(name);
+        if (number < neighbours.length) {
+            Neighbours.run(seed, neighbours[number]);
+        } else {
+            Histories.run(seed, histories[number - neighbours.length], exports);
+        }
     }
 
     private void runLastingFault() {

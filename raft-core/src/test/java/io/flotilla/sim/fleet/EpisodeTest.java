@@ -1,0 +1,35 @@
+package io.flotilla.sim.fleet;
+
+import io.flotilla.sim.Quiet;
+import java.nio.file.Path;
+import java.util.function.LongConsumer;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Runs each episode of the campaign with its first seeds. {@code -Depisode.seeds=N} runs more. */
+class EpisodeTest {
+    private static final int SEEDS = Integer.getInteger("episode.seeds", 3);
+
+    @ParameterizedTest
+    @EnumSource
+    void groupLeavesItsNeighboursTheirResources(Neighbours.Kind kind) {
+        forEachSeed(seed -> Neighbours.run(seed, kind));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void historyDoesNotTrapAGroup(Histories.Kind kind, @TempDir Path directory) {
+        forEachSeed(seed -> Histories.run(seed, kind, directory));
+    }
+
+    private static void forEachSeed(LongConsumer episode) {
+        for (long seed = 1; seed <= SEEDS; seed++) {
+            try (Quiet quiet = new Quiet()) {
+                episode.accept(seed);
+            } catch (RuntimeException | AssertionError e) {
+                throw new AssertionError("seed " + seed + ": " + e, e);
+            }
+        }
+    }
+}
