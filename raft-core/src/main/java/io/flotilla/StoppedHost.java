@@ -99,7 +99,10 @@ public final class StoppedHost implements AutoCloseable {
         return imports.importSnapshot(founding, file);
     }
 
-    /** As {@link #importSnapshot}, from a state that the application supplies, such as one from its own backup. */
+    /**
+     * As {@link #importSnapshot}, from a state that the application supplies, such as one from its own backup. The group
+     * starts with a {@linkplain LeaderInfo#repairCount repair count} of 1.
+     */
     public SnapshotInfo importState(GroupConfig founding, InitialData data) {
         return imports.importState(founding, data);
     }

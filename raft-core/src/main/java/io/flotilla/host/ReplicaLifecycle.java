@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -439,15 +440,23 @@ public final class ReplicaLifecycle {
         CompletableFuture<@Nullable Void> stopped = slot.beginStopping();
         failures.clear(groupId);
         CompletableFuture<@Nullable InitialState> workerStopped = new CompletableFuture<>();
+        // Closing a state machine may block, so it must not happen on a callback thread. A worker that has ended fails
+        // the stop at once.
+        Executor closer = close -> {
+            if (workerStopped.isCompletedExceptionally()) {
+                close.run();
+            } else {
+                engine.runOnPool(close);
+            }
+        };
         var unused = workerStopped
                 .handle((restart, cause) -> restart)
                 .thenCombine(slot.opened(), (restart, nothing) -> restart)
-                // Closing a state machine may block, so it must not happen on a callback thread.
                 .thenComposeAsync(
                         restart -> handle == null
                                 ? DONE
                                 : MachineOpener.release(handle).thenRun(() -> catalog.onStopped(handle, restart)),
-                        engine::runOnPool)
+                        closer)
                 .thenCompose(nothing -> handle != null && isTombstoneDurable(handle, workerStopped)
                         ? cleanup.start(handle.key())
                         : DONE)

@@ -78,6 +78,7 @@ class GroupLifeCycleTest {
 
         fleet.cleanupFails = false;
         fleet.restart(3);
+        fleet.stage.runFor(1);
 
         assertThat(fleet.disks).doesNotContainKey("h3/1");
     }

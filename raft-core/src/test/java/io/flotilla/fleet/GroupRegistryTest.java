@@ -414,7 +414,25 @@ class GroupRegistryTest {
         assertThat(fleet.write(1).value()).isEqualTo(2);
         fleet.await(groups(1).forceDestroy(1, TIMEOUT));
         fleet.stage.runFor(5_000);
-        assertThat(statuses()).contains("cannot delete the destroyed group 1");
+        assertThat(fleet.stage.hosts().values())
+                .flatMap(each -> each.groups().recorded())
+                .noneMatch(replica -> replica.groupId() == 1);
+    }
+
+    @Test
+    void restoredGroupThatMissedItsDestructionIsReportedUntilTheCallIsRepeated(@TempDir Path directory) {
+        createGroupOneOn("h5");
+        Path file = directory.resolve("export");
+        groups(5).exportSnapshot(1, file);
+        fleet.wipe(5);
+        importOffline(4, file);
+        fleet.await(groups(1).forceDestroy(1, TIMEOUT));
+        fleet.start(4);
+        fleet.until(() -> statuses().contains("cannot delete the destroyed group 1"));
+
+        fleet.await(groups(1).forceDestroy(1, TIMEOUT));
+
+        fleet.until(() -> groups(4).recorded().isEmpty());
     }
 
     private void importOffline(int host, Path file) {

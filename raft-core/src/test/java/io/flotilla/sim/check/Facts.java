@@ -242,9 +242,10 @@ public final class Facts {
         world.checkers().onSend(group, replica, message);
     }
 
-    /** Any replica may reject a ReadIndex request (index 0). */
+    /** Any replica may reject a ReadIndex request (index 0), or invite a member that never started (term 0). */
     private static boolean isLeaders(MessageScan message) {
         return message.kind().isFromLeader()
+                && (message.kind() != MessageKind.INVITE || message.term() != 0)
                 && (message.kind() != MessageKind.READ_INDEX_RESPONSE || message.second() != 0);
     }
 

@@ -125,6 +125,7 @@ final class GroupOperations {
             return null;
         }
         GroupModel group = add(source.kind, state);
+        group.repairCount = 1; // the import of a state counts as a restore
         InitialData data = new InitialData(source.kind, state.index(), state.hash(), out -> out.write(state.encode()));
         for (String hostId : group.creation.members.values()) {
             FleetHost host = cluster.host(hostId);
