@@ -82,8 +82,10 @@ class FeatureFormatsTest {
     }
 
     static Stream<Format> formats() {
-        SortedMap<String, MemberSpec> target = new TreeMap<>(
-                Map.of("a", MemberSpec.voter("a:1"), "b", MemberSpec.learner(""), "c", MemberSpec.witness("")));
+        return Stream.concat(hostFormats(), otherFormats());
+    }
+
+    private static Stream<Format> hostFormats() {
         return Stream.of(
                 host("Destroyed", new HostMessage.Destroyed(GROUP, UID)),
                 host("Draining", new HostMessage.Draining(true)),
@@ -105,7 +107,13 @@ class FeatureFormatsTest {
                                 3,
                                 Verdict.ACCEPTED,
                                 Membership.ofVoters(new TreeMap<>(Map.of(2L, "b"))))),
-                host("Support", new HostMessage.Support(HostMessage.Support.Step.ACCEPT, GROUP, UID, 2, 3, 4, 5)),
+                host("Support", new HostMessage.Support(HostMessage.Support.Step.ACCEPT, GROUP, UID, 2, 3, 4, 5)));
+    }
+
+    private static Stream<Format> otherFormats() {
+        SortedMap<String, MemberSpec> target = new TreeMap<>(
+                Map.of("a", MemberSpec.voter("a:1"), "b", MemberSpec.learner(""), "c", MemberSpec.witness("")));
+        return Stream.of(
                 request("Echo", new HostRequest.Echo(1, GROUP, true), 0),
                 request("Sleep", new HostRequest.Sleep(1, GROUP, UID, HostRequest.Sleep.Step.ACCEPT, 2, 3, 4), 0),
                 request("Reconfigure", new HostRequest.Reconfigure(0, GROUP, UID, 0, target, 5), 0),
