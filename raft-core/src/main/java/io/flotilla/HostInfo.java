@@ -22,6 +22,7 @@ import java.util.SortedMap;
  *     on. Sampled about once a second, and estimated if thousands of groups are awake. Gauges that are 0 are omitted,
  *     so the map is empty on an idle host
  * @param peers the links to the peers that have connected, by host id
+ * @param logBudget the log budget and its use
  */
 public record HostInfo(
         String deployment,
@@ -33,7 +34,34 @@ public record HostInfo(
         StoreInfo store,
         SortedMap<String, Long> counters,
         SortedMap<String, Long> underWay,
-        SortedMap<String, PeerInfo> peers) {
+        SortedMap<String, PeerInfo> peers,
+        LogBudgetInfo logBudget) {
+    /** Creates an instance whose {@code logBudget} is all zeros. */
+    public HostInfo(
+            String deployment,
+            String hostId,
+            String address,
+            long storeIncarnation,
+            List<GroupInfo> groups,
+            Map<String, Transport.ConnectionInfo> connections,
+            StoreInfo store,
+            SortedMap<String, Long> counters,
+            SortedMap<String, Long> underWay,
+            SortedMap<String, PeerInfo> peers) {
+        this(
+                deployment,
+                hostId,
+                address,
+                storeIncarnation,
+                groups,
+                connections,
+                store,
+                counters,
+                underWay,
+                peers,
+                new LogBudgetInfo(0, 0, 0));
+    }
+
     /** Creates an instance with empty {@code peers}. */
     public HostInfo(
             String deployment,

@@ -27,6 +27,9 @@ import io.flotilla.FlotillaException;
  *     group sleeps only if all its hosts allow it
  * @param maxElections the limit on concurrent elections per step worker, at least 1; other groups wait for their turn,
  *     and up to 256 that have a request go first. Retries, and groups with an unreachable quorum, each have a limit of the same size
+ * @param logBudgetBytes the disk space in bytes for the applied log of all groups, or 0 for automatic: 1 GiB plus the
+ *     known size of the states, and more while a snapshot transfer needs it. Either is capped at half of the space that
+ *     the log store could use. The host keeps to it by taking snapshots and compacting, and never refuses a write for it
  */
 public record EngineConfig(
         int stepWorkers,
@@ -41,7 +44,8 @@ public record EngineConfig(
         int stuckAfterMs,
         long maxBytesInMemory,
         boolean hibernation,
-        int maxElections) {
+        int maxElections,
+        long logBudgetBytes) {
     private static final int DEFAULT_MAX_ELECTIONS = 256;
 
     /** Fixed settings for a small server, with one step worker. See {@link #forThisMachine}. */
@@ -63,6 +67,39 @@ public record EngineConfig(
         require(maxInflightMessages >= 1, "maxInflightMessages must be at least 1, not " + maxInflightMessages);
         require(cachedBytesPerGroup >= 0, "cachedBytesPerGroup must not be negative: " + cachedBytesPerGroup);
         require(maxElections >= 1, "maxElections must be at least 1, not " + maxElections);
+        require(logBudgetBytes >= 0, "logBudgetBytes must not be negative: " + logBudgetBytes);
+    }
+
+    /** Creates settings with the automatic log budget. */
+    public EngineConfig(
+            int stepWorkers,
+            int applyWorkers,
+            int readWorkers,
+            boolean hostOnEventLoop,
+            boolean applyWithStep,
+            int heartbeatIntervalMs,
+            int maxInflightBytes,
+            int maxInflightMessages,
+            int cachedBytesPerGroup,
+            int stuckAfterMs,
+            long maxBytesInMemory,
+            boolean hibernation,
+            int maxElections) {
+        this(
+                stepWorkers,
+                applyWorkers,
+                readWorkers,
+                hostOnEventLoop,
+                applyWithStep,
+                heartbeatIntervalMs,
+                maxInflightBytes,
+                maxInflightMessages,
+                cachedBytesPerGroup,
+                stuckAfterMs,
+                maxBytesInMemory,
+                hibernation,
+                maxElections,
+                0);
     }
 
     /** Creates settings with the default {@code maxElections}, 256. */
@@ -159,7 +196,8 @@ public record EngineConfig(
                 stuckAfterMs,
                 maxBytesInMemory,
                 value,
-                maxElections);
+                maxElections,
+                logBudgetBytes);
     }
 
     /**
@@ -181,7 +219,8 @@ public record EngineConfig(
                 stuckAfterMs,
                 maxBytesInMemory,
                 hibernation,
-                limit);
+                limit,
+                logBudgetBytes);
     }
 
     /** Returns a copy with the given {@code applyWithStep}. */
@@ -223,7 +262,8 @@ public record EngineConfig(
                 stuckMs,
                 maxBytesInMemory,
                 hibernation,
-                maxElections);
+                maxElections,
+                logBudgetBytes);
     }
 
     /** Returns a copy with the given {@code maxBytesInMemory}. */
@@ -241,7 +281,31 @@ public record EngineConfig(
                 stuckAfterMs,
                 bytes,
                 hibernation,
-                maxElections);
+                maxElections,
+                logBudgetBytes);
+    }
+
+    /**
+     * Returns a copy with the given {@code logBudgetBytes}; 0 selects the automatic budget.
+     *
+     * @throws FlotillaException.InvalidRequest if {@code bytes} is negative
+     */
+    public EngineConfig withLogBudgetBytes(long bytes) {
+        return new EngineConfig(
+                stepWorkers,
+                applyWorkers,
+                readWorkers,
+                hostOnEventLoop,
+                applyWithStep,
+                heartbeatIntervalMs,
+                maxInflightBytes,
+                maxInflightMessages,
+                cachedBytesPerGroup,
+                stuckAfterMs,
+                maxBytesInMemory,
+                hibernation,
+                maxElections,
+                bytes);
     }
 
     private static void require(boolean holds, String message) {

@@ -13,6 +13,7 @@ import io.flotilla.engine.identity.DestroyedGroups;
 import io.flotilla.engine.identity.HostIdentity;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.identity.RefusedHosts;
+import io.flotilla.engine.log.LogBudget;
 import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
@@ -186,6 +187,7 @@ public final class Engine {
                 new Completions(config.completionExecutor()),
                 new StoreStall(engine.stepWorkers()),
                 memory,
+                new LogBudget(engine, InternalLimits.of(config.agentRunner()), store::capacity),
                 incarnations,
                 rollbackDetector::sendStorePosition,
                 host -> !rollbackDetector.isTrusted(host),
@@ -455,6 +457,10 @@ public final class Engine {
         all.add("user_work", applyPool.queuedCount() + readPool.queuedCount() + callbackPool.queuedCount());
         all.publish();
         return all.published();
+    }
+
+    public LogBudget logBudget() {
+        return context.logBudget();
     }
 
     public AddressBook addresses() {

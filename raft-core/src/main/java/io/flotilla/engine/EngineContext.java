@@ -6,6 +6,7 @@ import io.flotilla.engine.identity.AddressBook;
 import io.flotilla.engine.identity.DestroyedGroups;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.identity.Peers;
+import io.flotilla.engine.log.LogBudget;
 import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
@@ -56,6 +57,7 @@ record EngineContext(
         Completions completions,
         StoreStall storeStall,
         RequestMemory memory,
+        LogBudget logBudget,
         PeerIncarnations incarnations,
         Consumer<Outbound> periodicHostMessages,
         Predicate<String> awaitsStore,

@@ -15,7 +15,9 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
                 || parts.drainer.hasWaiters()
                 || parts.hibernation.hasBacklog()
                 || parts.admission.waitingCount() > 0;
-        boolean loaded = parts.counters.gauges().hasNonZeroValue() || parts.memberStarts.hasWork();
+        boolean loaded = parts.counters.gauges().hasNonZeroValue()
+                || parts.memberStarts.hasWork()
+                || parts.reclaimer.isOutdated();
         return Math.min(
                 parts.groupTimers.nextDueNs(),
                 parts.timers.nextDeadlineNs(parts.groups, callersWait, loaded, parts.hibernation.nextBeatNs()));
@@ -29,6 +31,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
         parts.refusedAppends.invite(frames::receive);
         parts.drainer.poll();
         parts.hibernation.wakeQueued();
+        parts.reclaimer.checkGrowth();
     }
 
     @Override
@@ -50,6 +53,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
         parts.snapshotScheduler.onThreadFreed();
         parts.snapshotSender.runHousekeeping();
         parts.drainer.repeatDrain();
+        parts.reclaimer.runHousekeeping();
         parts.compaction.syncNext();
         parts.snapshotFetcher.runHousekeeping();
         parts.lifecycle.installer().runHousekeeping(nowNs);

@@ -13,6 +13,7 @@ import io.flotilla.engine.lifecycle.RemovalProbe;
 import io.flotilla.engine.lifecycle.ReplicaDeletion;
 import io.flotilla.engine.log.AppendFlow;
 import io.flotilla.engine.log.Compaction;
+import io.flotilla.engine.log.LogReclaimer;
 import io.flotilla.engine.log.PendingWrites;
 import io.flotilla.engine.log.ReadStall;
 import io.flotilla.engine.log.RecordWrites;
@@ -67,6 +68,7 @@ final class WorkerParts {
     final RemovalProbe removalProbe;
     final RecordWrites records;
     final Compaction compaction;
+    final LogReclaimer reclaimer;
     final ReadStall readStall;
 
     WorkerParts(int number, EngineContext context) {
@@ -94,6 +96,8 @@ final class WorkerParts {
         deletion = new ReplicaDeletion(
                 writes, snapshotScheduler, outbound, userCode, context.destroyed(), context.events());
         drainer = new Drainer(groups, timers, outbound, context.peers(), server);
+        compaction = new Compaction(groups, timers, context.incarnations());
+        reclaimer = new LogReclaimer(number, context.logBudget(), groups, timers, compaction);
         WorkerServices services = createServices();
         Lifecycle.Host host = new Lifecycle.Host(
                 config,
@@ -123,7 +127,6 @@ final class WorkerParts {
         conflicts = new BootstrapConflicts(groups, lifecycle, timers, outbound);
         removalProbe = new RemovalProbe(context.transport(), groups, outbound);
         records = new RecordWrites(writes, services);
-        compaction = new Compaction(groups, timers, context.incarnations());
         readStall = new ReadStall(context.logReader());
     }
 
@@ -141,7 +144,8 @@ final class WorkerParts {
                 userCode,
                 snapshotScheduler,
                 deletion,
-                snapshotSender);
+                snapshotSender,
+                reclaimer);
     }
 
     /** Fails the pending work of all parts, because the worker has stopped. */

@@ -12,6 +12,7 @@ import io.flotilla.engine.flow.Priority;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.lifecycle.ReplicaDeletion;
 import io.flotilla.engine.log.AppendFlow;
+import io.flotilla.engine.log.LogReclaimer;
 import io.flotilla.engine.log.PendingWrites;
 import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.engine.runtime.CallbackExecutor;
@@ -72,6 +73,7 @@ final class WorkerServices implements ReplicaServices {
     private final SnapshotScheduler snapshotScheduler;
     private final ReplicaDeletion deletion;
     private final SnapshotSender snapshotSender;
+    private final LogReclaimer reclaimer;
     private final boolean applyWithStep;
 
     /**
@@ -93,7 +95,9 @@ final class WorkerServices implements ReplicaServices {
             CallbackExecutor userCode,
             SnapshotScheduler snapshotScheduler,
             ReplicaDeletion deletion,
-            SnapshotSender snapshotSender) {
+            SnapshotSender snapshotSender,
+            LogReclaimer reclaimer) {
+        this.reclaimer = reclaimer;
         this.inbox = inbox;
         this.context = context;
         this.timers = timers;
@@ -365,8 +369,13 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
-    public long logBlocksPerReplica() {
-        return context.limits().logBlocks() / context.config().stepWorkers() / Math.max(1, groups.awakeCount());
+    public void onLogApplied(long bytes, long blocks) {
+        reclaimer.onApplied(bytes, blocks);
+    }
+
+    @Override
+    public boolean isHostDown(String hostId) {
+        return !hostId.equals(hostId()) && context.links().isSilent(hostId, LogReclaimer.HOST_DOWN_NS, timers.nowNs());
     }
 
     @Override

@@ -132,6 +132,7 @@ public final class HostStatus {
         lines.addAll(agentProblems.get());
         lines.addAll(engine.refusedHosts().messages());
         lines.addAll(engine.links().describeProblems());
+        lines.addAll(engine.logBudget().describeProblems());
         lines.addAll(engine.describeStuckCalls());
         lines.addAll(engine.describeDeadAgents());
         new TreeMap<>(transport.connections()).forEach((host, connection) -> {

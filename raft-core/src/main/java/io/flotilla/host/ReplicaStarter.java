@@ -421,6 +421,8 @@ public final class ReplicaStarter {
             ReplicaCatalog.Entry entry, ReplicaHandle handle, InitialState state, @Nullable LogWrite firstWrite) {
         long groupId = entry.group.groupId();
         handle.restoreRetainedLog(entry.retainedLog);
+        handle.restoreAppliedLogSize(
+                catalog.store().sizeOf(entry.key(), handle.machine().appliedIndex()));
         TimerState timers = handle.machine().timers();
         if (timers != null) {
             timers.setClockRecord(entry.clock);

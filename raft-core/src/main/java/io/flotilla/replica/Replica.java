@@ -265,10 +265,8 @@ public final class Replica extends Scheduled {
             stopLeadingIfDisabled();
             return;
         }
-        int blocks = task.blocks.size();
         if (feed.onDone(task)) {
             raft.step(new LocalInput.Applied(feed.appliedIndex()), nowNs);
-            snapshots.onApplied(blocks);
             handle.notifySubscriptions();
             if (clock != null) {
                 clock.onApplied();

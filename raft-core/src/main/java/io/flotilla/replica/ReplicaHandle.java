@@ -15,6 +15,7 @@ import io.flotilla.model.MemoryBudget;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.rsm.SkippedEntries;
+import io.flotilla.spi.LogSize;
 import java.util.SortedMap;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +59,8 @@ public final class ReplicaHandle {
 
     private volatile long fetchedBytes;
     private volatile long logBytes;
+
+    private volatile @Nullable LogSize appliedLogSize;
     /** Why the latest attempt to take or to fetch a snapshot failed; null if it did not. */
     private volatile @Nullable String snapshotFailure;
     /**
@@ -134,6 +137,18 @@ public final class ReplicaHandle {
     public long estimatedBytes() {
         SnapshotRecord newest = snapshot();
         return logBytes + (newest == null ? 0 : newest.length());
+    }
+
+    /** Sets the size of the stored log that will not be replayed; null if it is unknown. Call before the replica starts. */
+    public void restoreAppliedLogSize(@Nullable LogSize size) {
+        appliedLogSize = size;
+    }
+
+    @Nullable
+    LogSize takeAppliedLogSize() {
+        LogSize size = appliedLogSize;
+        appliedLogSize = null;
+        return size;
     }
 
     void publishLogBytes(long bytes) {

@@ -177,12 +177,12 @@ public interface ReplicaServices {
 
     Measurements metrics();
 
-    /**
-     * The number of blocks in a replica's log at which a snapshot is due. It is the replica's share of a host-wide
-     * limit, because the log store indexes each block on the heap.
-     */
-    long logBlocksPerReplica();
+    /** Counts applied log against the host's log budget. */
+    void onLogApplied(long bytes, long blocks);
 
-    /** The most log that a group keeps only for lagging members, in bytes. */
+    /** Whether that host is another one, and has sent nothing for several seconds. */
+    boolean isHostDown(String hostId);
+
+    /** The fixed cost of a snapshot transfer, in bytes of log. */
     long laggingLogBytes();
 }

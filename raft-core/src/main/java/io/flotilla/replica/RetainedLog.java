@@ -1,46 +1,249 @@
 package io.flotilla.replica;
 
+import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.model.EntryBlock;
+import io.flotilla.model.Member;
+import io.flotilla.raft.RaftNode;
+import io.flotilla.raft.RoleKind;
+import io.flotilla.replica.AppliedLog.Unit;
+import io.flotilla.spi.LogSize;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides how much of the log stays after a snapshot. Entries that a member lacks are kept up to a limit, so that a
- * member that lags a little needs no snapshot. Owned by the step worker.
+ * Decides how much of one replica's log stays for other members, and frees log when the host's budget asks for it. Owned
+ * by the step worker.
+ *
+ * <p>Safety argument. {@link #compactionIndex} never exceeds the index that a snapshot or sync covers. Sizes, pins and the
+ * budget only choose a lower index, so a wrong estimate costs disk space or a snapshot transfer, but no data.
  */
-final class RetainedLog {
+public final class RetainedLog {
+    /** Why entries are still in the log. The budget frees them in this order. */
+    public enum Reason {
+        /** Only members on hosts that are down need them, if any member does. */
+        HOST_DOWN,
+        /** No snapshot or sync covers them yet. */
+        NOT_COVERED,
+        /** A member on a running host may need them. */
+        MEMBER_LAGS,
+        /** A member needs them after its snapshot. */
+        TRANSFER
+    }
 
-    /** The log that is kept for lagging members is tracked as this many equal segments. */
-    private static final int SEGMENTS = 4;
+    /** The assumed size of an entry from before the start, if the log store does not report sizes. */
+    private static final long ASSUMED_ENTRY_BYTES = 256;
 
-    /** A ring with the last index of each of the latest segments; null until the first segment is full. */
-    private long @Nullable [] segmentEnds;
+    /** If a snapshot or sync for the budget takes longer than this, the budget turns to other replicas. */
+    private static final long OVERDUE_NS = 10_000_000_000L;
 
-    private long segments;
+    private final Replica replica;
+    private final RaftNode raft;
+    private final ReplicaServices services;
+    private final AppliedLog applied;
 
-    /**
-     * Records that the log is applied up to {@code index}. {@code bytes} is the total applied since the replica
-     * started, and {@code maxBytes} is the most log to keep only for lagging members.
-     */
-    void onApplied(long index, long bytes, long maxBytes) {
-        while (bytes / (maxBytes / SEGMENTS) > segments) {
-            if (segmentEnds == null) {
-                segmentEnds = new long[SEGMENTS];
-            }
-            segmentEnds[(int) (segments % SEGMENTS)] = index;
-            segments++;
+    /** Null unless a member is being sent a snapshot, or is catching up after one. */
+    private @Nullable TransferPins pins;
+
+    /** Entries up to here are no longer kept for lagging members. */
+    private long releasedIndex;
+
+    /** The budget has asked for a snapshot or sync that covers this index, at {@link #wantedNs}. */
+    private long wantedIndex;
+
+    private long wantedNs;
+
+    RetainedLog(Replica replica, ReplicaServices services) {
+        this.replica = replica;
+        this.raft = replica.raft();
+        this.services = services;
+        this.applied = new AppliedLog(raft.firstIndex() - 1);
+        long entries = replica.appliedIndex() - (raft.firstIndex() - 1);
+        LogSize stored = replica.handle().takeAppliedLogSize();
+        if (entries > 0) {
+            LogSize size = stored != null ? stored : new LogSize(entries * ASSUMED_ENTRY_BYTES, entries);
+            add(replica.appliedIndex(), size.bytes(), size.blocks());
+        }
+    }
+
+    void onApplied(EntryBlock block) {
+        add(block.lastIndex(), block.length(), 1);
+    }
+
+    private void add(long lastIndex, long bytes, long blocks) {
+        applied.compactTo(raft.firstIndex() - 1);
+        applied.add(lastIndex, bytes, blocks);
+        services.onLogApplied(bytes + blocks * AppliedLog.BLOCK_OVERHEAD_BYTES, blocks);
+    }
+
+    TransferPins pins(long nowNs) {
+        if (pins == null) {
+            pins = new TransferPins(replica, nowNs);
+        }
+        return pins;
+    }
+
+    /** Advances and ends the pins of snapshot transfers. */
+    public void updatePins(long nowNs) {
+        if (pins != null && !pins.update(nowNs)) {
+            pins = null;
+        }
+    }
+
+    boolean isPinned() {
+        return pinnedIndex() != Long.MAX_VALUE;
+    }
+
+    private long pinnedIndex() {
+        return pins == null ? Long.MAX_VALUE : pins.index();
+    }
+
+    /** Adds a line for each member that cannot catch up. */
+    public void describeProblems(List<String> lines) {
+        if (pins != null) {
+            pins.describeProblems(lines);
         }
     }
 
     /**
      * The index up to which the log can be compacted.
      *
-     * @param covered the last index in the snapshot
-     * @param matchedByAll the last index that every member has
+     * @param covered the last index that a snapshot or sync covers
      * @param snapshotsAreSent whether lagging members can be sent a snapshot; if not, the log is kept until all members
      *     have it
      */
-    long compactionIndex(long covered, long matchedByAll, boolean snapshotsAreSent) {
-        boolean isFull = snapshotsAreSent && segmentEnds != null && segments >= SEGMENTS;
-        long beyondBound = isFull && segmentEnds != null ? segmentEnds[(int) (segments % SEGMENTS)] : 0;
-        return Math.min(covered, Math.max(matchedByAll, beyondBound));
+    long compactionIndex(long covered, boolean snapshotsAreSent) {
+        long unneeded = raft.matchedByAll();
+        if (snapshotsAreSent && unneeded < covered) {
+            unneeded = Math.max(Math.max(unneeded, releasedIndex), snapshotIsCheaperBefore());
+        }
+        return Math.min(Math.min(covered, unneeded), pinnedIndex());
+    }
+
+    /** A member before this index is cheaper to send a snapshot than the log. A state of unknown size counts as large. */
+    private long snapshotIsCheaperBefore() {
+        SnapshotRecord newest = replica.handle().snapshot();
+        // An on-disk state takes no regular snapshots, and may have grown to any size since an old one.
+        if (newest == null || (replica.isOnDisk() && newest.index() < raft.matchedByAll())) {
+            return 0;
+        }
+        return applied.indexFollowedBy(newest.length() + services.laggingLogBytes());
+    }
+
+    // ---- the budget -------------------------------------------------------------------------------------------------
+
+    /** Whether the budget waits for a snapshot or sync. */
+    public boolean awaitsCover() {
+        return wantedIndex > 0 && wantedIndex > replica.snapshots().coveredIndex();
+    }
+
+    /** Divides the log that counts against the budget by the reason for keeping it; null if there is none. */
+    public @Nullable Parts divide(long nowNs) {
+        long compacted = raft.firstIndex() - 1;
+        applied.compactTo(compacted);
+        long last = replica.snapshots().lastBudgetedIndex();
+        if (!services.allPeersSupportSnapshotTransfer()) {
+            last = Math.min(last, raft.matchedByAll());
+        }
+        return last <= compacted ? null : new Parts(last, nowNs);
+    }
+
+    /** The index up to which no member on a running host needs this log. */
+    private long matchedByRunningHosts() {
+        boolean leads = raft.role() == RoleKind.LEADER;
+        long lowest = Long.MAX_VALUE;
+        for (Map.Entry<Long, Long> member : raft.matched().entrySet()) {
+            if (member.getValue() >= raft.firstIndex() - 1 && !services.isHostDown(replica.hostOf(member.getKey()))) {
+                lowest = Math.min(lowest, member.getValue());
+            }
+        }
+        // A follower does not know which member lags.
+        return leads || isAnyHostDown() ? lowest : raft.matchedByAll();
+    }
+
+    private boolean isAnyHostDown() {
+        for (Member member : raft.membership().members().values()) {
+            if (services.isHostDown(member.hostId())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Consecutive ranges of the log, one for each {@link Reason}. Valid until the replica is next processed. */
+    public final class Parts {
+        private final long covered;
+        private final long matched;
+        private final long pinned;
+        private final long last;
+        private final long lastBudgeted;
+        private final long nowNs;
+
+        private Parts(long lastBudgeted, long nowNs) {
+            long durable = replica.snapshots().coveredIndex();
+            this.lastBudgeted = lastBudgeted;
+            this.nowNs = nowNs;
+            last = awaitsCover() && nowNs - wantedNs > OVERDUE_NS ? Math.min(lastBudgeted, durable) : lastBudgeted;
+            pinned = Math.min(last, pinnedIndex());
+            matched = Math.min(pinned, Math.max(releasedIndex, matchedByRunningHosts()));
+            covered = Math.min(matched, durable);
+        }
+
+        public Replica replica() {
+            return replica;
+        }
+
+        public long size(Reason reason, Unit unit) {
+            return switch (reason) {
+                case HOST_DOWN -> applied.size(0, covered, unit);
+                case NOT_COVERED -> applied.size(covered, matched, unit);
+                case MEMBER_LAGS -> applied.size(matched, pinned, unit);
+                case TRANSFER -> applied.size(pinned, last, unit);
+            };
+        }
+
+        /** The size of all parts, and of the entries whose snapshot or sync is overdue. */
+        public long total(Unit unit) {
+            return applied.size(0, lastBudgeted, unit);
+        }
+
+        /** Whether freeing that part causes no snapshot beyond those that are needed anyway. */
+        public boolean costsNothing(Reason reason) {
+            return switch (reason) {
+                case HOST_DOWN -> covered <= raft.matchedByAll() || releasedIndex > raft.matchedByAll();
+                case NOT_COVERED -> awaitsCover();
+                case MEMBER_LAGS, TRANSFER -> false;
+            };
+        }
+
+        /** Lets the log be compacted to the end of that part, after a snapshot or sync if it needs one. */
+        public void free(Reason reason, Unit unit) {
+            switch (reason) {
+                case HOST_DOWN -> release(covered);
+                case NOT_COVERED -> requestCover(matched);
+                case MEMBER_LAGS -> release(pinned);
+                case TRANSFER -> {
+                    pins(nowNs)
+                            .releaseOldest("the log that was written during its snapshot transfer exceeded "
+                                    + (unit == Unit.BYTES
+                                            ? "the log budget; raise logBudgetBytes, free disk space"
+                                            : "the heap for the log's index; raise maxBytesInMemory")
+                                    + " or reduce the writes");
+                    release(Math.min(Math.min(last, pinnedIndex()), Math.max(pinned + 1, matchedByRunningHosts())));
+                }
+            }
+        }
+
+        private void release(long index) {
+            releasedIndex = Math.max(releasedIndex, index);
+            requestCover(index);
+        }
+
+        private void requestCover(long index) {
+            if (!awaitsCover()) {
+                wantedIndex = index;
+                wantedNs = nowNs;
+            }
+        }
     }
 }

@@ -72,9 +72,10 @@ public final class SnapshotOffers {
         SnapshotRecord begun = services.snapshotInTransfer(replica, host);
         SnapshotRecord offered = begun != null && isFollowedByLog(begun.index()) ? begun : usableSnapshot();
         if (offered == null) {
-            snapshots.requestForMember();
+            snapshots.requestForMember(host, nowNs);
             return;
         }
+        snapshots.retained().pins(nowNs).onOffered(host, offered.index(), nowNs);
         // Clear any earlier snapshot failure, because it no longer blocks this member.
         replica.handle().publishSnapshotFailure(null);
         services.send(
@@ -140,7 +141,7 @@ public final class SnapshotOffers {
         boolean fits = known != null && known.source() != member && isFollowedByLog(known.index());
         if (known != null && fits) {
             // Keep the log entries that follow the peer's snapshot.
-            snapshots.onServed(recordOf(known), nowNs);
+            snapshots.retained().pins(nowNs).onProgress(host, known.index(), nowNs);
             services.send(host, known);
         }
         if (!fits || nowNs - heldNs > FRESH_NS) {
@@ -217,18 +218,5 @@ public final class SnapshotOffers {
                     report.checksum());
             services.fetch(replica, offer, report.hostId());
         }
-    }
-
-    private static SnapshotRecord recordOf(SnapshotHeld known) {
-        return new SnapshotRecord(
-                known.groupId(),
-                known.groupUid(),
-                "",
-                known.index(),
-                known.term(),
-                0,
-                known.length(),
-                known.checksum(),
-                false);
     }
 }

@@ -38,21 +38,6 @@ public final class Snapshots {
     /** The pause after a failed snapshot; doubled each time, up to five minutes. */
     private static final long RETRY_NS = 10_000_000_000L;
 
-    /**
-     * After another host fetches a chunk of a snapshot, the log entries that follow the snapshot are kept for this
-     * long.
-     */
-    private static final long SERVING_NS = 30_000_000_000L;
-
-    /**
-     * While a snapshot is being fetched, the log that follows it is kept until that log exceeds both this many bytes
-     * and the snapshot's size. A member that falls further behind during the transfer would never catch up.
-     */
-    private static final long SERVING_BYTES = 256L << 20;
-
-    /** Each time the log grows by this many blocks, its block count is checked against the replica's limit. */
-    private static final int BLOCKS_PER_CHECK = 256;
-
     private static final int MAX_DOUBLINGS = 5;
     private static final int MAX_CALLERS = 1024;
 
@@ -75,7 +60,7 @@ public final class Snapshots {
     /** The applied index at the start. An on-disk state machine may have entries of unknown size up to there. */
     private final long startIndex;
 
-    private final RetainedLog retained = new RetainedLog();
+    private final RetainedLog retained;
     /** Null unless the replica is configured to retain log. */
     private final @Nullable RetentionWindow retention;
     /** Null unless the replica has subscriptions. */
@@ -94,19 +79,9 @@ public final class Snapshots {
 
     /** Whether a lagging member needs a snapshot. */
     private boolean wanted;
-    /** The oldest snapshot that another host is fetching; null for none. */
-    private @Nullable SnapshotRecord served;
-    /** When a chunk was last fetched. */
-    private long servedNs;
-    /** The bytes of log that the replica had applied when the first chunk was fetched. */
-    private long servedFromBytes;
+
     /** The newest snapshot, if it is known to be damaged. */
     private @Nullable SnapshotRecord damaged;
-
-    /** The number of blocks that were applied since the last snapshot began. */
-    private int blocks;
-
-    private boolean tooManyBlocks;
 
     private int failures;
     private long notBeforeNs;
@@ -121,6 +96,7 @@ public final class Snapshots {
         this.automatic = handle.machine().kind() != StateMachineKind.ON_DISK;
         this.dueEntries = scaled(config.snapshotAfterEntries(), share());
         this.startIndex = feed.appliedIndex();
+        this.retained = new RetainedLog(replica, services);
         this.dueBytes = scaled(config.snapshotAfterBytes(), share());
         RetainedLogRecord stored = handle.retainedLog();
         this.retention = config.retainLogBytes() == 0 || handle.isWitness()
@@ -195,17 +171,6 @@ public final class Snapshots {
 
     // ---- taking snapshots -------------------------------------------------------------------------------------------
 
-    /** Counts applied blocks. */
-    void onApplied(int count) {
-        int before = blocks;
-        blocks = (int) Math.min(Integer.MAX_VALUE, (long) blocks + count);
-        if (blocks / BLOCKS_PER_CHECK != before / BLOCKS_PER_CHECK) {
-            // The log store keeps an index entry per block on the heap, so many busy groups cannot all have long logs.
-            tooManyBlocks = dueEntries != Long.MAX_VALUE && blocks >= scaled(services.logBlocksPerReplica(), share());
-        }
-        retained.onApplied(feed.appliedIndex(), feed.appliedBytes(), services.laggingLogBytes());
-    }
-
     /**
      * Requests a snapshot for a lagging member, unless one is in progress. A second snapshot would replace the first
      * during the transfer.
@@ -214,14 +179,19 @@ public final class Snapshots {
         wanted |= inProgress == null;
     }
 
-    /** Called when another host has fetched a chunk of this snapshot. */
-    public void onServed(SnapshotRecord snapshot, long nowNs) {
-        SnapshotRecord before = served;
-        if (before == null || snapshot.index() < before.index()) {
-            served = snapshot;
-            servedFromBytes = feed.appliedBytes();
+    /** As {@link #requestForMember()}, and pins the log that will follow the snapshot for the member on that host. */
+    void requestForMember(String host, long nowNs) {
+        requestForMember();
+        if (inProgress == null) {
+            retained.pins(nowNs).onOffered(host, feed.appliedIndex(), nowNs);
+        } else {
+            retained.pins(nowNs).onProgress(host, inProgress.header().index(), nowNs);
         }
-        servedNs = nowNs;
+    }
+
+    /** Called when another host has fetched a chunk of this snapshot. {@code nowNs} is protocol time. */
+    public void onServed(String host, SnapshotRecord snapshot, long nowNs) {
+        retained.pins(nowNs).onServed(host, snapshot.index(), snapshot.length(), nowNs);
     }
 
     /** Takes a new snapshot if the damaged snapshot is the newest. */
@@ -241,7 +211,7 @@ public final class Snapshots {
      * one is due.
      */
     void process(long nowNs) {
-        endServing(nowNs);
+        retained.updatePins(nowNs);
         advanceGrace(nowNs);
         SnapshotRecord newest = handle.snapshot();
         if (automatic && newest != null && newest.index() >= raft.firstIndex()) {
@@ -251,15 +221,6 @@ public final class Snapshots {
             }
         }
         begin(nowNs);
-    }
-
-    private void endServing(long nowNs) {
-        SnapshotRecord now = served;
-        if (now != null
-                && (nowNs - servedNs > SERVING_NS
-                        || feed.appliedBytes() - servedFromBytes > Math.max(SERVING_BYTES, now.length()))) {
-            served = null;
-        }
     }
 
     /** Begins a snapshot if one is due or requested, and a thread is free. */
@@ -292,8 +253,6 @@ public final class Snapshots {
                 replica, header, services.snapshotStorage(), feed.appliedBytes(), new ArrayList<>(callers));
         callers.clear();
         wanted = false;
-        blocks = 0;
-        tooManyBlocks = false;
         inProgress = task;
         saving = true;
         feed.setPaused(true);
@@ -310,8 +269,8 @@ public final class Snapshots {
         SnapshotRecord last = handle.snapshot();
         long bytes = feed.appliedBytes() - savedBytes;
         long entries = feed.appliedIndex() - (last == null ? 0 : last.index());
-        return (bytes >= dueBytes || entries >= dueEntries || tooManyBlocks)
-                && (last == null || bytes >= last.length() / 2);
+        return retained.awaitsCover()
+                || ((bytes >= dueBytes || entries >= dueEntries) && (last == null || bytes >= last.length() / 2));
     }
 
     /** Called when the state is captured, so updates can continue. */
@@ -326,7 +285,7 @@ public final class Snapshots {
     /** Whether there is no snapshot work: none in progress, being sent, due, or awaiting a retry or compaction. */
     boolean isIdle(long nowNs) {
         return inProgress == null
-                && served == null
+                && !retained.isPinned()
                 && !isInGracePeriod()
                 && (failures == 0 || nowNs - notBeforeNs >= 0)
                 && !isDue(nowNs);
@@ -385,6 +344,7 @@ public final class Snapshots {
 
     /** Called when the last entry of a block has been applied. */
     void onBlockApplied(EntryBlock block) {
+        retained.onApplied(block);
         if (retention != null) {
             retention.add(block.lastIndex(), block.length());
         }
@@ -423,18 +383,35 @@ public final class Snapshots {
     }
 
     /** The index up to which this replica itself needs no entries. */
-    private long coveredIndex() {
+    long coveredIndex() {
         SnapshotRecord newest = handle.snapshot();
         return replica.isOnDisk() ? feed.syncedIndex() : newest == null ? 0 : newest.index();
     }
 
     /** The index up to which the log can be compacted; 0 for none. */
     long compactionIndex(boolean snapshotsAreSent) {
-        SnapshotRecord fetched = served;
-        long index = retained.compactionIndex(coveredIndex(), raft.matchedByAll(), snapshotsAreSent);
+        long index = retained.compactionIndex(coveredIndex(), snapshotsAreSent);
         index = retention == null ? index : Math.min(index, retention.compactionIndex());
-        index = grace == null ? index : Math.min(index, grace.compactionIndex());
-        return fetched == null ? index : Math.min(index, fetched.index());
+        return grace == null ? index : Math.min(index, grace.compactionIndex());
+    }
+
+    public RetainedLog retained() {
+        return retained;
+    }
+
+    /** The last entry that counts against the log budget. The user has asked to keep later ones, or nothing can cover them. */
+    long lastBudgetedIndex() {
+        boolean disabled = dueEntries == Long.MAX_VALUE && dueBytes == Long.MAX_VALUE;
+        long index = !automatic
+                ? Math.min(feed.appliedIndex(), handle.machine().commandIndex())
+                : disabled ? coveredIndex() : feed.appliedIndex();
+        return retention == null ? index : Math.min(index, retention.compactionIndex());
+    }
+
+    /** The size of the state in bytes, as of the newest snapshot; 0 if it is unknown. */
+    public long stateBytes() {
+        SnapshotRecord newest = handle.snapshot();
+        return newest == null ? 0 : newest.length();
     }
 
     /** The bytes of the applied entries after the newest snapshot. Entries of unknown size count as the largest. */

@@ -73,6 +73,21 @@ public interface LogDb extends AutoCloseable {
     /** Returns statistics for status and metrics. Thread safe. */
     StoreInfo info();
 
+    /**
+     * Returns the size of a replica's stored blocks that end at or before {@code lastIndex}. Called from any thread when the
+     * replica starts, concurrently with saves of other replicas.
+     *
+     * @return null if the size is unknown (the default); the host then estimates it from the number of entries
+     */
+    default @Nullable LogSize sizeOf(ReplicaKey key, long lastIndex) {
+        return null;
+    }
+
+    /** Returns recent figures for the log budget. Thread safe. Step workers call it, so it must neither block nor throw. */
+    default StoreCapacity capacity() {
+        return StoreCapacity.UNKNOWN;
+    }
+
     /** Closes the store. Saved data is kept. */
     @Override
     void close() throws LogDbException;

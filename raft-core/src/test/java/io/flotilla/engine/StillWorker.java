@@ -6,6 +6,7 @@ import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.identity.AddressBook;
 import io.flotilla.engine.identity.DestroyedGroups;
 import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.engine.log.LogBudget;
 import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
@@ -19,6 +20,7 @@ import io.flotilla.replica.Completions;
 import io.flotilla.replica.RequestMemory;
 import io.flotilla.request.Measurements;
 import io.flotilla.spi.Clock;
+import io.flotilla.spi.StoreCapacity;
 import io.flotilla.spi.Transport;
 import io.flotilla.testkit.CapturedTransport;
 import io.flotilla.testkit.InMemoryDisk;
@@ -67,6 +69,7 @@ final class StillWorker {
                 new Completions(Runnable::run),
                 new StoreStall(1),
                 new RequestMemory(1 << 20, clock),
+                new LogBudget(EngineConfig.DEFAULT, InternalLimits.PRODUCTION, () -> StoreCapacity.UNKNOWN),
                 new PeerIncarnations("h1", 1),
                 outbound -> {},
                 host -> false,

@@ -30,7 +30,7 @@ class ProgressTest {
         return Stream.of(
                 row("rolling restart", Scenarios::rollingRestart, ProgressTest::withoutPause),
                 row("returning host", Scenarios::returningHost, ProgressTest::atLinkSpeed),
-                row("new member of a large group", Scenarios::newMemberOfLargeGroup, ProgressTest::noBounds),
+                row("new member of a large group", Scenarios::newMemberOfLargeGroup, ProgressTest::atLinkSpeed),
                 row("burst on a thin link", Scenarios::burstOnThinLink, ProgressTest::atLinkSpeed),
                 row("frozen leader", Scenarios::frozenLeader, figures -> figures.assertWithin(1.3, 1.1, 1)));
     }

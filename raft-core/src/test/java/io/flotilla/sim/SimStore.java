@@ -13,7 +13,9 @@ import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.LogDbFactory;
+import io.flotilla.spi.LogSize;
 import io.flotilla.spi.RecoveredLog;
+import io.flotilla.spi.StoreCapacity;
 import io.flotilla.spi.StoreFullException;
 import io.flotilla.spi.StoreInfo;
 import io.flotilla.spi.StoredReplica;
@@ -409,6 +411,16 @@ public final class SimStore implements LogDb {
     @Override
     public StoreInfo info() {
         return store.info();
+    }
+
+    @Override
+    public @Nullable LogSize sizeOf(ReplicaKey key, long lastIndex) {
+        return store.sizeOf(key, lastIndex);
+    }
+
+    @Override
+    public StoreCapacity capacity() {
+        return store.capacity();
     }
 
     @Override

@@ -5,7 +5,9 @@ import io.flotilla.model.LogWrite;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
+import io.flotilla.spi.LogSize;
 import io.flotilla.spi.RecoveredLog;
+import io.flotilla.spi.StoreCapacity;
 import io.flotilla.spi.StoreInfo;
 import io.flotilla.spi.StoredReplica;
 import io.flotilla.spi.WriteBatch;
@@ -73,6 +75,16 @@ record SlowLogDb(LogDb store, World world, Bandwidth disk, LongConsumer block) i
     @Override
     public StoreInfo info() {
         return store.info();
+    }
+
+    @Override
+    public @Nullable LogSize sizeOf(ReplicaKey key, long lastIndex) {
+        return store.sizeOf(key, lastIndex);
+    }
+
+    @Override
+    public StoreCapacity capacity() {
+        return store.capacity();
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.LogDbException.Reason;
+import io.flotilla.spi.LogSize;
 import io.flotilla.spi.RecoveredLog;
 import io.flotilla.spi.StoreFullException;
 import io.flotilla.spi.StoreInfo;
@@ -98,6 +99,13 @@ public final class InMemoryLogDb implements LogDb {
         synchronized (disk.lock()) {
             checkUsable();
             return disk.image().recover(key, recordKeys);
+        }
+    }
+
+    @Override
+    public LogSize sizeOf(ReplicaKey key, long lastIndex) {
+        synchronized (disk.lock()) {
+            return disk.image().sizeOf(key, lastIndex);
         }
     }
 

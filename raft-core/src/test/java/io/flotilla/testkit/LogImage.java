@@ -5,6 +5,7 @@ import io.flotilla.model.LogWrite;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.TermRuns;
 import io.flotilla.spi.LogDbException;
+import io.flotilla.spi.LogSize;
 import io.flotilla.spi.RecoveredLog;
 import io.flotilla.spi.StoredReplica;
 import io.flotilla.spi.WriteBatch;
@@ -91,6 +92,11 @@ final class LogImage {
     List<EntryBlock> read(ReplicaKey key, long low, long high, int maxBytes) throws LogDbException {
         ReplicaImage image = replicas.get(key);
         return image == null ? List.of() : image.read(key, low, high, maxBytes);
+    }
+
+    /** Like {@code LogDb.sizeOf}. */
+    LogSize sizeOf(ReplicaKey key, long lastIndex) {
+        return replicas.getOrDefault(key, new ReplicaImage()).sizeUpTo(lastIndex);
     }
 
     /** Bytes of all blocks and records. */

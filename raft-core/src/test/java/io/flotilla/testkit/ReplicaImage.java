@@ -8,6 +8,7 @@ import io.flotilla.model.LogWrite;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.TermRuns;
 import io.flotilla.spi.LogDbException;
+import io.flotilla.spi.LogSize;
 import io.flotilla.spi.RecoveredLog;
 import java.util.ArrayList;
 import java.util.List;
@@ -122,6 +123,13 @@ final class ReplicaImage {
             entry = blocks.higherEntry(entry.getKey());
         }
         return result;
+    }
+
+    LogSize sizeUpTo(long lastIndex) {
+        Long end = lastIndex >= terms.lastIndex() ? Long.valueOf(Long.MAX_VALUE) : blocks.floorKey(lastIndex + 1);
+        Map<Long, byte[]> part = blocks.headMap(end == null ? 0 : end);
+        return new LogSize(
+                part.values().stream().mapToLong(block -> block.length).sum(), part.size());
     }
 
     long bytes() {

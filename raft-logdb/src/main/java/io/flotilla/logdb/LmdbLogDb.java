@@ -84,7 +84,7 @@ public final class LmdbLogDb {
         try {
             store = new LmdbStore(opened.path(), mapBytes);
             store = WalStore.open(store, files, new BackgroundThread("flotilla-log-taker"), limits);
-            return new JournalLogDb(store, effort, opened::close);
+            return new JournalLogDb(store, effort, opened::close, () -> freeBytes(opened.path()));
         } catch (LogDbException | RuntimeException e) {
             if (store != null) {
                 store.close();
@@ -96,5 +96,11 @@ public final class LmdbLogDb {
             }
             throw new LogDbException(Reason.UNUSABLE, directory + ": cannot be opened: " + e, e);
         }
+    }
+
+    /** Returns -1 if the file system does not report its size. */
+    private static long freeBytes(Path directory) {
+        long free = directory.toFile().getUsableSpace();
+        return free == 0 && directory.toFile().getTotalSpace() == 0 ? -1 : free;
     }
 }

@@ -79,6 +79,18 @@ final class HostInfoMeters {
                 "flotilla.log.live.bytes",
                 "Log store data that is still needed",
                 info -> info.store().liveBytes());
+        gauge(
+                "flotilla.log.budget.bytes",
+                "Log budget of the host",
+                info -> info.logBudget().budgetBytes());
+        gauge(
+                "flotilla.log.budget.used.bytes",
+                "Log that counts against the budget",
+                info -> info.logBudget().usedBytes());
+        gauge(
+                "flotilla.log.pinned.bytes",
+                "Log that is kept for snapshot transfers",
+                info -> info.logBudget().pinnedBytes());
         QUEUE_DEPTHS.forEach(
                 (queue, key) -> gauge("flotilla.queue.depth", "Pending items", pending(key), "queue", queue));
         QUEUE_BYTES.forEach(

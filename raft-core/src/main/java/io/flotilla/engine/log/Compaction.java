@@ -82,6 +82,16 @@ public final class Compaction {
         }
     }
 
+    /** Compacts a log that the budget has chosen, after a snapshot or sync if the budget has asked for one. */
+    void reclaim(Replica replica) {
+        groups.touch(replica);
+        announceMinMatch(replica, 1);
+        if (replica.isOnDisk() && replica.snapshots().retained().awaitsCover()) {
+            syncs.add(replica);
+        }
+        discardUnneeded(replica);
+    }
+
     /** Starts the next sync, unless one is in progress. Call about once a second, because a sync may hang. */
     public void syncNext() {
         syncs.startNext(groups, timers.protocolNowNs());
@@ -97,10 +107,14 @@ public final class Compaction {
     private void compact(Replica replica) {
         if (replica.isOnDisk()) {
             syncs.add(replica);
-            long index = replica.compactableIndex();
-            if (index >= replica.raft().firstIndex()) {
-                groups.input(replica, new LocalInput.Compact(index));
-            }
+            discardUnneeded(replica);
+        }
+    }
+
+    private void discardUnneeded(Replica replica) {
+        long index = replica.compactableIndex();
+        if (index >= replica.raft().firstIndex()) {
+            groups.input(replica, new LocalInput.Compact(index));
         }
     }
 

@@ -17,10 +17,9 @@ import org.jspecify.annotations.Nullable;
  * @param groupsInProgress how many groups of a step worker may work on requests at the same time
  * @param manyAwake if a step worker has more awake replicas than this, it maintains them less often and runs them in
  *     batches
- * @param logBlocks how many log blocks the awake in-memory groups of a host may hold in total before they take
- *     snapshots
+ * @param logBlocks a further limit on the applied log blocks of a host, beside the heap that their index takes
  * @param maxLogBytes a further limit on {@link MemoryShares#logEntries}
- * @param laggingLogBytes the most log that a group keeps only for lagging members
+ * @param laggingLogBytes the fixed cost of a snapshot transfer: sending this much log is cheaper, however small the state
  * @param support whether awake groups may rely on pulses; without it, a host behaves like release 0.3
  */
 public record InternalLimits(
@@ -34,7 +33,15 @@ public record InternalLimits(
         long laggingLogBytes,
         boolean support) {
     public static final InternalLimits PRODUCTION = new InternalLimits(
-            Limits.MAX_MESSAGE_BYTES, Limits.MAX_SESSIONS, 256, 1024, 1024, 4 << 20, Long.MAX_VALUE, 32 << 20, true);
+            Limits.MAX_MESSAGE_BYTES,
+            Limits.MAX_SESSIONS,
+            256,
+            1024,
+            1024,
+            Long.MAX_VALUE,
+            Long.MAX_VALUE,
+            32 << 20,
+            true);
 
     public InternalLimits withSupport(boolean value) {
         return new InternalLimits(

@@ -166,7 +166,7 @@ public final class SnapshotSender {
         SnapshotChunk chunk = upload.requested.remove();
         upload.scheduled = false;
         upload.usedNs = timers.nowNs();
-        upload.replica.snapshots().onServed(upload.record, timers.nowNs());
+        upload.replica.snapshots().onServed(upload.toHost, upload.record, timers.protocolNowNs());
         upload.ended = chunk.offset() + length(upload, chunk) == upload.record.length();
         if (upload.ended) {
             transfers.outgoing().release(upload.slot());

@@ -231,7 +231,8 @@ public final class HostAssembly {
                 store.info(),
                 engine.counters(),
                 engine.gauges(),
-                engine.links().info());
+                engine.links().info(),
+                engine.logBudget().info());
     }
 
     public void awaitClosed() throws InterruptedException {

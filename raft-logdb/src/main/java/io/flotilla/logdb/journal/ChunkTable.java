@@ -19,6 +19,12 @@ final class ChunkTable {
     private static final int FULL = 16;
     private static final int STEPS = 15;
 
+    /** The heap for a block's location, in an array that is at least half full, and for its entry in {@link Chunk#owners}. */
+    private static final int BLOCK_HEAP_BYTES = 56;
+
+    /** The heap for a {@link Chunk} and its place in {@link #bySequence}. */
+    private static final int CHUNK_HEAP_BYTES = 144;
+
     /** The size of the lookup cache, a power of two. A batch touches few chunks, but looks them up once per group. */
     private static final int RECENT = 8;
 
@@ -37,10 +43,14 @@ final class ChunkTable {
     /** The live bytes of all chunks. */
     private long liveBytes;
 
+    /** The number of records in all chunks, live or not. */
+    private long records;
+
     /** Adds a chunk. Call {@link #rebucketChangedChunks} once its live data is counted. */
     void add(Chunk chunk) {
         bySequence.put(chunk.sequence, chunk);
         diskBytes += chunk.diskBytes;
+        records += chunk.owners.length;
         markChanged(chunk);
     }
 
@@ -67,6 +77,7 @@ final class ChunkTable {
             recent[slot] = null;
         }
         diskBytes -= chunk.diskBytes;
+        records -= chunk.owners.length;
         liveBytes -= chunk.liveBytes;
     }
 
@@ -163,6 +174,11 @@ final class ChunkTable {
 
     long liveBytes() {
         return liveBytes;
+    }
+
+    /** The heap that the index takes per block. It is highest if each commit writes only one block. */
+    int heapBytesPerBlock() {
+        return BLOCK_HEAP_BYTES + (int) ((long) CHUNK_HEAP_BYTES * count() / Math.max(1, records));
     }
 
     int count() {

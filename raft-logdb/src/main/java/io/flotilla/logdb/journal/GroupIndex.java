@@ -4,6 +4,7 @@ import io.flotilla.logdb.store.JournalLayout;
 import io.flotilla.logdb.store.OrderedStore;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDbException;
+import io.flotilla.spi.LogSize;
 import io.flotilla.spi.RecoveredLog;
 import java.util.ArrayList;
 import java.util.List;
@@ -153,6 +154,19 @@ final class GroupIndex {
         }
     }
 
+    /** As {@code LogDb.sizeOf}. */
+    LogSize sizeOf(ReplicaKey key, long lastIndex) {
+        synchronized (lock) {
+            ReplicaLog log = find(key.groupId(), key.replicaId());
+            long bytes = 0;
+            int blocks = 0;
+            while (log != null && blocks < log.blockCount() && log.end(blocks) - 1 <= lastIndex) {
+                bytes += log.length(blocks++);
+            }
+            return new LogSize(bytes, blocks);
+        }
+    }
+
     /** A replica's state as of the last commit; null if it has none. */
     @Nullable
     RecoveredLog recover(ReplicaKey key) {
@@ -223,6 +237,7 @@ final class GroupIndex {
             markBlockDead(log, 0, chunks);
             log.dropFirst();
         }
+        log.releaseUnused();
         moveSummary(log, staged.summarySequence, staged.summaryOrigin, chunks);
     }
 

@@ -6,6 +6,7 @@ import io.flotilla.logdb.store.StoreHeader;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDbException;
+import io.flotilla.spi.LogSize;
 import io.flotilla.spi.RecoveredLog;
 import io.flotilla.spi.StoreFullException;
 import io.flotilla.spi.StoredReplica;
@@ -162,6 +163,16 @@ final class Journal {
             return new StoredReplica(
                     index.recover(replica), MetadataRecords.read(txn, newKey(), recordKeys, store.name()));
         }
+    }
+
+    /** As {@code LogDb.sizeOf}. */
+    LogSize sizeOf(ReplicaKey replica, long lastIndex) {
+        return index.sizeOf(replica, lastIndex);
+    }
+
+    /** Writer thread only. */
+    int heapBytesPerBlock() {
+        return chunks.heapBytesPerBlock();
     }
 
     /** The number of commits since the journal was opened. */

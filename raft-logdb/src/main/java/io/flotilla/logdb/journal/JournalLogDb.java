@@ -7,13 +7,16 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.LogDbException.Reason;
+import io.flotilla.spi.LogSize;
 import io.flotilla.spi.RecoveredLog;
+import io.flotilla.spi.StoreCapacity;
 import io.flotilla.spi.StoreFullException;
 import io.flotilla.spi.StoreInfo;
 import io.flotilla.spi.StoredReplica;
 import io.flotilla.spi.WriteBatch;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * and writes fail, because after a failed fsync the page cache may differ from the disk.
  */
 public final class JournalLogDb implements LogDb {
+    /** The free space is measured after this many commits, because that takes system calls. */
+    private static final int COMMITS_PER_MEASUREMENT = 64;
+
     private final OrderedStore store;
     private final Journal journal;
 
@@ -33,11 +39,32 @@ public final class JournalLogDb implements LogDb {
     /** Why every call is refused; null while the store is usable. */
     private volatile @Nullable LogDbException refusal;
 
-    /** Opens the journal in {@code store}, and takes ownership of the store. */
+    private final LongSupplier freeBytes;
+    private volatile StoreCapacity capacity;
+
+    /** Opens the journal in {@code store}, and takes ownership of the store. The free space is unknown. */
     public JournalLogDb(OrderedStore store, Compactor.Effort effort, Runnable onClose) throws LogDbException {
+        this(store, effort, onClose, () -> -1);
+    }
+
+    /**
+     * Opens the journal in {@code store}, and takes ownership of the store.
+     *
+     * @param freeBytes returns the free space of the store's disk, or -1 if it is unknown; called by the writer thread
+     */
+    public JournalLogDb(OrderedStore store, Compactor.Effort effort, Runnable onClose, LongSupplier freeBytes)
+            throws LogDbException {
         this.store = store;
         this.onClose = onClose;
+        this.freeBytes = freeBytes;
         journal = new Journal(store, effort);
+        capacity = measureCapacity();
+    }
+
+    private StoreCapacity measureCapacity() {
+        long free = freeBytes.getAsLong();
+        return new StoreCapacity(
+                free < 0 ? Long.MAX_VALUE : Math.max(free, free + store.fileBytes()), journal.heapBytesPerBlock());
     }
 
     @Override
@@ -71,7 +98,11 @@ public final class JournalLogDb implements LogDb {
         checkUsable();
         try {
             journal.save(batch);
+            if (journal.commits() % COMMITS_PER_MEASUREMENT == 0) {
+                capacity = measureCapacity();
+            }
         } catch (StoreFullException e) {
+            capacity = measureCapacity();
             throw e;
         } catch (LogDbException e) {
             LogDbException fenced = new LogDbException(Reason.FENCED, "the store is fenced: " + e.getMessage(), e);
@@ -98,6 +129,16 @@ public final class JournalLogDb implements LogDb {
     public StoredReplica recover(ReplicaKey key, List<String> recordKeys) throws LogDbException {
         checkUsable();
         return journal.recover(key, recordKeys);
+    }
+
+    @Override
+    public LogSize sizeOf(ReplicaKey key, long lastIndex) {
+        return journal.sizeOf(key, lastIndex);
+    }
+
+    @Override
+    public StoreCapacity capacity() {
+        return capacity;
     }
 
     @Override

@@ -14,6 +14,10 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaLog {
     private static final long[] NONE = {};
     private static final int INITIAL_BLOCKS = 2;
+
+    /** An array for at most this many blocks never shrinks. */
+    private static final int SMALL_BLOCKS = 16;
+
     private static final int STRIDE = 3;
     private static final int SEQUENCE = 1;
     private static final int PLACE = 2;
@@ -132,7 +136,7 @@ final class ReplicaLog {
     /** Appends a block. */
     void add(long first, long sequence, int offset, int length) {
         if (tail * STRIDE == blocks.length) {
-            ensureCapacity();
+            resize();
         }
         int at = tail++ * STRIDE;
         blocks[at] = first;
@@ -150,12 +154,14 @@ final class ReplicaLog {
 
     void dropFirst() {
         head++;
-        releaseIfEmpty();
+        if (head == tail) {
+            releaseUnused();
+        }
     }
 
     void dropLast() {
         tail--;
-        releaseIfEmpty();
+        releaseUnused();
         if (head < tail) {
             lastFirst = first(blockCount() - 1);
         }
@@ -171,23 +177,22 @@ final class ReplicaLog {
         writeId = 0;
     }
 
-    private void releaseIfEmpty() {
+    /** Shrinks the array if less than half of it is in use. Call after a series of {@link #dropFirst}. */
+    void releaseUnused() {
         if (head == tail) {
             lastFirst = 0;
             head = 0;
             tail = 0;
-            if (blocks.length > INITIAL_BLOCKS * STRIDE * 8) {
-                blocks = NONE;
-            }
+        }
+        if (blocks.length > Math.max(SMALL_BLOCKS, 2 * blockCount()) * STRIDE) {
+            resize();
         }
     }
 
-    private void ensureCapacity() {
-        int capacity = blocks.length / STRIDE;
+    /** Moves the blocks to the start of an array with space for half as many again. */
+    private void resize() {
         long[] from = blocks;
-        if (head <= capacity / 2) {
-            blocks = new long[Math.max(INITIAL_BLOCKS, capacity * 2) * STRIDE];
-        }
+        blocks = new long[(blockCount() + Math.max(INITIAL_BLOCKS, blockCount() / 2)) * STRIDE];
         System.arraycopy(from, head * STRIDE, blocks, 0, (tail - head) * STRIDE);
         tail -= head;
         head = 0;

@@ -1,5 +1,7 @@
 package io.flotilla.example.infrastructure;
 
+import io.flotilla.spi.StoreCapacity;
+import io.flotilla.spi.LogSize;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDb;
@@ -64,6 +66,10 @@ public record SlowLogStore(LogDb store, long flushNs) implements LogDb {
     public StoreInfo info() {
         return store.info();
     }
+
+@Override public @Nullable LogSize sizeOf(ReplicaKey key, long lastIndex) { return store.sizeOf(key, lastIndex); }
+
+@Override public StoreCapacity capacity() { return store.capacity(); }
 
     @Override
     public void close() throws LogDbException {

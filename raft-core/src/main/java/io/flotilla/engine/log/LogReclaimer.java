@@ -1,0 +1,214 @@
+package io.flotilla.engine.log;
+
+import io.flotilla.engine.worker.ActiveReplicas;
+import io.flotilla.engine.worker.Timers;
+import io.flotilla.replica.AppliedLog.Unit;
+import io.flotilla.replica.Replica;
+import io.flotilla.replica.RetainedLog;
+import io.flotilla.replica.RetainedLog.Parts;
+import io.flotilla.replica.RetainedLog.Reason;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps one step worker's logs within the {@link LogBudget}. Measuring visits every replica, including sleeping ones, so
+ * it is frequent only when the log may have reached its target. Owned by the step worker.
+ */
+public final class LogReclaimer {
+    /** A host counts as down after it has been silent for this long. */
+    public static final long HOST_DOWN_NS = 5_000_000_000L;
+
+    private static final Logger LOG = LoggerFactory.getLogger(LogReclaimer.class);
+
+    /** Below the target, logs are measured at this interval, plus {@link #REFRESH_NS_PER_REPLICA}. */
+    private static final long REFRESH_NS = 5_000_000_000L;
+
+    private static final long REFRESH_NS_PER_REPLICA = 1_000_000L;
+
+    /** Health reports a log that has exceeded the budget for this long. */
+    private static final long REPORT_NS = 15_000_000_000L;
+
+    /** Growth causes a measurement only once it reaches this fraction of the target. */
+    private static final int GROWTH_STEPS = 16;
+
+    /** A replica is not made to take a snapshot or sync for less than this fraction of its share of the target. */
+    private static final int MIN_SHARE = 8;
+
+    /** The fixed cost of a snapshot, as bytes of state. */
+    private static final long SNAPSHOT_BYTES = 64 << 10;
+
+    /** The most sleeping replicas that are woken at once. */
+    private static final int MAX_WOKEN = 1024;
+
+    private record Candidate(Parts log, long size, double gain) {}
+
+    private final int worker;
+    private final LogBudget budget;
+    private final ActiveReplicas groups;
+    private final Timers timers;
+    private final Compaction compaction;
+
+    /** The growth that is left until the next measurement. */
+    private long bytesLeft;
+
+    private long blocksLeft;
+    private long measuredNs;
+
+    /** When the log was last seen within the budget. */
+    private long withinBudgetNs;
+
+    /** Whether a replica has been awake since the last measurement. */
+    private boolean wasAwake;
+
+    private LogUsage published = new LogUsage();
+
+    public LogReclaimer(int worker, LogBudget budget, ActiveReplicas groups, Timers timers, Compaction compaction) {
+        this.worker = worker;
+        this.budget = budget;
+        this.groups = groups;
+        this.timers = timers;
+        this.compaction = compaction;
+        this.measuredNs = timers.protocolNowNs();
+        this.withinBudgetNs = measuredNs;
+    }
+
+    public void onApplied(long bytes, long blocks) {
+        bytesLeft -= bytes;
+        blocksLeft -= blocks;
+    }
+
+    /** Frees log if its growth may have used up this worker's share of the headroom. */
+    public void checkGrowth() {
+        if (bytesLeft < 0 || blocksLeft < 0) {
+            reclaim();
+        }
+    }
+
+    /** Whether the logs may have changed since they were measured. */
+    public boolean isOutdated() {
+        return wasAwake || published.replicas != groups.awakeCount() + groups.suspendedCount();
+    }
+
+    /** Call about once a second. */
+    public void runHousekeeping() {
+        long nowNs = timers.protocolNowNs();
+        LogUsage host = budget.usage();
+        boolean exceeded = budget.isExceeded(host, Unit.BYTES) || budget.isExceeded(host, Unit.BLOCKS);
+        withinBudgetNs = exceeded && published.replicas > 0 ? withinBudgetNs : nowNs;
+        wasAwake |= groups.awakeCount() > 0;
+        if (exceeded
+                || isAboveTarget(host)
+                || !published.problems.isEmpty()
+                || (isOutdated() && nowNs - measuredNs >= REFRESH_NS + published.replicas * REFRESH_NS_PER_REPLICA)) {
+            reclaim();
+        }
+    }
+
+    private boolean isAboveTarget(LogUsage host) {
+        return budget.headroom(host, Unit.BYTES) < 0 || budget.headroom(host, Unit.BLOCKS) < 0;
+    }
+
+    private void reclaim() {
+        List<Parts> logs = measure();
+        for (Unit unit : LogUsage.UNITS) {
+            LogUsage host = budget.usage();
+            boolean compacted = false;
+            for (Reason reason : LogUsage.REASONS) {
+                compacted |= free(logs, host, reason, unit);
+            }
+            if (compacted) {
+                logs = measure(); // otherwise other workers would free the same excess again
+            }
+        }
+        compaction.syncNext();
+        bytesLeft = allowedGrowth(Unit.BYTES);
+        blocksLeft = allowedGrowth(Unit.BLOCKS);
+        wasAwake = groups.awakeCount() > 0;
+    }
+
+    private long allowedGrowth(Unit unit) {
+        LogUsage host = budget.usage();
+        return Math.max(budget.target(host, unit) / GROWTH_STEPS, budget.headroom(host, unit) / 2) / budget.workers();
+    }
+
+    /** Publishes this worker's usage, and returns the logs that count against the budget. */
+    private List<Parts> measure() {
+        measuredNs = timers.protocolNowNs();
+        LogUsage usage = new LogUsage();
+        List<Parts> logs = new ArrayList<>();
+        for (Replica replica : groups.all()) {
+            usage.replicas++;
+            if (replica.failure() != null || replica.isInstalling()) {
+                continue;
+            }
+            RetainedLog retained = replica.snapshots().retained();
+            retained.updatePins(measuredNs);
+            retained.describeProblems(usage.problems);
+            usage.stateBytes += replica.snapshots().stateBytes();
+            Parts log = retained.divide(measuredNs);
+            if (log != null) {
+                logs.add(log);
+                usage.add(log);
+            }
+        }
+        if (published.replicas == 0) {
+            withinBudgetNs = measuredNs; // a worker without replicas runs no housekeeping
+        } else if (!logs.isEmpty() && measuredNs - withinBudgetNs >= REPORT_NS) {
+            usage.problems.add(
+                    "the log exceeds its budget, because snapshots or syncs fail or are slower than the writes; check the state machines, or raise logBudgetBytes and maxBytesInMemory");
+        }
+        usage.problems.stream()
+                .filter(line -> !published.problems.contains(line))
+                .forEach(line -> LOG.warn("{}", line));
+        published = usage;
+        budget.publish(worker, usage);
+        return logs;
+    }
+
+    /** Frees this worker's share of the excess that is kept for {@code reason}. Returns whether a log was compacted at once. */
+    private boolean free(List<Parts> logs, LogUsage host, Reason reason, Unit unit) {
+        double left = (double) budget.excess(host, reason, unit)
+                * published.size(reason, unit)
+                / Math.max(1, host.size(reason, unit));
+        if (left <= 0) {
+            return false;
+        }
+        boolean compacted = false;
+        int woken = 0;
+        for (Candidate next : candidates(logs, host, reason, unit)) {
+            Replica replica = next.log.replica();
+            if (left > 0 && (replica.sleep().isAwake() || woken++ < MAX_WOKEN)) {
+                long firstIndex = replica.raft().firstIndex();
+                next.log.free(reason, unit);
+                compaction.reclaim(replica);
+                compacted |= replica.raft().firstIndex() > firstIndex;
+                left -= (double) next.size;
+            }
+        }
+        return compacted;
+    }
+
+    /** The logs that are worth freeing: those with much log and little state first. */
+    private List<Candidate> candidates(List<Parts> logs, LogUsage host, Reason reason, Unit unit) {
+        double minSizePerCost = reason == Reason.HOST_DOWN
+                ? 0
+                : (double) budget.target(host, unit) / MIN_SHARE / (host.stateBytes + host.replicas * SNAPSHOT_BYTES);
+        List<Candidate> candidates = new ArrayList<>();
+        for (Parts log : logs) {
+            long size = log.size(reason, unit);
+            boolean syncs = reason == Reason.NOT_COVERED && log.replica().isOnDisk();
+            double sizePerCost = (double) size
+                    / (SNAPSHOT_BYTES + (syncs ? 0 : log.replica().snapshots().stateBytes()));
+            if (sizePerCost > minSizePerCost) {
+                candidates.add(new Candidate(log, size, log.costsNothing(reason) ? Double.MAX_VALUE : sizePerCost));
+            }
+        }
+        candidates.sort(Comparator.comparingDouble(Candidate::gain)
+                .reversed()
+                .thenComparingLong(each -> each.log.replica().key().groupId()));
+        return candidates;
+    }
+}

@@ -1,0 +1,67 @@
+package io.flotilla.engine.log;
+
+import io.flotilla.replica.AppliedLog.Unit;
+import io.flotilla.replica.RetainedLog.Parts;
+import io.flotilla.replica.RetainedLog.Reason;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The summed sizes of the logs of a step worker or a host. It does not change once {@link LogBudget} has it. */
+final class LogUsage {
+    static final List<Unit> UNITS = List.of(Unit.values());
+    static final List<Reason> REASONS = List.of(Reason.values());
+
+    private final long[] sizes = new long[UNITS.size() * REASONS.size()];
+    private long totalBytes;
+    private long totalBlocks;
+
+    /** The known size of the states. */
+    long stateBytes;
+
+    int replicas;
+    final List<String> problems = new ArrayList<>(0);
+
+    void add(Parts log) {
+        totalBytes += log.total(Unit.BYTES);
+        totalBlocks += log.total(Unit.BLOCKS);
+        for (Unit unit : UNITS) {
+            for (Reason reason : REASONS) {
+                sizes[position(reason, unit)] += log.size(reason, unit);
+            }
+        }
+    }
+
+    void add(LogUsage other) {
+        for (int i = 0; i < sizes.length; i++) {
+            sizes[i] += other.sizes[i];
+        }
+        totalBytes += other.totalBytes;
+        totalBlocks += other.totalBlocks;
+        stateBytes += other.stateBytes;
+        replicas += other.replicas;
+        problems.addAll(other.problems);
+    }
+
+    long size(Reason reason, Unit unit) {
+        return sizes[position(reason, unit)];
+    }
+
+    /** The size that is left when all log that is cheaper to free than {@code reason} is gone. */
+    long sizeFrom(Reason reason, Unit unit) {
+        long sum = 0;
+        for (int at = position(reason, unit); at <= position(Reason.TRANSFER, unit); at++) {
+            sum += sizes[at];
+        }
+        return sum;
+    }
+
+    /** Includes the log whose snapshot or sync is overdue. */
+    long total(Unit unit) {
+        return unit == Unit.BYTES ? totalBytes : totalBlocks;
+    }
+
+    @SuppressWarnings("EnumOrdinal") // the positions never leave this object
+    private static int position(Reason reason, Unit unit) {
+        return unit.ordinal() * REASONS.size() + reason.ordinal();
+    }
+}
