@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import io.flotilla.rsm.SyncPoint;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostMetrics;
 import io.flotilla.ProposalResult;
@@ -122,8 +123,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
     private void sync() throws Exception {
         syncedIndex = 0;
         try {
-            syncedIndex = machine.sync();
-            checkpoint = machine.checkpointSessions();
+            SyncPoint durable = machine.advanceDurableState(); syncedIndex = durable.commandIndex(); checkpoint = durable.sessions();
         } catch (StorageFullException e) {
             syncProblem = String.valueOf(e.getMessage());
         }

@@ -137,7 +137,10 @@ public final class RetainedLog {
         return wantedIndex > 0 && wantedIndex > replica.snapshots().coveredIndex();
     }
 
-    /** Divides the log that counts against the budget by the reason for keeping it; null if there is none. */
+    /** Returns true once when the snapshot or sync that the budget has asked for is done. */
+public boolean takeCovered() { boolean covered = wantedIndex > 0 && !awaitsCover(); wantedIndex = covered ? 0 : wantedIndex; return covered; }
+
+/** Divides the log that counts against the budget by the reason for keeping it; null if there is none. */
     public @Nullable Parts divide(long nowNs) {
         long compacted = raft.firstIndex() - 1;
         applied.compactTo(compacted);

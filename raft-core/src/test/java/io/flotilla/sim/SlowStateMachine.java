@@ -53,6 +53,8 @@ final class SlowStateMachine implements ManagedStateMachine {
         machine.sync();
     }
 
+@Override public long durableIndex() { return machine.durableIndex(); }
+
     @Override
     public void saveSnapshot(@Nullable Object context, OutputStream out, SnapshotFiles files, StopSignal stop)
             throws Exception {

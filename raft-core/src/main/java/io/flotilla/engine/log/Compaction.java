@@ -131,6 +131,7 @@ public final class Compaction {
             }
             fullNs = nowNs;
         }
-        syncs.onEnd(replica, groups, nowNs);
+        if (groups.contains(replica) && replica.snapshots().retained().takeCovered()) { discardUnneeded(replica); }
+syncs.onEnd(replica, groups, nowNs);
     }
 }

@@ -30,6 +30,12 @@ public final class ManagedOnDisk<C> implements ManagedStateMachine {
 
     private volatile boolean closed;
 
+/** The highest index that the state has had. Guarded by {@link #exclusive}, like the next field. */
+private long highestIndex;
+
+/** A durable index up to this one may describe a state that a snapshot has replaced. */
+private long replacedIndex;
+
     public ManagedOnDisk(OnDiskStateMachine<C> machine) {
         this.machine = machine;
         this.optional = OptionalCalls.of(machine, this::runExclusively);
@@ -44,7 +50,7 @@ public final class ManagedOnDisk<C> implements ManagedStateMachine {
     public long open(StopSignal stop) throws Exception {
         synchronized (exclusive) {
             requireOpen();
-            return machine.open(stop);
+            highestIndex = machine.open(stop); return highestIndex;
         }
     }
 
@@ -52,7 +58,7 @@ public final class ManagedOnDisk<C> implements ManagedStateMachine {
     public void update(CommandBatch batch) throws Exception {
         synchronized (exclusive) {
             requireOpen();
-            machine.update(batch);
+            highestIndex = Math.max(highestIndex, batch.lastIndex()); machine.update(batch);
         }
     }
 
@@ -97,7 +103,9 @@ public final class ManagedOnDisk<C> implements ManagedStateMachine {
         }
     }
 
-    @Override
+    @Override public long durableIndex() { synchronized (exclusive) { requireOpen(); long index = machine.durableIndex(); return index > replacedIndex ? index : Math.min(index, 0); } }
+
+@Override
     public Object prepareSnapshot() throws Exception {
         synchronized (exclusive) {
             requireOpen();
@@ -122,7 +130,7 @@ public final class ManagedOnDisk<C> implements ManagedStateMachine {
     public void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) throws Exception {
         synchronized (exclusive) {
             requireOpen();
-            machine.recoverFromSnapshot(in, stop);
+            replacedIndex = highestIndex; machine.recoverFromSnapshot(in, stop);
         }
     }
 
