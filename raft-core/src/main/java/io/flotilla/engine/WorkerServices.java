@@ -172,7 +172,9 @@ final class WorkerServices implements ReplicaServices {
         snapshotScheduler.begin(task);
     }
 
-    @Override
+    @Override public void deleteSnapshotWhenUnused(Replica replica) { snapshotScheduler.transferFiles().add(replica); }
+
+@Override
     public SnapshotStorage snapshotStorage() {
         return context.snapshotStorage();
     }

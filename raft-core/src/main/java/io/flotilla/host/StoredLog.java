@@ -36,7 +36,7 @@ public record StoredLog(RecoveredLog log, LogDb store, Map<String, byte[]> recor
             next = blocks.get(blocks.size() - 1).lastIndex() + 1;
         }
         StoredRecord.SnapshotRecord snapshot = snapshot();
-        if (snapshot != null) {
+        if (snapshot != null && snapshot.hasFile()) {
             try (SnapshotStorage.StoredFile file = snapshots.open(snapshot.name())) {
                 new SnapshotReader(file).verify();
             }
@@ -53,7 +53,7 @@ public record StoredLog(RecoveredLog log, LogDb store, Map<String, byte[]> recor
             return null;
         }
         long applied = MachineOpener.appliedIndex(openedIndex, snapshot);
-        if (snapshot != null && snapshot.index() >= log.terms().firstIndex() - 1) {
+        if (snapshot != null && snapshot.hasFile() && snapshot.index() >= log.terms().firstIndex() - 1) {
             // If the state machine is behind, the next start restores it from this snapshot.
             return MachineOpener.replayProblem(Math.max(applied, snapshot.index()), log.terms());
         }

@@ -124,10 +124,10 @@ public final class SnapshotOffers {
         }
     }
 
-    /** The newest local snapshot; null if the log does not continue from it, or the snapshot is damaged. */
+    /** The newest local snapshot; null if the log does not continue from it, or the file is damaged or deleted. */
     private @Nullable SnapshotRecord usableSnapshot() {
         SnapshotRecord newest = replica.handle().snapshot();
-        return newest == null || !isFollowedByLog(newest.index()) || snapshots.isDamaged(newest) ? null : newest;
+        return newest == null || !isFollowedByLog(newest.index()) || !snapshots.isReadable(newest) ? null : newest;
     }
 
     private boolean isFollowedByLog(long index) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class SnapshotTask {
     private final Replica replica;
     private final SnapshotHeader header;
-    private final SnapshotSaver saver;
+    private final String nameSuffix; private final SnapshotSaver saver;
     /** The bytes of log that the replica had applied when the snapshot began. */
     final long appliedBytes;
     /** The requests that wait for this snapshot. Always owned by the step worker. */
@@ -28,11 +28,11 @@ public final class SnapshotTask {
     SnapshotTask(
             Replica replica,
             SnapshotHeader header,
-            SnapshotStorage storage,
+            String nameSuffix, SnapshotStorage storage,
             long appliedBytes,
             List<SnapshotRequest> callers) {
         this.replica = replica;
-        this.header = header;
+        this.header = header; this.nameSuffix = nameSuffix;
         this.saver = new SnapshotSaver(storage);
         this.appliedBytes = appliedBytes;
         this.callers = callers;
@@ -46,9 +46,9 @@ public final class SnapshotTask {
         return header;
     }
 
-    /** The name of the file. A replica has at most one snapshot per index. */
+    /** The name of the file. */
     public String name() {
-        return header.groupId() + "-" + replica.key().replicaId() + "-" + header.index();
+        return header.groupId() + "-" + replica.key().replicaId() + "-" + header.index() + nameSuffix;
     }
 
     /**

@@ -124,7 +124,7 @@ public final class SnapshotFetcher {
             return;
         }
         String name = offer.groupId() + "-" + replica.key().replicaId() + "-" + offer.index() + "-"
-                + Long.toHexString(offer.checksum());
+                + Long.toHexString(offer.checksum()) + (replica.isOnDisk() ? SnapshotRecord.TRANSFER_SUFFIX : "");
         Download download = new Download(
                 replica,
                 offer,
@@ -185,7 +185,10 @@ public final class SnapshotFetcher {
                 window.onArrived(chunk, bytes, timers.nowNs());
             } else if (cause instanceof FlotillaException.Busy) {
                 window.onBusy(String.valueOf(cause.getMessage()));
-            } else {
+            } else if (cause instanceof FlotillaException.NoLeader) {
+// A host gives this answer to every request for a group of which it has no active replica.
+window.onFailed("the replica on host " + download.fromHost() + " is not active");
+} else {
                 window.onFailed("a chunk was not received: " + (cause == null ? "" : cause.getMessage()));
             }
             advance(download, window);

@@ -195,7 +195,7 @@ public final class SnapshotSender {
             return known;
         }
         SnapshotRecord newest = replica.handle().snapshot();
-        if (newest == null
+        if (newest == null || !newest.hasFile()
                 || chunk.source() != replica.key().replicaId()
                 || !isWanted(newest, chunk)
                 || !isMember(replica, toHost)) {

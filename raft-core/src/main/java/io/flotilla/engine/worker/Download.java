@@ -1,5 +1,6 @@
 package io.flotilla.engine.worker;
 
+import java.util.Objects;
 import io.flotilla.model.Message.SnapshotOffer;
 import io.flotilla.replica.Replica;
 import io.flotilla.snapshot.IncomingSnapshot;
@@ -44,7 +45,8 @@ public final class Download {
         this.fromHost = fromHost;
         this.file = file;
         this.window = new ChunkWindow(0, offer.length());
-        this.abandoned = abandoned == null ? null : abandoned.file;
+        // A transfer that has stored no chunk has no file, and has not deleted that of its predecessor.
+this.abandoned = abandoned == null ? null : Objects.requireNonNullElse(abandoned.abandoned, abandoned.file);
         this.failures = abandoned == null ? 0 : abandoned.failures;
     }
 
