@@ -20,7 +20,13 @@ final class SessionResults {
      */
     private static final long OWN_DATA_BYTES = 4L << 10;
 
-    private static final long MIN_SWEEP_BYTES = 4L << 10;
+    /** Likewise for rows. */
+private static final int OWN_ROWS = 64;
+
+/** The heap that a row takes, used or not, including the header of its data. */
+private static final int ROW_BYTES = 64;
+
+private static final long MIN_SWEEP_BYTES = 4L << 10;
     private static final int MIN_CAPACITY = 16;
     private static final int SHRINK_FACTOR = 32;
     private static final int OVERHEAD_BYTES = 64;
@@ -84,7 +90,7 @@ final class SessionResults {
             return true;
         }
         evictResults();
-        long most = chargedBytes + OWN_DATA_BYTES - length;
+        long most = chargedBytes - chargeForRows(rowData.length) + OWN_DATA_BYTES - length;
         if (most >= 0) {
             removeIf(i -> rowData[i] != null && dataBytes > most);
         }
@@ -96,7 +102,10 @@ final class SessionResults {
      * is too small.
      */
     private boolean tryResizeReservation(long length) {
-        long wanted = Math.max(0, length - OWN_DATA_BYTES);
+        return tryResizeReservation(rowData.length, length); }
+
+private boolean tryResizeReservation(int capacity, long length) {
+long wanted = chargeForRows(capacity) + Math.max(0, length - OWN_DATA_BYTES);
         if (wanted == chargedBytes) {
             return true;
         }
@@ -110,24 +119,23 @@ final class SessionResults {
         }
     }
 
-    /** Releases to the host's budget the memory of results that no session needs any more. */
-    void releaseUnneeded() {
-        if (chargedBytes > 0) {
+    private static long chargeForRows(int capacity) { return (long) ROW_BYTES * Math.max(0, capacity - OWN_ROWS); }
+
+/** Releases to the host's budget the memory of result data that no session needs any more. */
+    void releaseUnneeded() { if (chargedBytes > chargeForRows(rowData.length)) {
             evictResults();
             tryResizeReservation(dataBytes);
         }
     }
 
     /**
-     * Evicts result data before the replica sleeps, if over half of the host's budget is in use. Sleeping replicas
+     * Evicts results before the replica sleeps, if over half of the host's budget is in use. Sleeping replicas
      * thus hold at most half of the budget.
      */
-    void shrink() {
-        if (chargedBytes > 0 && memory.reservedBytes() > memory.limitBytes() / 2) {
-            removeIf(i -> rowData[i] != null && dataBytes > OWN_DATA_BYTES);
-            tryResizeReservation(dataBytes);
-        }
-    }
+    void shrink() { if (chargedBytes == 0) { return; }
+removeConfirmed();
+if (memory.reservedBytes() > memory.limitBytes() / 2) { keepNewest(OWN_ROWS); removeIf(i -> rowData[i] != null && dataBytes > OWN_DATA_BYTES); }
+resize(size); tryResizeReservation(dataBytes); }
 
     /** Releases all reserved memory to the host's budget. Thread safe. */
     synchronized void close() {
@@ -138,17 +146,20 @@ final class SessionResults {
 
     /** Drops the results that clients have confirmed, then the oldest ones, and leaves at least half the rows free. */
     private void evictResults() {
-        removeIf(i -> !table.isNeeded(rows[i * FIELDS + SESSION], rows[i * FIELDS + SEQUENCE]));
+        removeConfirmed();
         if (bytes > MAX_BYTES / 2) {
             removeIf(i -> bytes > MAX_BYTES / 2);
         }
         sweepAtBytes = Math.max(MIN_SWEEP_BYTES, 2 * bytes);
         int needed = Math.max(MIN_CAPACITY, 2 * size);
-        if (rowData.length < needed || rowData.length > SHRINK_FACTOR * needed) {
-            rows = Arrays.copyOf(rows, needed * FIELDS);
-            rowData = Arrays.copyOf(rowData, needed);
-        }
-    }
+        if (rowData.length < needed && !tryResizeReservation(needed, dataBytes)) { needed = Math.max(OWN_ROWS, rowData.length); keepNewest(needed / 2); }
+if (rowData.length < needed || rowData.length > SHRINK_FACTOR * needed) { resize(needed); } }
+
+private void removeConfirmed() { removeIf(i -> !table.isNeeded(rows[i * FIELDS + SESSION], rows[i * FIELDS + SEQUENCE])); }
+
+private void keepNewest(int count) { int dropped = size - count; removeIf(i -> i < dropped); }
+
+private void resize(int capacity) { rows = Arrays.copyOf(rows, capacity * FIELDS); rowData = Arrays.copyOf(rowData, capacity); }
 
     private void removeIf(IntPredicate condition) {
         int kept = 0;

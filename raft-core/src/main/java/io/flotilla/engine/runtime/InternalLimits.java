@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxLogBytes a further limit on {@link MemoryShares#logEntries}
  * @param laggingLogBytes the fixed cost of a snapshot transfer: sending this much log is cheaper, however small the state
  * @param support whether awake groups may rely on pulses; without it, a host behaves like release 0.3
+ * @param maxResultBytes a further limit on {@link MemoryShares#sessionResults}
  */
 public record InternalLimits(
         int maxMessageBytes,
@@ -31,7 +32,7 @@ public record InternalLimits(
         long logBlocks,
         long maxLogBytes,
         long laggingLogBytes,
-        boolean support) {
+        boolean support, long maxResultBytes) {
     public static final InternalLimits PRODUCTION = new InternalLimits(
             Limits.MAX_MESSAGE_BYTES,
             Limits.MAX_SESSIONS,
@@ -43,7 +44,10 @@ public record InternalLimits(
             32 << 20,
             true);
 
-    public InternalLimits withSupport(boolean value) {
+    public InternalLimits(int maxMessageBytes, int maxSessions, int pacedRounds, int groupsInProgress, int manyAwake, long logBlocks, long maxLogBytes, long laggingLogBytes, boolean support) {
+this(maxMessageBytes, maxSessions, pacedRounds, groupsInProgress, manyAwake, logBlocks, maxLogBytes, laggingLogBytes, support, Long.MAX_VALUE); }
+
+public InternalLimits withSupport(boolean value) {
         return new InternalLimits(
                 maxMessageBytes,
                 maxSessions,
@@ -52,8 +56,7 @@ public record InternalLimits(
                 manyAwake,
                 logBlocks,
                 maxLogBytes,
-                laggingLogBytes,
-                value);
+                laggingLogBytes, value, maxResultBytes);
     }
 
     public InternalLimits withLaggingLogBytes(long bytes) {
@@ -65,8 +68,7 @@ public record InternalLimits(
                 manyAwake,
                 logBlocks,
                 maxLogBytes,
-                bytes,
-                support);
+                bytes, support, maxResultBytes);
     }
 
     /** Implemented by the simulator's {@link AgentRunner}. */
