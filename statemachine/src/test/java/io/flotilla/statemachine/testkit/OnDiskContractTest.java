@@ -29,9 +29,9 @@ class OnDiskContractTest extends StateMachineContract {
         return "sum";
     }
 
-    private record Sum(long applied, long value) {}
+    record Sum(long applied, long value) {}
 
-    private static final class SumFile implements OnDiskStateMachine<Sum> {
+    static class SumFile implements OnDiskStateMachine<Sum> {
         private final Path file;
         private volatile Sum sum = new Sum(0, 0);
         private volatile boolean closed;
@@ -90,7 +90,7 @@ class OnDiskContractTest extends StateMachineContract {
         }
 
         @Override
-        public void close() {
+        public void close() throws IOException {
             closed = true;
         }
 

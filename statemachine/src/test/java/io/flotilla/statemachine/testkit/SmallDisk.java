@@ -87,7 +87,7 @@ public record SmallDisk(Path path) implements AutoCloseable {
         assertThat(run("umount", path.toString())).isTrue();
     }
 
-    private static boolean run(String... command) throws InterruptedException {
+    static boolean run(String... command) throws InterruptedException {
         try {
             return new ProcessBuilder(command)
                             .redirectErrorStream(true)
