@@ -136,19 +136,25 @@ public sealed interface StoredRecord {
             boolean installing)
             implements StoredRecord {
         /** Ends the name of a file that an on-disk state machine needs only for a transfer. */
-public static final String TRANSFER_SUFFIX = "-transfer";
+        public static final String TRANSFER_SUFFIX = "-transfer";
 
-/** The name in a record whose file was deleted. No file has it. */
-private static final String NO_FILE = "deleted";
+        /** The name in a record whose file was deleted. No file has it. */
+        private static final String NO_FILE = "deleted";
 
-public boolean isOnlyForTransfer() { return name.endsWith(TRANSFER_SUFFIX); }
+        public boolean isOnlyForTransfer() {
+            return name.endsWith(TRANSFER_SUFFIX);
+        }
 
-public boolean hasFile() { return !name.equals(NO_FILE); }
+        public boolean hasFile() {
+            return !name.equals(NO_FILE);
+        }
 
-/** The record outlives its file, because a start needs its indexes, and the log budget its length. */
-public SnapshotRecord withoutFile() { return new SnapshotRecord(groupId, groupUid, NO_FILE, index, term, commandIndex, length, checksum, false); }
+        /** The record outlives its file, because a start needs its indexes, and the log budget its length. */
+        public SnapshotRecord withoutFile() {
+            return new SnapshotRecord(groupId, groupUid, NO_FILE, index, term, commandIndex, length, checksum, false);
+        }
 
-public SnapshotRecord withInstalling(boolean value) {
+        public SnapshotRecord withInstalling(boolean value) {
             return new SnapshotRecord(groupId, groupUid, name, index, term, commandIndex, length, checksum, value);
         }
     }

@@ -17,7 +17,8 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
                 || parts.admission.waitingCount() > 0;
         boolean loaded = parts.counters.gauges().hasNonZeroValue()
                 || parts.memberStarts.hasWork()
-                || parts.reclaimer.isOutdated() || parts.snapshotScheduler.transferFiles().hasWork();
+                || parts.reclaimer.isOutdated()
+                || parts.snapshotScheduler.transferFiles().hasWork();
         return Math.min(
                 parts.groupTimers.nextDueNs(),
                 parts.timers.nextDeadlineNs(parts.groups, callersWait, loaded, parts.hibernation.nextBeatNs()));
@@ -51,7 +52,8 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
         parts.outbound.removeObsoleteWaiters();
         parts.memberStarts.runHousekeeping();
         parts.snapshotScheduler.onThreadFreed();
-        parts.snapshotSender.runHousekeeping(); parts.snapshotScheduler.transferFiles().runHousekeeping();
+        parts.snapshotSender.runHousekeeping();
+        parts.snapshotScheduler.transferFiles().runHousekeeping();
         parts.drainer.repeatDrain();
         parts.reclaimer.runHousekeeping();
         parts.compaction.syncNext();

@@ -172,9 +172,12 @@ final class WorkerServices implements ReplicaServices {
         snapshotScheduler.begin(task);
     }
 
-    @Override public void deleteSnapshotWhenUnused(Replica replica) { snapshotScheduler.transferFiles().add(replica); }
+    @Override
+    public void deleteSnapshotWhenUnused(Replica replica) {
+        snapshotScheduler.transferFiles().add(replica);
+    }
 
-@Override
+    @Override
     public SnapshotStorage snapshotStorage() {
         return context.snapshotStorage();
     }

@@ -71,6 +71,12 @@ public final class HostSessions implements ManagedSessions {
         return proposal.start(Request.timeoutNs(timeout));
     }
 
+    /** Drops the sessions of a destroyed group. Does not block. */
+    public void onDestroyed(long groupId) {
+        forProposals.discard(groupId);
+        forPrepared.discard(groupId);
+    }
+
     private static boolean endsSession(@Nullable Throwable failure) {
         return failure instanceof FlotillaException.SessionExpired
                 || failure instanceof FlotillaException.GroupDestroyed;

@@ -90,7 +90,10 @@ public final class MachineOpener {
     }
 
     /** Whether the snapshot file exists and its checksums match. Blocks. */
-    boolean isIntact(SnapshotRecord snapshot) { if (!snapshot.hasFile()) { return false; }
+    boolean isIntact(SnapshotRecord snapshot) {
+        if (!snapshot.hasFile()) {
+            return false;
+        }
         try (StoredFile file = snapshots.open(snapshot.name())) {
             new SnapshotReader(file).verify();
             return true;

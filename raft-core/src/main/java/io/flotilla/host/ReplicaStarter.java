@@ -81,7 +81,8 @@ public final class ReplicaStarter {
                 engine.snapshots(),
                 config.directory().resolve("recovering"),
                 InternalLimits.Source.of(config.agentRunner()),
-                new MemoryBudget(MemoryShares.sessionResults(config.engine(), InternalLimits.of(config.agentRunner()))));
+                new MemoryBudget(
+                        MemoryShares.sessionResults(config.engine(), InternalLimits.of(config.agentRunner()))));
         if (catalog.anyJoined()) {
             engine.onJoined();
         }

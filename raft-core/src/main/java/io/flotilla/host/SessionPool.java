@@ -70,6 +70,11 @@ final class SessionPool {
         sessions.computeIfPresent(groupId, (id, session) -> session.id() == sessionId ? null : session);
     }
 
+    /** Drops the session of a destroyed group. */
+    void discard(long groupId) {
+        sessions.remove(groupId);
+    }
+
     /**
      * Returns the group's session once it is open. A failure has the outcome {@code NOT_APPLIED}.
      *

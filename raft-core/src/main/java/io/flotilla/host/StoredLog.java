@@ -53,7 +53,9 @@ public record StoredLog(RecoveredLog log, LogDb store, Map<String, byte[]> recor
             return null;
         }
         long applied = MachineOpener.appliedIndex(openedIndex, snapshot);
-        if (snapshot != null && snapshot.hasFile() && snapshot.index() >= log.terms().firstIndex() - 1) {
+        if (snapshot != null
+                && snapshot.hasFile()
+                && snapshot.index() >= log.terms().firstIndex() - 1) {
             // If the state machine is behind, the next start restores it from this snapshot.
             return MachineOpener.replayProblem(Math.max(applied, snapshot.index()), log.terms());
         }

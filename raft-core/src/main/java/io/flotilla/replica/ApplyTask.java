@@ -1,6 +1,5 @@
 package io.flotilla.replica;
 
-import io.flotilla.rsm.SyncPoint;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostMetrics;
 import io.flotilla.ProposalResult;
@@ -11,6 +10,7 @@ import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
 import io.flotilla.rsm.ReplicaMachine;
+import io.flotilla.rsm.SyncPoint;
 import io.flotilla.statemachine.StorageFullException;
 import java.util.ArrayList;
 import java.util.List;
@@ -123,7 +123,9 @@ public final class ApplyTask implements ReplicaMachine.Results {
     private void sync() throws Exception {
         syncedIndex = 0;
         try {
-            SyncPoint durable = machine.advanceDurableState(); syncedIndex = durable.commandIndex(); checkpoint = durable.sessions();
+            SyncPoint durable = machine.advanceDurableState();
+            syncedIndex = durable.commandIndex();
+            checkpoint = durable.sessions();
         } catch (StorageFullException e) {
             syncProblem = String.valueOf(e.getMessage());
         }

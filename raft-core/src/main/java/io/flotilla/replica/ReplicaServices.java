@@ -63,8 +63,8 @@ public interface ReplicaServices {
 
     SnapshotStorage snapshotStorage();
 
-/** Schedules the deletion of a snapshot file that the replica has only for a transfer. */
-void deleteSnapshotWhenUnused(Replica replica);
+    /** Schedules the deletion of a snapshot file that the replica has only for a transfer. */
+    void deleteSnapshotWhenUnused(Replica replica);
 
     /** Runs lookups on a thread for user code. */
     void lookup(LookupTask task);

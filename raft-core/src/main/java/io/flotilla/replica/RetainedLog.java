@@ -138,9 +138,13 @@ public final class RetainedLog {
     }
 
     /** Returns true once when the snapshot or sync that the budget has asked for is done. */
-public boolean takeCovered() { boolean covered = wantedIndex > 0 && !awaitsCover(); wantedIndex = covered ? 0 : wantedIndex; return covered; }
+    public boolean takeCovered() {
+        boolean covered = wantedIndex > 0 && !awaitsCover();
+        wantedIndex = covered ? 0 : wantedIndex;
+        return covered;
+    }
 
-/** Divides the log that counts against the budget by the reason for keeping it; null if there is none. */
+    /** Divides the log that counts against the budget by the reason for keeping it; null if there is none. */
     public @Nullable Parts divide(long nowNs) {
         long compacted = raft.firstIndex() - 1;
         applied.compactTo(compacted);

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 public final class SnapshotTask {
     private final Replica replica;
     private final SnapshotHeader header;
-    private final String nameSuffix; private final SnapshotSaver saver;
+    private final String nameSuffix;
+    private final SnapshotSaver saver;
     /** The bytes of log that the replica had applied when the snapshot began. */
     final long appliedBytes;
     /** The requests that wait for this snapshot. Always owned by the step worker. */
@@ -28,11 +29,13 @@ public final class SnapshotTask {
     SnapshotTask(
             Replica replica,
             SnapshotHeader header,
-            String nameSuffix, SnapshotStorage storage,
+            String nameSuffix,
+            SnapshotStorage storage,
             long appliedBytes,
             List<SnapshotRequest> callers) {
         this.replica = replica;
-        this.header = header; this.nameSuffix = nameSuffix;
+        this.header = header;
+        this.nameSuffix = nameSuffix;
         this.saver = new SnapshotSaver(storage);
         this.appliedBytes = appliedBytes;
         this.callers = callers;

@@ -101,7 +101,11 @@ public final class Snapshots {
         RetainedLogRecord stored = handle.retainedLog();
         this.retention = config.retainLogBytes() == 0 || handle.isWitness()
                 ? null
-                : new RetentionWindow(config.retainLogBytes(), stored == null ? new long[0] : stored.segments()); SnapshotRecord newest = handle.snapshot(); if (newest != null && newest.isOnlyForTransfer() && !newest.installing()) { services.deleteSnapshotWhenUnused(replica); }
+                : new RetentionWindow(config.retainLogBytes(), stored == null ? new long[0] : stored.segments());
+        SnapshotRecord newest = handle.snapshot();
+        if (newest != null && newest.isOnlyForTransfer() && !newest.installing()) {
+            services.deleteSnapshotWhenUnused(replica);
+        }
     }
 
     private int share() {
@@ -202,10 +206,14 @@ public final class Snapshots {
         }
     }
 
-    boolean isReadable(SnapshotRecord snapshot) { return snapshot.hasFile() && !snapshot.equals(damaged); }
+    boolean isReadable(SnapshotRecord snapshot) {
+        return snapshot.hasFile() && !snapshot.equals(damaged);
+    }
 
-/** Whether a snapshot is being taken, or a transfer is making progress. */
-public boolean isInUse() { return inProgress != null || retained.isPinned(); }
+    /** Whether a snapshot is being taken, or a transfer is making progress. */
+    public boolean isInUse() {
+        return inProgress != null || retained.isPinned();
+    }
 
     /**
      * Runs in each iteration of the replica: compacts the log of an in-memory state machine, and begins a snapshot if
@@ -231,7 +239,10 @@ public boolean isInUse() { return inProgress != null || retained.isPinned(); }
         }
         long index = feed.appliedIndex();
         SnapshotRecord last = handle.snapshot();
-        if (last != null && last.index() == index && isReadable(last) && (callers.isEmpty() || !last.isOnlyForTransfer())) {
+        if (last != null
+                && last.index() == index
+                && isReadable(last)
+                && (callers.isEmpty() || !last.isOnlyForTransfer())) {
             wanted = false;
             answer(callers, last);
             return;
@@ -251,8 +262,9 @@ public boolean isInUse() { return inProgress != null || retained.isPinned(); }
                 membership,
                 machine.encodeSessions());
         // The time makes the name unique: an earlier file at this index may still wait for its deletion.
-String suffix = automatic || !callers.isEmpty() ? "" : "-" + Long.toHexString(nowNs) + SnapshotRecord.TRANSFER_SUFFIX;
-SnapshotTask task = new SnapshotTask(
+        String suffix =
+                automatic || !callers.isEmpty() ? "" : "-" + Long.toHexString(nowNs) + SnapshotRecord.TRANSFER_SUFFIX;
+        SnapshotTask task = new SnapshotTask(
                 replica, header, suffix, services.snapshotStorage(), feed.appliedBytes(), new ArrayList<>(callers));
         callers.clear();
         wanted = false;

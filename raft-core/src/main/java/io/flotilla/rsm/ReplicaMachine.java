@@ -78,8 +78,8 @@ public final class ReplicaMachine {
 
     private boolean sessionsChanged;
 
-/** The state at the last {@link #advanceDurableState}, if it was not durable then. */
-private SyncPoint awaitingFlush = SyncPoint.NONE;
+    /** The state at the last {@link #advanceDurableState}, if it was not durable then. */
+    private SyncPoint awaitingFlush = SyncPoint.NONE;
 
     private volatile long appliedIndex;
     /** The index of the last command applied. An on-disk state machine returns it when it is opened again. */
@@ -442,25 +442,39 @@ private SyncPoint awaitingFlush = SyncPoint.NONE;
     }
 
     /**
- * Returns a durable state, and syncs unless the reported durable index makes that unnecessary. Two calls in a row make
- * all applied commands durable. Threading as for {@link #apply}.
- *
- * <p>Safety argument. The session table cannot be computed for a past index, so each call captures the table, and the
- * next call returns it together with its index, once that is durable. A stored table is thus never ahead of the durable
- * state, and the log keeps every later change of the table.
- */
-public SyncPoint advanceDurableState() throws Exception {
-SyncPoint earlier = awaitingFlush;
-long durable = reportedDurableIndex();
-if (durable < earlier.commandIndex()) { durable = sync(); }
-SyncPoint now = new SyncPoint(commandIndex, checkpointSessions());
-if (durable < now.commandIndex()) { awaitingFlush = now; return earlier; }
-awaitingFlush = SyncPoint.NONE;
-return now.sessions() != null ? now : new SyncPoint(now.commandIndex(), earlier.sessions()); }
+     * Returns a durable state, and syncs unless the reported durable index makes that unnecessary. Two calls in a row make
+     * all applied commands durable. Threading as for {@link #apply}.
+     *
+     * <p>Safety argument. The session table cannot be computed for a past index, so each call captures the table, and the
+     * next call returns it together with its index, once that is durable. A stored table is thus never ahead of the durable
+     * state, and the log keeps every later change of the table.
+     */
+    public SyncPoint advanceDurableState() throws Exception {
+        SyncPoint earlier = awaitingFlush;
+        long durable = reportedDurableIndex();
+        if (durable < earlier.commandIndex()) {
+            durable = sync();
+        }
+        SyncPoint now = new SyncPoint(commandIndex, checkpointSessions());
+        if (durable < now.commandIndex()) {
+            awaitingFlush = now;
+            return earlier;
+        }
+        awaitingFlush = SyncPoint.NONE;
+        return now.sessions() != null ? now : new SyncPoint(now.commandIndex(), earlier.sessions());
+    }
 
-private long reportedDurableIndex() { busy = true; try { return machine.durableIndex(); } finally { busy = false; onReturn(); } }
+    private long reportedDurableIndex() {
+        busy = true;
+        try {
+            return machine.durableIndex();
+        } finally {
+            busy = false;
+            onReturn();
+        }
+    }
 
-/**
+    /**
      * Makes the applied state durable.
      *
      * @return the index of the last command. The state machine knows no later entries and resumes from here, so the

@@ -21,12 +21,12 @@ final class SessionResults {
     private static final long OWN_DATA_BYTES = 4L << 10;
 
     /** Likewise for rows. */
-private static final int OWN_ROWS = 64;
+    private static final int OWN_ROWS = 64;
 
-/** The heap that a row takes, used or not, including the header of its data. */
-private static final int ROW_BYTES = 64;
+    /** The heap that a row takes, used or not, including the header of its data. */
+    private static final int ROW_BYTES = 64;
 
-private static final long MIN_SWEEP_BYTES = 4L << 10;
+    private static final long MIN_SWEEP_BYTES = 4L << 10;
     private static final int MIN_CAPACITY = 16;
     private static final int SHRINK_FACTOR = 32;
     private static final int OVERHEAD_BYTES = 64;
@@ -102,10 +102,11 @@ private static final long MIN_SWEEP_BYTES = 4L << 10;
      * is too small.
      */
     private boolean tryResizeReservation(long length) {
-        return tryResizeReservation(rowData.length, length); }
+        return tryResizeReservation(rowData.length, length);
+    }
 
-private boolean tryResizeReservation(int capacity, long length) {
-long wanted = chargeForRows(capacity) + Math.max(0, length - OWN_DATA_BYTES);
+    private boolean tryResizeReservation(int capacity, long length) {
+        long wanted = chargeForRows(capacity) + Math.max(0, length - OWN_DATA_BYTES);
         if (wanted == chargedBytes) {
             return true;
         }
@@ -119,10 +120,13 @@ long wanted = chargeForRows(capacity) + Math.max(0, length - OWN_DATA_BYTES);
         }
     }
 
-    private static long chargeForRows(int capacity) { return (long) ROW_BYTES * Math.max(0, capacity - OWN_ROWS); }
+    private static long chargeForRows(int capacity) {
+        return (long) ROW_BYTES * Math.max(0, capacity - OWN_ROWS);
+    }
 
-/** Releases to the host's budget the memory of result data that no session needs any more. */
-    void releaseUnneeded() { if (chargedBytes > chargeForRows(rowData.length)) {
+    /** Releases to the host's budget the memory of result data that no session needs any more. */
+    void releaseUnneeded() {
+        if (chargedBytes > chargeForRows(rowData.length)) {
             evictResults();
             tryResizeReservation(dataBytes);
         }
@@ -132,10 +136,18 @@ long wanted = chargeForRows(capacity) + Math.max(0, length - OWN_DATA_BYTES);
      * Evicts results before the replica sleeps, if over half of the host's budget is in use. Sleeping replicas
      * thus hold at most half of the budget.
      */
-    void shrink() { if (chargedBytes == 0) { return; }
-removeConfirmed();
-if (memory.reservedBytes() > memory.limitBytes() / 2) { keepNewest(OWN_ROWS); removeIf(i -> rowData[i] != null && dataBytes > OWN_DATA_BYTES); }
-resize(size); tryResizeReservation(dataBytes); }
+    void shrink() {
+        if (chargedBytes == 0) {
+            return;
+        }
+        removeConfirmed();
+        if (memory.reservedBytes() > memory.limitBytes() / 2) {
+            keepNewest(OWN_ROWS);
+            removeIf(i -> rowData[i] != null && dataBytes > OWN_DATA_BYTES);
+        }
+        resize(size);
+        tryResizeReservation(dataBytes);
+    }
 
     /** Releases all reserved memory to the host's budget. Thread safe. */
     synchronized void close() {
@@ -152,14 +164,28 @@ resize(size); tryResizeReservation(dataBytes); }
         }
         sweepAtBytes = Math.max(MIN_SWEEP_BYTES, 2 * bytes);
         int needed = Math.max(MIN_CAPACITY, 2 * size);
-        if (rowData.length < needed && !tryResizeReservation(needed, dataBytes)) { needed = Math.max(OWN_ROWS, rowData.length); keepNewest(needed / 2); }
-if (rowData.length < needed || rowData.length > SHRINK_FACTOR * needed) { resize(needed); } }
+        if (rowData.length < needed && !tryResizeReservation(needed, dataBytes)) {
+            needed = Math.max(OWN_ROWS, rowData.length);
+            keepNewest(needed / 2);
+        }
+        if (rowData.length < needed || rowData.length > SHRINK_FACTOR * needed) {
+            resize(needed);
+        }
+    }
 
-private void removeConfirmed() { removeIf(i -> !table.isNeeded(rows[i * FIELDS + SESSION], rows[i * FIELDS + SEQUENCE])); }
+    private void removeConfirmed() {
+        removeIf(i -> !table.isNeeded(rows[i * FIELDS + SESSION], rows[i * FIELDS + SEQUENCE]));
+    }
 
-private void keepNewest(int count) { int dropped = size - count; removeIf(i -> i < dropped); }
+    private void keepNewest(int count) {
+        int dropped = size - count;
+        removeIf(i -> i < dropped);
+    }
 
-private void resize(int capacity) { rows = Arrays.copyOf(rows, capacity * FIELDS); rowData = Arrays.copyOf(rowData, capacity); }
+    private void resize(int capacity) {
+        rows = Arrays.copyOf(rows, capacity * FIELDS);
+        rowData = Arrays.copyOf(rowData, capacity);
+    }
 
     private void removeIf(IntPredicate condition) {
         int kept = 0;

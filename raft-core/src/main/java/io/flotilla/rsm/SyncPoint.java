@@ -1,7 +1,8 @@
 package io.flotilla.rsm;
 
-import org.jspecify.annotations.Nullable;
 import io.flotilla.codec.StoredRecord.SessionsRecord;
+import org.jspecify.annotations.Nullable;
+
 /**
  * A state of an on-disk state machine up to which the log can be compacted, once that state is durable.
  *
@@ -10,5 +11,5 @@ import io.flotilla.codec.StoredRecord.SessionsRecord;
  *     is still right
  */
 public record SyncPoint(long commandIndex, @Nullable SessionsRecord sessions) {
-static final SyncPoint NONE = new SyncPoint(0, null);
+    static final SyncPoint NONE = new SyncPoint(0, null);
 }

@@ -4,12 +4,15 @@ import io.flotilla.codec.StoredRecord.RemovedRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongConsumer;
 import org.agrona.collections.Long2LongHashMap;
 
 /** The tombstones of destroyed groups that had a replica on this host. Thread safe. */
 public final class DestroyedGroups {
     private final Long2LongHashMap uids = new Long2LongHashMap(0);
     private final List<Long> unreported = new ArrayList<>();
+
+    private LongConsumer listener = groupId -> {};
 
     public DestroyedGroups(Map<String, byte[]> records) {
         records.forEach((key, bytes) -> {
@@ -23,7 +26,13 @@ public final class DestroyedGroups {
     public synchronized void add(long groupId, long groupUid) {
         if (uids.put(groupId, groupUid) == 0) {
             unreported.add(groupId);
+            listener.accept(groupId);
         }
+    }
+
+    /** Sets the callback for each newly destroyed group. It runs under this object's lock, and must not block. */
+    public synchronized void setListener(LongConsumer newListener) {
+        listener = newListener;
     }
 
     /** Returns the groups that were destroyed since the last call. */

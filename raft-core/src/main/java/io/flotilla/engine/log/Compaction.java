@@ -131,7 +131,9 @@ public final class Compaction {
             }
             fullNs = nowNs;
         }
-        if (groups.contains(replica) && replica.snapshots().retained().takeCovered()) { discardUnneeded(replica); }
-syncs.onEnd(replica, groups, nowNs);
+        if (groups.contains(replica) && replica.snapshots().retained().takeCovered()) {
+            discardUnneeded(replica);
+        }
+        syncs.onEnd(replica, groups, nowNs);
     }
 }

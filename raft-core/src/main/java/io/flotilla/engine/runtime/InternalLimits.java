@@ -32,7 +32,8 @@ public record InternalLimits(
         long logBlocks,
         long maxLogBytes,
         long laggingLogBytes,
-        boolean support, long maxResultBytes) {
+        boolean support,
+        long maxResultBytes) {
     public static final InternalLimits PRODUCTION = new InternalLimits(
             Limits.MAX_MESSAGE_BYTES,
             Limits.MAX_SESSIONS,
@@ -44,10 +45,30 @@ public record InternalLimits(
             32 << 20,
             true);
 
-    public InternalLimits(int maxMessageBytes, int maxSessions, int pacedRounds, int groupsInProgress, int manyAwake, long logBlocks, long maxLogBytes, long laggingLogBytes, boolean support) {
-this(maxMessageBytes, maxSessions, pacedRounds, groupsInProgress, manyAwake, logBlocks, maxLogBytes, laggingLogBytes, support, Long.MAX_VALUE); }
+    public InternalLimits(
+            int maxMessageBytes,
+            int maxSessions,
+            int pacedRounds,
+            int groupsInProgress,
+            int manyAwake,
+            long logBlocks,
+            long maxLogBytes,
+            long laggingLogBytes,
+            boolean support) {
+        this(
+                maxMessageBytes,
+                maxSessions,
+                pacedRounds,
+                groupsInProgress,
+                manyAwake,
+                logBlocks,
+                maxLogBytes,
+                laggingLogBytes,
+                support,
+                Long.MAX_VALUE);
+    }
 
-public InternalLimits withSupport(boolean value) {
+    public InternalLimits withSupport(boolean value) {
         return new InternalLimits(
                 maxMessageBytes,
                 maxSessions,
@@ -56,7 +77,9 @@ public InternalLimits withSupport(boolean value) {
                 manyAwake,
                 logBlocks,
                 maxLogBytes,
-                laggingLogBytes, value, maxResultBytes);
+                laggingLogBytes,
+                value,
+                maxResultBytes);
     }
 
     public InternalLimits withLaggingLogBytes(long bytes) {
@@ -68,7 +91,9 @@ public InternalLimits withSupport(boolean value) {
                 manyAwake,
                 logBlocks,
                 maxLogBytes,
-                bytes, support, maxResultBytes);
+                bytes,
+                support,
+                maxResultBytes);
     }
 
     /** Implemented by the simulator's {@link AgentRunner}. */

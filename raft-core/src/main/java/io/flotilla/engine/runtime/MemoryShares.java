@@ -36,5 +36,7 @@ public final class MemoryShares {
     }
 
     /** Byte limit for the cached results of all sessions on the host. */
-    public static long sessionResults(EngineConfig config, InternalLimits limits) { return Math.min(limits.maxResultBytes(), Math.max(MIN_BYTES, config.maxBytesInMemory() / 4)); }
+    public static long sessionResults(EngineConfig config, InternalLimits limits) {
+        return Math.min(limits.maxResultBytes(), Math.max(MIN_BYTES, config.maxBytesInMemory() / 4));
+    }
 }

@@ -186,9 +186,9 @@ public final class SnapshotFetcher {
             } else if (cause instanceof FlotillaException.Busy) {
                 window.onBusy(String.valueOf(cause.getMessage()));
             } else if (cause instanceof FlotillaException.NoLeader) {
-// A host gives this answer to every request for a group of which it has no active replica.
-window.onFailed("the replica on host " + download.fromHost() + " is not active");
-} else {
+                // A host gives this answer to every request for a group of which it has no active replica.
+                window.onFailed("the replica on host " + download.fromHost() + " is not active");
+            } else {
                 window.onFailed("a chunk was not received: " + (cause == null ? "" : cause.getMessage()));
             }
             advance(download, window);

@@ -37,7 +37,8 @@ public final class SnapshotScheduler {
     private final Inbox inbox;
     private final ActiveReplicas groups;
     private final PendingWrites writes;
-    private final Counters counters; private final TransferFiles transferFiles;
+    private final Counters counters;
+    private final TransferFiles transferFiles;
     /** Replicas that wait for a thread. */
     private final ArrayDeque<Replica> waiting = new ArrayDeque<>(1);
 
@@ -56,9 +57,13 @@ public final class SnapshotScheduler {
         this.inbox = inbox;
         this.groups = groups;
         this.writes = writes;
-        this.counters = counters; this.transferFiles = new TransferFiles(groups, writes, this::delete); }
+        this.counters = counters;
+        this.transferFiles = new TransferFiles(groups, writes, this::delete);
+    }
 
-public TransferFiles transferFiles() { return transferFiles; }
+    public TransferFiles transferFiles() {
+        return transferFiles;
+    }
 
     /** Reserves a thread for the replica. If none is free, returns false, and the replica is processed again later. */
     public boolean tryReserveThread(Replica replica) {
@@ -111,7 +116,10 @@ public TransferFiles transferFiles() { return transferFiles; }
         Replica replica = work.task().replica();
         SnapshotRecord before = replica.handle().snapshot();
         replica.snapshots().onRecorded(work.task(), record);
-        counters.onSnapshot(); if (record.isOnlyForTransfer() && groups.contains(replica)) { transferFiles.add(replica); }
+        counters.onSnapshot();
+        if (record.isOnlyForTransfer() && groups.contains(replica)) {
+            transferFiles.add(replica);
+        }
         LOG.debug("{} took a snapshot: {}", replica.key(), record);
         groups.touchIfPresent(replica);
         if (groups.contains(replica) && replica.raft().role() == RoleKind.LEADER) {

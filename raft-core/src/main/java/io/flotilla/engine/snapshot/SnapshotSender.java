@@ -195,7 +195,8 @@ public final class SnapshotSender {
             return known;
         }
         SnapshotRecord newest = replica.handle().snapshot();
-        if (newest == null || !newest.hasFile()
+        if (newest == null
+                || !newest.hasFile()
                 || chunk.source() != replica.key().replicaId()
                 || !isWanted(newest, chunk)
                 || !isMember(replica, toHost)) {

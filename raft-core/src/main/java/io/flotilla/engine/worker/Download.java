@@ -1,9 +1,9 @@
 package io.flotilla.engine.worker;
 
-import java.util.Objects;
 import io.flotilla.model.Message.SnapshotOffer;
 import io.flotilla.replica.Replica;
 import io.flotilla.snapshot.IncomingSnapshot;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,7 +46,7 @@ public final class Download {
         this.file = file;
         this.window = new ChunkWindow(0, offer.length());
         // A transfer that has stored no chunk has no file, and has not deleted that of its predecessor.
-this.abandoned = abandoned == null ? null : Objects.requireNonNullElse(abandoned.abandoned, abandoned.file);
+        this.abandoned = abandoned == null ? null : Objects.requireNonNullElse(abandoned.abandoned, abandoned.file);
         this.failures = abandoned == null ? 0 : abandoned.failures;
     }
 

@@ -114,6 +114,7 @@ public final class HostAssembly {
             this.requests = new RequestIntake(config.hostId(), engine, lifecycle, replicas);
             this.calls = new GroupCalls(requests, replicas, random.nextLong());
             this.sessions = new HostSessions(requests, calls);
+            engine.destroyedGroups().setListener(sessions::onDestroyed);
             this.hostCalls = new HostCallRouter(engine, requests);
             this.inactiveMembers = new InactiveMembers(engine, replicas, catalog, lifecycle, calls, hostCalls);
             hostCalls.register(
