@@ -19,6 +19,7 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /** The state machines of one host, which count commands: of any kind, on a disk that outlives them, with a snapshot as large as a test wants, and with the trouble that it makes. */
 public final class HostCounter {
@@ -33,6 +34,12 @@ public final class HostCounter {
     private final StateMachineKind kind;
     private final int padding;
     private volatile boolean writeThrough;
+
+    /** The flush of a database that several counters share; null if this one has its own. */
+    private volatile @Nullable Runnable sharedFlush;
+
+    private volatile long[] applied = {0, 0};
+
     volatile First beforeSave = NOTHING;
     volatile First beforeRecovery = NOTHING;
     volatile Runnable beforeClose = () -> {};
@@ -107,8 +114,18 @@ public final class HostCounter {
         writeThrough = true;
     }
 
+    /** From now on the durable index is reported, and a sync runs {@code flush}, which must call {@link #flush}. */
+    public void shareDatabase(Runnable flush) {
+        sharedFlush = flush;
+    }
+
+    /** Makes the applied commands durable. */
+    public void flush() {
+        synced = applied;
+    }
+
     /** How often a machine has recovered from a snapshot. */
-    int recoveries() {
+    public int recoveries() {
         return recoveries.get();
     }
 
@@ -117,6 +134,7 @@ public final class HostCounter {
 
         Machine() {
             open.incrementAndGet();
+            applied = state;
         }
 
         @Override
@@ -128,6 +146,7 @@ public final class HostCounter {
         public Result update(Command command) {
             beforeUpdate.run();
             state = new long[] {state[0] + 1, command.index()};
+            applied = state;
             if (writeThrough) {
                 synced = state;
             }
@@ -157,7 +176,17 @@ public final class HostCounter {
 
         @Override
         public void sync() {
-            synced = state;
+            Runnable flush = sharedFlush;
+            if (flush == null) {
+                synced = state;
+            } else {
+                flush.run();
+            }
+        }
+
+        @Override
+        public long durableIndex() {
+            return sharedFlush == null ? -1 : synced[1];
         }
 
         @Override
@@ -199,6 +228,7 @@ public final class HostCounter {
             if (kind == StateMachineKind.ON_DISK) {
                 synced = state;
             }
+            applied = state;
             recoveries.incrementAndGet();
         }
 

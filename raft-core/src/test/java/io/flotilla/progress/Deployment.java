@@ -96,6 +96,19 @@ final class Deployment implements AutoCloseable {
                 .factory();
     }
 
+    /** The snapshots that the state machines of a host have restored. */
+    long restores(int number) {
+        return groupIds()
+                .map(group -> Objects.requireNonNull(disks.get("h" + number + "/" + group))
+                        .recoveries())
+                .sum();
+    }
+
+    /** The largest log of any host that {@link #runUntil} has seen. */
+    long peakLogBytes() {
+        return peakLogBytes;
+    }
+
     LongStream groupIds() {
         return LongStream.rangeClosed(1, groups);
     }

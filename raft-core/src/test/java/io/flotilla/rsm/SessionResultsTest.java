@@ -80,29 +80,37 @@ class SessionResultsTest {
         assertEquals(memory.limitBytes() / 2, memory.reservedBytes());
     }
 
-    @Test void resultsWithoutDataCountAgainstTheBudgetAndAreEvicted() {
-long session = open();
-for (int sequence = 1; sequence <= 1000; sequence++) { run(session, sequence, 1, new byte[0]); }
-assertTrue(memory.reservedBytes() > 50_000);
-assertTrue(memory.tryReserve(memory.limitBytes() / 2));
+    @Test
+    void resultsWithoutDataCountAgainstTheBudgetAndAreEvicted() {
+        long session = open();
+        for (int sequence = 1; sequence <= 1000; sequence++) {
+            run(session, sequence, 1, new byte[0]);
+        }
+        assertTrue(memory.reservedBytes() > 50_000);
+        assertTrue(memory.tryReserve(memory.limitBytes() / 2));
 
-results.shrink();
+        results.shrink();
 
-assertEquals(memory.limitBytes() / 2, memory.reservedBytes());
-assertNull(results.find(session, 900));
-assertNotNull(results.find(session, 1000));
-assertEquals(Verdict.DUPLICATE, apply(SessionEntry.COMMAND, session, 900, 1)); }
+        assertEquals(memory.limitBytes() / 2, memory.reservedBytes());
+        assertNull(results.find(session, 900));
+        assertNotNull(results.find(session, 1000));
+        assertEquals(Verdict.DUPLICATE, apply(SessionEntry.COMMAND, session, 900, 1));
+    }
 
-@Test void keepsOnlyTheNewestRowsWhileTheHostHasNoMemory() {
-long session = open();
-assertTrue(memory.tryReserve(memory.limitBytes()));
+    @Test
+    void keepsOnlyTheNewestRowsWhileTheHostHasNoMemory() {
+        long session = open();
+        assertTrue(memory.tryReserve(memory.limitBytes()));
 
-for (int sequence = 1; sequence <= 1000; sequence++) { run(session, sequence, 1, new byte[0]); }
+        for (int sequence = 1; sequence <= 1000; sequence++) {
+            run(session, sequence, 1, new byte[0]);
+        }
 
-assertNull(results.find(session, 1000 - 64));
-assertNotNull(results.find(session, 1000 - 31)); }
+        assertNull(results.find(session, 1000 - 64));
+        assertNotNull(results.find(session, 1000 - 31));
+    }
 
-@Test
+    @Test
     void closedCacheHoldsNoMemoryOfTheHost() {
         long session = open();
         run(session, 1, 1, new byte[100_000]);

@@ -53,7 +53,10 @@ final class SlowStateMachine implements ManagedStateMachine {
         machine.sync();
     }
 
-@Override public long durableIndex() { return machine.durableIndex(); }
+    @Override
+    public long durableIndex() {
+        return machine.durableIndex();
+    }
 
     @Override
     public void saveSnapshot(@Nullable Object context, OutputStream out, SnapshotFiles files, StopSignal stop)

@@ -110,6 +110,20 @@ class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainState>, 
         }
     }
 
+    /** Two thirds of the replicas report the flushes that {@link #update} makes at random. */
+    @Override
+    public long durableIndex() {
+        if ((group.id + host.number) % 3 == 0) {
+            return -1;
+        }
+        long index =
+                host.application.disk.getOrDefault(group.id, ChainState.EMPTY).index();
+        if (index > 0 && index < state.index()) {
+            cluster.reach("durable index behind the state");
+        }
+        return index;
+    }
+
     @Override
     public ChainState prepareSnapshot() {
         requireOpen("a snapshot");
@@ -129,6 +143,10 @@ class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainState>, 
 
     @Override
     public void saveSnapshot(ChainState view, OutputStream out, StopSignal stop) throws IOException {
+        if (cluster.saveMs > 0 && group.kind == StateMachineKind.ON_DISK) {
+            cluster.reach("slow snapshot");
+            cluster.stage.runUntil(stop::isStopped, cluster.saveMs);
+        }
         out.write(view.encode());
         out.write(new byte[cluster.settings.isFinite() ? 20_000 : 0]); // several chunks
     }

@@ -59,6 +59,9 @@ final class Cluster {
     /** Called at the end of a restore, on the thread that runs it. */
     BiConsumer<GroupModel, FleetHost> onRestored = (group, host) -> {};
 
+    /** How long state machines take to save a snapshot. */
+    long saveMs;
+
     Cluster(long seed) {
         numbers = new SeededNumbers(seed ^ 0xF1EE_7000L);
         settings = FleetSettings.draw(numbers);

@@ -7,6 +7,7 @@ import io.flotilla.ReplicaRole;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.sim.check.Invariant;
+import io.flotilla.spi.LogDb;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.util.IdentityHashMap;
 import java.util.Map;
@@ -44,6 +45,10 @@ final class FleetHost {
     private long fullUntilMs;
     /** The role of the step worker that hangs; empty for none. */
     private String hangingWorker = "";
+
+    /** The log store that was opened last. */
+    @Nullable
+    LogDb store;
 
     FleetHost(Cluster cluster, int number) {
         this.cluster = cluster;

@@ -73,10 +73,11 @@ record FleetSettings(
                 (int) numbers.pick(16, 256),
                 (int) numbers.pick(2, 1024),
                 (int) numbers.pick(1, 1024, 1024),
-                numbers.pick(1, 4 << 20),
+                numbers.pick(LogBound.SMALL_BLOCKS, Long.MAX_VALUE),
                 numbers.pick(1000, Long.MAX_VALUE, Long.MAX_VALUE),
                 numbers.pick(4_000, InternalLimits.PRODUCTION.laggingLogBytes()),
-                true);
+                true,
+                numbers.pick(0, Long.MAX_VALUE, Long.MAX_VALUE));
         boolean largeResults = numbers.chance(15) && FiniteResources.maxCommandBytes(shape) >= Limits.MAX_FRAME_BYTES;
         EngineConfig engine = drawEngine(numbers, electionMs);
         return new FleetSettings(
@@ -110,7 +111,8 @@ record FleetSettings(
                         EngineConfig.DEFAULT.stuckAfterMs(),
                         EngineConfig.DEFAULT.maxBytesInMemory(),
                         numbers.chance(90))
-                .withMaxElections((int) numbers.pick(1, 2, 256));
+                .withMaxElections((int) numbers.pick(1, 2, 256))
+                .withLogBudgetBytes(numbers.pick(0, 4_000, 40_000));
     }
 
     /** Null without a balancer. With placement, every second group has a preferred host. */

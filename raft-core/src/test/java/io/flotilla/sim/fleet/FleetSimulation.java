@@ -16,8 +16,9 @@ import org.agrona.IoUtil;
 
 /**
  * Runs one seed of the fleet simulation: operations and faults under load, a recovery, then one lasting fault or an
- * outage and a second recovery. Some runs then stall a disk during a membership change, repair a group and inject
- * faults again, or change a host's release. At the end all hosts close, and an {@link Episode} follows.
+ * outage and a second recovery. Some runs then stall a disk during a membership change, add a member under load,
+ * repair a group and inject faults again, or change a host's release. At the end all hosts close, and an
+ * {@link Episode} follows.
  */
 public final class FleetSimulation {
     private static final int TRACE_LINES = Integer.getInteger("sim.trace", 150);
@@ -76,6 +77,9 @@ public final class FleetSimulation {
             recovered = recovery.run();
         }
         if (recovered && cluster.numbers.chance(30) && new StalledChange(cluster, calls, clients).run()) {
+            recovered = recovery.run();
+        }
+        if (recovered && cluster.numbers.chance(50) && new JoinUnderLoad(cluster, clients).run()) {
             recovered = recovery.run();
         }
         QuorumRepair repair = new QuorumRepair(cluster, calls, clients);

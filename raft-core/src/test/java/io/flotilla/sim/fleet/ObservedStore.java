@@ -33,6 +33,7 @@ final class ObservedStore implements LogDb {
         this.cluster = cluster;
         this.host = host;
         this.store = store;
+        host.store = store;
     }
 
     @Override

@@ -56,6 +56,9 @@ final class Recovery {
         if (cluster.hasRegistry && convergence.isRecoverable()) {
             requireRegistryListsLiveGroups();
         }
+        if (convergence.isRecoverable()) {
+            LogBound.await(cluster);
+        }
         cluster.upgrades.awaitAllKnown();
         return convergence.isRecoverable();
     }

@@ -30,11 +30,11 @@ public final class ManagedOnDisk<C> implements ManagedStateMachine {
 
     private volatile boolean closed;
 
-/** The highest index that the state has had. Guarded by {@link #exclusive}, like the next field. */
-private long highestIndex;
+    /** The highest index that the state has had. Guarded by {@link #exclusive}, like the next field. */
+    private long highestIndex;
 
-/** A durable index up to this one may describe a state that a snapshot has replaced. */
-private long replacedIndex;
+    /** A durable index up to this one may describe a state that a snapshot has replaced. */
+    private long replacedIndex;
 
     public ManagedOnDisk(OnDiskStateMachine<C> machine) {
         this.machine = machine;
@@ -50,7 +50,8 @@ private long replacedIndex;
     public long open(StopSignal stop) throws Exception {
         synchronized (exclusive) {
             requireOpen();
-            highestIndex = machine.open(stop); return highestIndex;
+            highestIndex = machine.open(stop);
+            return highestIndex;
         }
     }
 
@@ -58,7 +59,8 @@ private long replacedIndex;
     public void update(CommandBatch batch) throws Exception {
         synchronized (exclusive) {
             requireOpen();
-            highestIndex = Math.max(highestIndex, batch.lastIndex()); machine.update(batch);
+            highestIndex = Math.max(highestIndex, batch.lastIndex());
+            machine.update(batch);
         }
     }
 
@@ -103,9 +105,16 @@ private long replacedIndex;
         }
     }
 
-    @Override public long durableIndex() { synchronized (exclusive) { requireOpen(); long index = machine.durableIndex(); return index > replacedIndex ? index : Math.min(index, 0); } }
+    @Override
+    public long durableIndex() {
+        synchronized (exclusive) {
+            requireOpen();
+            long index = machine.durableIndex();
+            return index > replacedIndex ? index : Math.min(index, 0);
+        }
+    }
 
-@Override
+    @Override
     public Object prepareSnapshot() throws Exception {
         synchronized (exclusive) {
             requireOpen();
@@ -130,7 +139,8 @@ private long replacedIndex;
     public void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) throws Exception {
         synchronized (exclusive) {
             requireOpen();
-            replacedIndex = highestIndex; machine.recoverFromSnapshot(in, stop);
+            replacedIndex = highestIndex;
+            machine.recoverFromSnapshot(in, stop);
         }
     }
 

@@ -56,8 +56,10 @@ public interface ManagedStateMachine extends AutoCloseable {
     /** Makes applied commands durable. Does nothing for an in-memory state machine. */
     void sync() throws Exception;
 
-/** The last command that is durable without a sync; negative if the state machine reports none. Threading as for {@link #sync}. */
-default long durableIndex() { return -1; }
+    /** The last command that is durable without a sync; negative if the state machine reports none. Threading as for {@link #sync}. */
+    default long durableIndex() {
+        return -1;
+    }
 
     /** Captures a point-in-time view for {@link #saveSnapshot}; null if this kind of state machine needs none. */
     @Nullable

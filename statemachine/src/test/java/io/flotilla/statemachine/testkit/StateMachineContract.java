@@ -53,13 +53,15 @@ public abstract class StateMachineContract {
     /** A query for {@code number}; its answer must have a meaningful {@code equals}, or be a byte array. */
     protected abstract Object query(int number);
 
-/**
- * Returns the disk on which an on-disk state machine is crashed. The default is {@link CrashDisk#processKill}. Return
- * {@link CrashDisk#powerFailure} to also find a missing fsync.
- *
- * @param scratch an empty directory
- */
-protected CrashDisk crashDisk(Path scratch) throws Exception { return CrashDisk.processKill(scratch); }
+    /**
+     * Returns the disk on which an on-disk state machine is crashed. The default is {@link CrashDisk#processKill}. Return
+     * {@link CrashDisk#powerFailure} to also find a missing fsync.
+     *
+     * @param scratch an empty directory
+     */
+    protected CrashDisk crashDisk(Path scratch) throws Exception {
+        return CrashDisk.processKill(scratch);
+    }
 
     @Test
     void sameCommandsGiveTheSameResultsAndAnswersOnEveryReplica() throws Exception {
@@ -242,32 +244,59 @@ protected CrashDisk crashDisk(Path scratch) throws Exception { return CrashDisk.
         }
     }
 
-    @Test void syncedCommandsSurviveACrash() throws Exception {
-assertSurvivesCrash(machine -> { update(machine, 1, COUNT / 2); machine.sync(); return COUNT / 2; }); }
+    @Test
+    void syncedCommandsSurviveACrash() throws Exception {
+        assertSurvivesCrash(machine -> {
+            update(machine, 1, COUNT / 2);
+            machine.sync();
+            return COUNT / 2;
+        });
+    }
 
-@Test void crashLeavesAPrefixThatIncludesTheReportedDurableIndex() throws Exception {
-assertSurvivesCrash(machine -> { update(machine, 1, COUNT / 2); machine.sync(); updateFrom(machine, COUNT / 2, COUNT / 2); return Math.max(COUNT / 2, machine.durableIndex()); }); }
+    @Test
+    void crashLeavesAPrefixThatIncludesTheReportedDurableIndex() throws Exception {
+        assertSurvivesCrash(machine -> {
+            update(machine, 1, COUNT / 2);
+            machine.sync();
+            updateFrom(machine, COUNT / 2, COUNT / 2);
+            return Math.max(COUNT / 2, machine.durableIndex());
+        });
+    }
 
-@Test void restoredSnapshotSurvivesACrash() throws Exception {
-assertSurvivesCrash(machine -> { try (ManagedStateMachine source = opened("source")) { update(source, 1, COUNT); save(source, source.prepareSnapshot()).restore(machine); } return COUNT; }); }
+    @Test
+    void restoredSnapshotSurvivesACrash() throws Exception {
+        assertSurvivesCrash(machine -> {
+            try (ManagedStateMachine source = opened("source")) {
+                update(source, 1, COUNT);
+                save(source, source.prepareSnapshot()).restore(machine);
+            }
+            return COUNT;
+        });
+    }
 
-private interface BeforeCrash {
-/** Returns the index that must survive. */
-long run(ManagedStateMachine machine) throws Exception; }
+    private interface BeforeCrash {
+        /** Returns the index that must survive. */
+        long run(ManagedStateMachine machine) throws Exception;
+    }
 
-private void assertSurvivesCrash(BeforeCrash work) throws Exception {
-try (ManagedStateMachine twin = opened("twin")) {
-assumeThat(twin.kind()).isEqualTo(StateMachineKind.ON_DISK);
-try (CrashDisk disk = crashDisk(directory("crash")); ManagedStateMachine machine = factory(disk.directory()).make(GROUP, REPLICA)) {
-machine.open(() -> false);
-long durable = work.run(machine);
-try (ManagedStateMachine reopened = factory(disk.crash()).make(GROUP, REPLICA)) {
-long applied = reopened.open(() -> false);
-assertThat(applied).as("the applied index after a crash").isBetween(durable, (long) COUNT);
-update(twin, 1, (int) applied);
-assertSameAnswers(reopened, twin); } } } }
+    private void assertSurvivesCrash(BeforeCrash work) throws Exception {
+        try (ManagedStateMachine twin = opened("twin")) {
+            assumeThat(twin.kind()).isEqualTo(StateMachineKind.ON_DISK);
+            try (CrashDisk disk = crashDisk(directory("crash"));
+                    ManagedStateMachine machine = factory(disk.directory()).make(GROUP, REPLICA)) {
+                machine.open(() -> false);
+                long durable = work.run(machine);
+                try (ManagedStateMachine reopened = factory(disk.crash()).make(GROUP, REPLICA)) {
+                    long applied = reopened.open(() -> false);
+                    assertThat(applied).as("the applied index after a crash").isBetween(durable, (long) COUNT);
+                    update(twin, 1, (int) applied);
+                    assertSameAnswers(reopened, twin);
+                }
+            }
+        }
+    }
 
-private ManagedStateMachine opened(String name) throws Exception {
+    private ManagedStateMachine opened(String name) throws Exception {
         ManagedStateMachine machine = factory(directory(name)).make(GROUP, REPLICA);
         machine.open(() -> false);
         return machine;

@@ -1,13 +1,13 @@
 package io.flotilla.example.infrastructure;
 
-import io.flotilla.spi.StoreCapacity;
-import io.flotilla.spi.LogSize;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.LogDbFactory;
+import io.flotilla.spi.LogSize;
 import io.flotilla.spi.RecoveredLog;
+import io.flotilla.spi.StoreCapacity;
 import io.flotilla.spi.StoreInfo;
 import io.flotilla.spi.StoredReplica;
 import io.flotilla.spi.WriteBatch;
@@ -67,9 +67,15 @@ public record SlowLogStore(LogDb store, long flushNs) implements LogDb {
         return store.info();
     }
 
-@Override public @Nullable LogSize sizeOf(ReplicaKey key, long lastIndex) { return store.sizeOf(key, lastIndex); }
+    @Override
+    public @Nullable LogSize sizeOf(ReplicaKey key, long lastIndex) {
+        return store.sizeOf(key, lastIndex);
+    }
 
-@Override public StoreCapacity capacity() { return store.capacity(); }
+    @Override
+    public StoreCapacity capacity() {
+        return store.capacity();
+    }
 
     @Override
     public void close() throws LogDbException {

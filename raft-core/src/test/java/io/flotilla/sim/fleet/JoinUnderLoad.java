@@ -1,0 +1,86 @@
+package io.flotilla.sim.fleet;
+
+import io.flotilla.GroupInfo;
+import io.flotilla.sim.check.Invariant;
+import io.flotilla.statemachine.StateMachineKind;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * A host joins a group whose snapshots are slow, while writes continue. It must become a voter, unless
+ * the run has a lowered log budget and health says that it is too small.
+ */
+final class JoinUnderLoad {
+    private static final long SAVE_MS = 12_000;
+    private static final long JOIN_MS = 120_000;
+    private static final long WRITE_MS = 100;
+
+    private final Cluster cluster;
+    private final Clients clients;
+    private boolean ended;
+
+    JoinUnderLoad(Cluster cluster, Clients clients) {
+        this.cluster = cluster;
+        this.clients = clients;
+    }
+
+    /** Blocks. Returns false, and does nothing, if no group is suitable. */
+    boolean run() {
+        for (GroupModel group : cluster.liveGroups()) {
+            GroupInfo leader = cluster.leaderInfo(group);
+            if (leader == null || cluster.isManaged(group)) {
+                continue;
+            }
+            List<FleetHost> spare = cluster.hosts.stream()
+                    .filter(host -> !leader.membership().hasHost(host.id))
+                    .toList();
+            if (!spare.isEmpty()) {
+                run(group, cluster.pick(spare));
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void run(GroupModel group, FleetHost added) {
+        cluster.log(added + " joins " + group + " under load");
+        long deadlineMs = cluster.nowMs() + JOIN_MS;
+        keepWriting(group);
+        cluster.stage.runFor(SAVE_MS);
+        cluster.saveMs = group.kind == StateMachineKind.ON_DISK ? SAVE_MS : 0;
+        var joined =
+                cluster.leaderOrAny(group).runningNode().addMember(group.id, added.id, "", Duration.ofMillis(JOIN_MS));
+        while (!isVoter(group, added) && !reportsSmallBudget()) {
+            cluster.require(
+                    cluster.nowMs() < deadlineMs,
+                    Invariant.LIVENESS,
+                    () -> added + " does not join " + group + " under load: " + joined);
+            cluster.stage.runFor(500);
+        }
+        cluster.reach(isVoter(group, added) ? "joined under load" : "log budget too small for a join");
+        cluster.saveMs = 0;
+        ended = true;
+    }
+
+    /** Keeps at most one write in flight, so that every member can be faster than the writes. */
+    private void keepWriting(GroupModel group) {
+        if (!ended) {
+            clients.write(
+                    group,
+                    cluster.leaderOrAny(group),
+                    5000,
+                    failure -> cluster.after(WRITE_MS, () -> keepWriting(group)));
+        }
+    }
+
+    private boolean isVoter(GroupModel group, FleetHost host) {
+        GroupInfo leader = cluster.leaderInfo(group);
+        return leader != null && leader.membership().voters().containsValue(host.id);
+    }
+
+    private boolean reportsSmallBudget() {
+        return cluster.settings.engine().logBudgetBytes() > 0
+                && cluster.hosts.stream()
+                        .anyMatch(host -> host.runningNode().status().contains("exceeded the log budget"));
+    }
+}
