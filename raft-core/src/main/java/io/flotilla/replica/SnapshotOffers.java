@@ -75,6 +75,7 @@ public final class SnapshotOffers {
             snapshots.requestForMember(host, nowNs);
             return;
         }
+        snapshots.onOffered();
         snapshots.retained().pins(nowNs).onOffered(host, offered.index(), nowNs);
         // Clear any earlier snapshot failure, because it no longer blocks this member.
         replica.handle().publishSnapshotFailure(null);
@@ -178,6 +179,7 @@ public final class SnapshotOffers {
             snapshots.requestForMember();
             return;
         }
+        snapshots.onOffered();
         services.send(
                 fromHost,
                 new SnapshotHeld(

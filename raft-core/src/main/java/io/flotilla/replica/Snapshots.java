@@ -80,6 +80,8 @@ public final class Snapshots {
     /** Whether a lagging member needs a snapshot. */
     private boolean wanted;
 
+    private boolean offered;
+
     /** The newest snapshot, if it is known to be damaged. */
     private @Nullable SnapshotRecord damaged;
 
@@ -210,9 +212,16 @@ public final class Snapshots {
         return snapshot.hasFile() && !snapshot.equals(damaged);
     }
 
-    /** Whether a snapshot is being taken, or a transfer is making progress. */
-    public boolean isInUse() {
-        return inProgress != null || retained.isPinned();
+    /** Called when the newest snapshot is offered. The member may have to wait long for its turn to fetch it. */
+    void onOffered() {
+        offered = true;
+    }
+
+    /** Whether a snapshot was offered since the last call, is being taken, or has a transfer that makes progress. */
+    public boolean pollInUse() {
+        boolean used = offered || inProgress != null || retained.isPinned();
+        offered = false;
+        return used;
     }
 
     /**

@@ -64,7 +64,7 @@ public final class TransferFiles {
                 || record.installing()) {
             return true;
         }
-        entry.unusedSeconds = replica.snapshots().isInUse() ? 0 : entry.unusedSeconds + 1;
+        entry.unusedSeconds = replica.snapshots().pollInUse() ? 0 : entry.unusedSeconds + 1;
         if (entry.unusedSeconds < UNUSED_SECONDS) {
             return false;
         }
