@@ -37,6 +37,21 @@ class ManagedSessionTest {
     }
 
     @Test
+    void destroyedGroupLeavesNoSessionOnItsHosts() {
+        ManagedSessions onMember = fleet.host(2).sessions();
+        fleet.await(onMember.open(1, TIMEOUT));
+        fleet.await(onMember.prepare(1, COMMAND, TIMEOUT));
+
+        fleet.await(fleet.host(1).groups().destroy(1, TIMEOUT));
+        fleet.stage.runFor(1_000);
+
+        // With a cached session, both calls would succeed at once.
+        fleet.assertFails(onMember.open(1, TIMEOUT), FlotillaException.GroupDestroyed.class, Outcome.NOT_APPLIED);
+        fleet.assertFails(
+                onMember.prepare(1, COMMAND, TIMEOUT), FlotillaException.GroupDestroyed.class, Outcome.NOT_APPLIED);
+    }
+
+    @Test
     void callersShareOneSession() {
         propose(300).forEach(fleet::await);
         assertThat(fleet.host(1).reads().log(1, 1, 1 << 20).stream()

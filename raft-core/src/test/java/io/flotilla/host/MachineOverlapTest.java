@@ -20,6 +20,9 @@ class MachineOverlapTest {
         late.stage.partition(List.of("h3"), List.of("h1", "h2"));
         long lastIndex = late.info(3).lastIndex();
         late.write(44);
+        // The snapshots show that the state is smaller than the log.
+        late.sim.await(late.host(1).snapshot(1, CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(2).snapshot(1, CatchUpFixture.TIMEOUT));
         late.await(() -> late.info(1).firstIndex() > lastIndex + 1);
         late.stage.heal();
     }

@@ -17,6 +17,7 @@ import io.flotilla.model.LogWrite;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
+import io.flotilla.spi.LogSize;
 import io.flotilla.spi.RecoveredLog;
 import io.flotilla.spi.StoredReplica;
 import io.flotilla.spi.WriteBatch;
@@ -40,6 +41,17 @@ public abstract class LogDbContract extends LogStartContract {
         assertThat(db().records()).isEmpty();
         assertThat(db().read(A, 1, 2, ALL)).isEmpty();
         assertThat(db().layout()).isNotBlank();
+    }
+
+    @Test
+    void sizeOfALogIsUnknownOrCountsItsLiveBlocks() throws LogDbException {
+        EntryBlock second = block(A, 4, 6, 1);
+        db().save(batch(append(A, 1, block(A, 1, 4, 1), second, block(A, 6, 9, 1))));
+        db().save(batch(compact(A, 2, 3)));
+
+        assertThat(db().sizeOf(A, 7)).isIn(null, new LogSize(second.length(), 1));
+        assertThat(db().sizeOf(B, 7)).isIn(null, new LogSize(0, 0));
+        assertThat(db().capacity().diskBytes()).isPositive();
     }
 
     @Test

@@ -1,8 +1,11 @@
 package io.flotilla.statemachine.testkit;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.managed.ManagedOnDisk;
+import io.flotilla.statemachine.managed.ManagedStateMachine;
 import io.flotilla.statemachine.testkit.OnDiskContractTest.SumFile;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -40,6 +43,25 @@ class CrashDiskTest {
 
         assertThatThrownBy(contract::crashLeavesAPrefixThatIncludesTheReportedDurableIndex)
                 .hasMessageContaining("after a crash");
+    }
+
+    @Test
+    void durableIndexFromBeforeARestoreIsIgnored(@TempDir Path root) throws Exception {
+        try (ManagedStateMachine machine = new ManagedOnDisk<>(new SumFile(root.resolve("sum")) {
+            @Override
+            public long durableIndex() {
+                return 9;
+            }
+        })) {
+            machine.open(() -> false);
+            SavedSnapshot empty = SavedSnapshot.of(machine, machine.prepareSnapshot(), root, () -> false);
+            machine.update(new CommandList(9, List.of(new byte[1])));
+            assertThat(machine.durableIndex()).isEqualTo(9);
+
+            empty.restore(machine);
+
+            assertThat(machine.durableIndex()).isZero();
+        }
     }
 
     @Test

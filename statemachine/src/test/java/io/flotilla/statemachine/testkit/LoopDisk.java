@@ -16,7 +16,7 @@ final class LoopDisk implements CrashDisk {
     private static final String OPTIONS = "loop,noauto_da_alloc,commit=600";
 
     private final Path scratch;
-    private final List<SmallDisk> mounted = new ArrayList<>();
+    private final List<Path> mounted = new ArrayList<>();
 
     LoopDisk(Path scratch, int megabytes) throws IOException, InterruptedException {
         this.scratch = scratch;
@@ -50,8 +50,7 @@ final class LoopDisk implements CrashDisk {
 
     private boolean mount(String name) throws IOException, InterruptedException {
         Path path = Files.createDirectories(scratch.resolve(name));
-        return SmallDisk.run("mount", "-o", OPTIONS, image(name).toString(), path.toString())
-                && mounted.add(new SmallDisk(path));
+        return SmallDisk.run("mount", "-o", OPTIONS, image(name).toString(), path.toString()) && mounted.add(path);
     }
 
     private Path image(String name) {
@@ -60,8 +59,9 @@ final class LoopDisk implements CrashDisk {
 
     @Override
     public void close() throws InterruptedException {
-        for (SmallDisk disk : mounted) {
-            disk.close();
+        for (Path path : mounted) {
+            // A lazy unmount, because a shared database may stay open after its state machines have closed.
+            assertThat(SmallDisk.run("umount", "-l", path.toString())).isTrue();
         }
     }
 }

@@ -7,6 +7,7 @@ import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
 import io.flotilla.statemachine.testkit.CommandList;
+import io.flotilla.statemachine.testkit.CrashDisk;
 import io.flotilla.statemachine.testkit.StateMachineContract;
 import java.nio.file.Path;
 import java.util.List;
@@ -19,6 +20,11 @@ class CounterMachineTest extends StateMachineContract {
     @Override
     protected StateMachineFactory factory(Path directory) {
         return StateMachineFactory.onDisk((group, replica) -> new CounterMachine(directory));
+    }
+
+    @Override
+    protected CrashDisk crashDisk(Path scratch) throws Exception {
+        return CrashDisk.powerFailure(scratch, 64);
     }
 
     @Override
