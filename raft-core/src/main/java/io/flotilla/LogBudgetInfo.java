@@ -1,8 +1,8 @@
 package io.flotilla;
 
 /**
- * A host's log budget and its use. The figures are estimates. They are refreshed every second near the budget, and
- * otherwise every 5 s plus 1 s per thousand groups.
+ * A host's log budget and its use. The figures are estimates. They are refreshed every 5 s plus 1 s per thousand
+ * groups, and more often near the budget.
  *
  * @param budgetBytes the budget in effect; see {@link io.flotilla.config.EngineConfig#logBudgetBytes}
  * @param usedBytes the applied entries that count against it. The host begins to free them at half of the budget

@@ -28,6 +28,9 @@ public final class LogReclaimer {
 
     private static final long REFRESH_NS_PER_REPLICA = 1_000_000L;
 
+    /** The pause above the target, which keeps measuring a small part of the work however many replicas there are. */
+    private static final long URGENT_NS_PER_REPLICA = 50_000L;
+
     /** Health reports a log that has exceeded the budget for this long. */
     private static final long REPORT_NS = 15_000_000_000L;
 
@@ -99,10 +102,11 @@ public final class LogReclaimer {
         boolean exceeded = budget.isExceeded(host, Unit.BYTES) || budget.isExceeded(host, Unit.BLOCKS);
         withinBudgetNs = exceeded && published.replicas > 0 ? withinBudgetNs : nowNs;
         wasAwake |= groups.awakeCount() > 0;
-        if (exceeded
-                || isAboveTarget(host)
-                || !published.problems.isEmpty()
-                || (isOutdated() && nowNs - measuredNs >= REFRESH_NS + published.replicas * REFRESH_NS_PER_REPLICA)) {
+        boolean urgent = exceeded || isAboveTarget(host) || !published.problems.isEmpty();
+        long intervalNs = urgent
+                ? published.replicas * URGENT_NS_PER_REPLICA
+                : REFRESH_NS + published.replicas * REFRESH_NS_PER_REPLICA;
+        if ((urgent || isOutdated()) && nowNs - measuredNs >= intervalNs) {
             reclaim();
         }
     }
