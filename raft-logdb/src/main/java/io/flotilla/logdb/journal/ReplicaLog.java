@@ -136,7 +136,7 @@ final class ReplicaLog {
     /** Appends a block. */
     void add(long first, long sequence, int offset, int length) {
         if (tail * STRIDE == blocks.length) {
-            resize();
+            ensureCapacity();
         }
         int at = tail++ * STRIDE;
         blocks[at] = first;
@@ -154,14 +154,12 @@ final class ReplicaLog {
 
     void dropFirst() {
         head++;
-        if (head == tail) {
-            releaseUnused();
-        }
+        releaseIfEmpty();
     }
 
     void dropLast() {
         tail--;
-        releaseUnused();
+        releaseIfEmpty();
         if (head < tail) {
             lastFirst = first(blockCount() - 1);
         }
@@ -177,23 +175,35 @@ final class ReplicaLog {
         writeId = 0;
     }
 
-    /** Shrinks the array if less than half of it is in use. Call after a series of {@link #dropFirst}. */
-    void releaseUnused() {
+    private void releaseIfEmpty() {
         if (head == tail) {
             lastFirst = 0;
             head = 0;
             tail = 0;
-        }
-        if (blocks.length > Math.max(SMALL_BLOCKS, 2 * blockCount()) * STRIDE) {
-            resize();
+            if (blocks.length > SMALL_BLOCKS * STRIDE) {
+                blocks = NONE;
+            }
         }
     }
 
-    /** Moves the blocks to the start of an array with space for half as many again. */
-    private void resize() {
-        long[] from = blocks;
-        blocks = new long[(blockCount() + Math.max(INITIAL_BLOCKS, blockCount() / 2)) * STRIDE];
-        System.arraycopy(from, head * STRIDE, blocks, 0, (tail - head) * STRIDE);
+    /** Shrinks the array if less than half of it is in use. Call after a series of {@link #dropFirst}. */
+    void releaseUnused() {
+        if (blocks.length > Math.max(SMALL_BLOCKS, 2 * blockCount()) * STRIDE) {
+            moveTo(newArrayAbove(blockCount()));
+        }
+    }
+
+    private void ensureCapacity() {
+        moveTo(head > blockCount() / 4 ? blocks : newArrayAbove(tail));
+    }
+
+    private static long[] newArrayAbove(int count) {
+        return new long[(count + Math.max(INITIAL_BLOCKS, count / 2)) * STRIDE];
+    }
+
+    private void moveTo(long[] target) {
+        System.arraycopy(blocks, head * STRIDE, target, 0, (tail - head) * STRIDE);
+        blocks = target;
         tail -= head;
         head = 0;
     }
