@@ -11,9 +11,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs the {@link Scenarios} and prints their figures. Each asserts that no write is lost or applied twice. */
 class ProgressTest {
-    /** For the scenarios in which the engine is still far from the limit. */
-    private static void noBounds(Figures unused) {}
-
     private static void atLinkSpeed(Figures figures) {
         figures.assertWithin(1.3, 1.1, 0);
         assertThat(figures.failedWrites()).isZero();
