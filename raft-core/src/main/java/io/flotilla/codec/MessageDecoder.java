@@ -107,14 +107,8 @@ public final class MessageDecoder {
             case VOTE_RESPONSE -> new VoteResponse(group, uid, from, to, term, readBoolean(b, first));
             case REPLICATE_ACK -> {
                 long field = b.getLong(first, LE);
-                yield new ReplicateAck(
-                        group,
-                        uid,
-                        from,
-                        to,
-                        term,
-                        checkedIndexOrTerm(field & ~MessageLayout.RESTORING_BIT),
-                        field < 0);
+                long index = checkedIndexOrTerm(field & ~MessageLayout.RESTORING_BIT);
+                yield new ReplicateAck(group, uid, from, to, term, index, field < 0);
             }
             case REPLICATE_REJECT ->
                 new ReplicateReject(
@@ -146,16 +140,11 @@ public final class MessageDecoder {
                         readIndexOrTerm(b, second),
                         readIndexOrTerm(b, third),
                         b.getLong(at + MessageLayout.FOURTH, LE));
-            case LAG_REPORT ->
-                new Message.LagReport(
-                        group,
-                        uid,
-                        from,
-                        to,
-                        term,
-                        readIndexOrTerm(b, first),
-                        readIndexOrTerm(b, second),
-                        readBoolean(b, third));
+            case LAG_REPORT -> {
+                long index = readIndexOrTerm(b, first);
+                long lagNs = readIndexOrTerm(b, second);
+                yield new Message.LagReport(group, uid, from, to, term, index, lagNs, readBoolean(b, third));
+            }
             case INVITE -> new Invite(group, uid, from, to, term, b.getLong(first, LE));
             case REPLICATE -> throw new BadFrameException("Replicate (AppendEntries) messages cannot share a record");
         };

@@ -71,7 +71,9 @@ public final class ReplicaRegistry {
 
     /** Up to {@code count} replicas. The choice changes only when replicas are added or removed. */
     List<ReplicaHandle> sample(int count) {
-        return byGroup.values().stream().limit(count).toList();
+        synchronized (inOrder) {
+            return inOrder.values().stream().limit(count).toList();
+        }
     }
 
     private void onChange(long groupId) {

@@ -274,8 +274,16 @@ public final class RaftNode {
      */
     public void evictEntries() {
         // A new leader commits nothing until a quorum has its whole log, which may not fit into memory.
-        boolean commitsSoon = role() == RoleKind.LEADER || hasCommittedInTerm();
-        raft.log().memory().trim(raft.log().applied(), Long.MAX_VALUE, 0, commitsSoon ? applyTo() : durableIndex(), 0);
+        evictUpTo(role() == RoleKind.LEADER || hasCommittedInTerm() ? applyTo() : durableIndex());
+    }
+
+    /** Removes all durable entries from memory, committed or not. */
+    public void evictDurableEntries() {
+        evictUpTo(durableIndex());
+    }
+
+    private void evictUpTo(long index) {
+        raft.log().memory().trim(raft.log().applied(), Long.MAX_VALUE, 0, index, 0);
     }
 
     /**

@@ -175,6 +175,10 @@ final class LagMonitor {
         }
         reportedLag = false;
         for (long member : raft.membership().members().keySet()) {
+            if (raft.serving().hasReportedLag(member) && !services.exchangesLagWith(replica.hostOf(member))) {
+                // The member restarted with an older release, which never reports that it has recovered.
+                raft.serving().setLag(member, 0);
+            }
             reportedLag |= raft.serving().hasReportedLag(member);
             if (member != replica.key().replicaId()
                     && (lagNs > 0 || raft.serving().isLagging(member, protocolNowNs))) {

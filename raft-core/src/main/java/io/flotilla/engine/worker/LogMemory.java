@@ -125,6 +125,8 @@ public final class LogMemory {
             return false;
         }
         acceptedNs = nowNs;
+        // If the leader cannot commit, the entries that pass above the limit would otherwise accumulate.
+        replica.raft().evictDurableEntries();
         accepted = replica;
         acceptedIndex = append.blocks().get(append.blocks().size() - 1).lastIndex();
         return true;
