@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -115,11 +116,13 @@ class BusyMachineTest {
     /** More machines than there are threads for user code, and threads that may take their places. */
     @Test
     @Tag("long")
-    void aHostWhoseMachinesAreAllBusyKeepsItsLeaderships() {
+    void hostWhoseStateMachinesAreAllBusyHandsOverEachGroupOnce() {
         int groups = 12;
         SimGroups sim = led(82, groups, now -> now.cluster.runFor(BUSY_SECONDS * 1_000));
         sim.cluster.runFor(1_000);
-        Map<String, Object> before = leaders(sim, groups);
+        long[] terms = LongStream.rangeClosed(1, groups)
+                .map(group -> sim.host(2).leader(group).term())
+                .toArray();
         List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
         for (long group = 1; group <= groups; group++) {
             all.add(sim.propose(1, group, "busy"));
@@ -127,8 +130,9 @@ class BusyMachineTest {
 
         all.forEach(one -> assertThat(sim.cluster.runUntil(one::isDone, 10_000)).isTrue());
 
-        assertThat(leaders(sim, groups)).isEqualTo(before);
-        for (long group = 1; group <= groups; group++) {
+        for (int group = 1; group <= groups; group++) {
+            assertThat(sim.host(2).leader(group).hostId()).isIn("h2", "h3");
+            assertThat(sim.host(2).leader(group).term()).isEqualTo(terms[group - 1] + 1);
             assertThat(sim.await(sim.propose(2, group, "after")).value()).isEqualTo(2);
         }
     }

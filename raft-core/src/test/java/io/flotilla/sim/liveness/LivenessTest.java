@@ -312,7 +312,9 @@ class LivenessTest {
                 return;
             }
             hangFollowers(world);
-            var unused = node.propose(1, new byte[] {1}, Duration.ofSeconds(60));
+            NodeHost leader = Objects.requireNonNull(
+                    world.host((int) node.leader(1).replicaId()).node());
+            var unused = leader.propose(1, new byte[] {1}, Duration.ofSeconds(60));
             assertThatThrownBy(() -> new IdleCheck(world, world.hosts()).await())
                     .isInstanceOf(Violation.class)
                     .hasMessageStartingWith(Invariant.BOUNDED + ": ")
