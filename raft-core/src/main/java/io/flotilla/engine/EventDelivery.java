@@ -9,6 +9,7 @@ import io.flotilla.model.LogWrite;
 import io.flotilla.replica.ApplyTask;
 import io.flotilla.replica.Replica;
 import java.util.List;
+import java.util.Objects;
 
 /** Delivers events posted by other threads to a step worker's components. Owned by that worker. */
 record EventDelivery(WorkerParts parts, PeerEvents peers) {
@@ -61,7 +62,7 @@ record EventDelivery(WorkerParts parts, PeerEvents peers) {
                 parts.counters.onLogBytes(write.blocks().get(j).length());
             }
             Replica replica = parts.groups.find(write.key().groupId(), write.groupUid());
-            if (replica != null && replica.key().equals(write.key())) {
+            if (replica != null && Objects.equals(replica.key(), write.key())) {
                 parts.groups.input(replica, new LocalInput.Durable(write.writeId()));
                 parts.groups.processIfBatchIsFull();
             }
@@ -74,7 +75,7 @@ record EventDelivery(WorkerParts parts, PeerEvents peers) {
         Replica replica = task.replica();
         boolean synced = task.isSync(); // read before the replica reuses the task
         String problem = task.syncProblem();
-        if (parts.groups.contains(replica)) {
+        if (!replica.isRetired()) {
             parts.groups.runGuarded(replica, task, Replica::onApplied);
             parts.groups.touch(replica);
         } else {

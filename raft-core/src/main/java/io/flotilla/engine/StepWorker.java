@@ -128,6 +128,7 @@ public final class StepWorker implements EngineAgent {
         int work = drainEvents(EVENTS_PER_ITERATION);
         work += drainNetwork(work < EVENTS_PER_ITERATION) + parts.hibernation.applyLapses();
         groups.process();
+        parts.userCode.flush();
         work += drainControls(CONTROLS_PER_ITERATION) + parts.groupTimers.run(nowNs) + drainRequests();
         work += timers.run(periodic, groups);
         groups.process();
@@ -209,7 +210,7 @@ public final class StepWorker implements EngineAgent {
         if (parts.writes.submit(parts.context.logWriter(), inbox, timers.protocolNowNs())) {
             parts.counters.onWriteBatch();
         }
-        parts.userCode.resubmitBuffered();
+        parts.userCode.flush();
         return groups.anyTouched() || parts.hibernation.hasLapses() ? 1 : 0;
     }
 

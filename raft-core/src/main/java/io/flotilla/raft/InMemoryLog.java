@@ -41,6 +41,9 @@ final class InMemoryLog {
     /** Blocks in [written, end) belong to no write yet. */
     private int written;
 
+    /** The applied index for which {@link #idle} was last advanced, so that an unchanged index reads no block. */
+    private long idleForIndex;
+
     private long nextIndex;
     private long durableIndex;
 
@@ -119,6 +122,7 @@ final class InMemoryLog {
         written = Math.min(written, end);
         durable = Math.min(durable, end);
         nextIndex = index;
+        idleForIndex = 0;
         durableIndex = Math.min(durableIndex, index - 1);
         Invariants.check(idle <= end, "applied entries were truncated at", index, idle);
     }
@@ -156,12 +160,16 @@ final class InMemoryLog {
      *     oldest of these become idle, and can be read from the store to be applied
      */
     void trim(long appliedIndex, long neededFrom, long keepBytes, long applyTo, long waitingBytes) {
-        trimIdle(appliedIndex, neededFrom, keepBytes);
+        while (appliedIndex != idleForIndex && idle < durable && blocks[idle].lastIndex() <= appliedIndex) {
+            idleBytes += blocks[idle].length();
+            idle++;
+        }
+        idleForIndex = appliedIndex;
         while (bytes - idleBytes > waitingBytes && idle < durable && blocks[idle].lastIndex() <= applyTo) {
             idleBytes += blocks[idle].length();
             idle++;
         }
-        trimIdle(appliedIndex, neededFrom, keepBytes);
+        trimIdle(neededFrom, keepBytes);
     }
 
     /** Frees the arrays if no block is left. */
@@ -172,11 +180,7 @@ final class InMemoryLog {
         }
     }
 
-    private void trimIdle(long appliedIndex, long neededFrom, long keepBytes) {
-        while (idle < durable && blocks[idle].lastIndex() <= appliedIndex) {
-            idleBytes += blocks[idle].length();
-            idle++;
-        }
+    private void trimIdle(long neededFrom, long keepBytes) {
         while (head < idle && (idleBytes > keepBytes || blocks[head].lastIndex() < neededFrom)) {
             idleBytes -= blocks[head].length();
             bytes -= blocks[head].length();

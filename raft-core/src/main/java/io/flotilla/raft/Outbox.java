@@ -32,6 +32,11 @@ final class Outbox {
     /** Messages that are held until all writes issued before their {@link #flush} call are durable. */
     private final ArrayDeque<Held> heldForWrite = new ArrayDeque<>(2);
 
+    /** The earliest write that releases a held message. With {@link #hasUnflushed}, it saves reading the queues in most steps. */
+    private long releasingWrite = Long.MAX_VALUE;
+
+    private boolean hasUnflushed;
+
     Outbox(Durability durability) {
         this.durability = durability;
     }
@@ -62,6 +67,7 @@ final class Outbox {
             }
         }
         unflushed.add(message);
+        hasUnflushed = true;
     }
 
     /** The number of messages that wait for a write. */
@@ -71,12 +77,12 @@ final class Outbox {
 
     /** Whether an AfterPersist message was added since the last {@link #flush}. */
     boolean hasMessagesAwaitingPersist() {
-        return !unflushed.isEmpty();
+        return hasUnflushed;
     }
 
     /** Whether a held message can be sent now. */
     boolean hasReleased() {
-        return isReleased(heldForTerm) || isReleased(heldForWrite);
+        return durability.isDurable(releasingWrite);
     }
 
     /**
@@ -84,6 +90,9 @@ final class Outbox {
      * id.
      */
     void flush(long term) {
+        if (!hasUnflushed && !hasReleased()) {
+            return;
+        }
         release(heldForTerm, term);
         release(heldForWrite, term);
         for (int i = 0; i < unflushed.size(); i++) {
@@ -97,10 +106,12 @@ final class Outbox {
             }
         }
         unflushed.clear();
+        hasUnflushed = false;
+        releasingWrite = Math.min(firstWrite(heldForTerm), firstWrite(heldForWrite));
     }
 
     private void release(ArrayDeque<Held> held, long term) {
-        while (isReleased(held)) {
+        while (durability.isDurable(firstWrite(held))) {
             Message message = held.removeFirst().message();
             if (message.term() >= term) {
                 update.messages.add(message);
@@ -108,9 +119,9 @@ final class Outbox {
         }
     }
 
-    private boolean isReleased(ArrayDeque<Held> held) {
+    private static long firstWrite(ArrayDeque<Held> held) {
         Held first = held.peekFirst();
-        return first != null && durability.isDurable(first.write());
+        return first == null ? Long.MAX_VALUE : first.write();
     }
 
     private static void hold(ArrayDeque<Held> held, Held message) {

@@ -231,7 +231,7 @@ final class ApplyFeed {
                     .filter(block -> block.lastIndex() >= task.high && block.lastIndex() <= last)
                     .toList();
         }
-        replica.requests().proposals().take(low, high, task.batches);
+        replica.takeBatches(low, high, task.batches);
         for (int i = 0; i < task.batches.size(); i++) {
             services.metrics()
                     .recordSince(

@@ -123,14 +123,22 @@ final class PendingRequests {
         return Math.min(next, PendingReads.earliestDeadlineNs(awaitingReady));
     }
 
+    /** Whether a request needs more than the application of its entry. */
+    boolean hasWork() {
+        return !proposals.waiting().isEmpty() || hasOtherRequests();
+    }
+
     private boolean hasOnlyProposals() {
-        return reads.isEmpty()
-                && indexedReads.count() == 0
-                && lookups.isEmpty()
-                && !feed.hasCallers()
-                && awaitingReady.isEmpty()
-                && transfer == null
-                && changes.isEmpty();
+        return !hasOtherRequests() && !feed.hasCallers();
+    }
+
+    private boolean hasOtherRequests() {
+        return !reads.isEmpty()
+                || indexedReads.count() > 0
+                || !lookups.isEmpty()
+                || !awaitingReady.isEmpty()
+                || transfer != null
+                || !changes.isEmpty();
     }
 
     /** The number of reads that count against {@link #MAX_WAITING_READS}. */

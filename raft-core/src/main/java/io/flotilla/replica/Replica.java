@@ -12,6 +12,7 @@ import io.flotilla.model.Update;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.request.Proposal;
+import io.flotilla.request.ProposalBatch;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReadyRequest;
 import io.flotilla.request.Request;
@@ -29,6 +30,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Replica extends Scheduled {
     private final ReplicaKey key;
+
+    // Copies of the key's fields, which every message needs.
+    private final long groupId;
+    private final long replicaId;
+
     private final long groupUid;
     private final ReplicaHandle handle;
     private final RaftNode raft;
@@ -67,6 +73,8 @@ public final class Replica extends Scheduled {
     public Replica(
             ReplicaHandle handle, RaftNode raft, ReplicaServices services, ProposalBatcher batcher, long firstReadId) {
         this.key = raft.key();
+        this.groupId = key.groupId();
+        this.replicaId = key.replicaId();
         this.groupUid = handle.groupUid();
         this.handle = handle;
         this.raft = raft;
@@ -85,6 +93,10 @@ public final class Replica extends Scheduled {
 
     public ReplicaKey key() {
         return key;
+    }
+
+    public long groupId() {
+        return groupId;
     }
 
     /** The incarnation of the group. */
@@ -129,7 +141,7 @@ public final class Replica extends Scheduled {
     /** The host of a replica of this group; empty if it is unknown. */
     public String hostOf(long replicaId) {
         // The membership omits this replica if the membership is from an older snapshot or removes this replica.
-        return replicaId == key.replicaId() ? services.hostId() : hosts.hostOf(replicaId);
+        return replicaId == this.replicaId ? services.hostId() : hosts.hostOf(replicaId);
     }
 
     /** The leader's host; empty if no leader is known, or the membership has removed the known leader. */
@@ -148,7 +160,7 @@ public final class Replica extends Scheduled {
      *     to that first store
      */
     public boolean isFrom(Message message, String fromHost, long fromStore, boolean isFirstStore) {
-        if (message.to() != key.replicaId()) {
+        if (message.to() != replicaId) {
             return false;
         }
         if (raft.leaderId() == 0) {
@@ -256,7 +268,9 @@ public final class Replica extends Scheduled {
 
     /** Called when an apply task has finished. */
     public void onApplied(ApplyTask task, long nowNs) {
-        requests().onApplied(task, nowNs);
+        if (requests != null) {
+            requests.onApplied(task, nowNs);
+        }
         Throwable cause = task.failure();
         if (cause != null) {
             String reason = task.describeFailure();
@@ -267,12 +281,18 @@ public final class Replica extends Scheduled {
         }
         if (feed.onDone(task)) {
             raft.step(new LocalInput.Applied(feed.appliedIndex()), nowNs);
-            handle.notifySubscriptions();
+            if (handle.hasSubscriptions()) {
+                mark(SNAPSHOTS);
+                handle.notifySubscriptions();
+            }
+            snapshots.onApplied();
             if (clock != null) {
                 clock.onApplied();
             }
         }
-        requests().serveReads();
+        if (isMarked(REQUESTS)) {
+            requests().serveReads();
+        }
         stopLeadingIfDisabled();
     }
 
@@ -302,7 +322,9 @@ public final class Replica extends Scheduled {
         if (failure != null) {
             return;
         }
-        if (!installing) {
+        assert isMarked(SNAPSHOTS) || !snapshots.hasWork() : key + " has snapshot work that no event has marked";
+        assert isMarked(REQUESTS) || requests == null || !requests.hasWork() : key + " has unmarked requests";
+        if (isMarked(SNAPSHOTS) && !installing) {
             snapshots.process(nowNs);
         }
         // Apply committed entries first, so that follow-up proposals from their callers are sent in this iteration.
@@ -311,17 +333,23 @@ public final class Replica extends Scheduled {
             clock.tryStart(!requests().proposals().isEmpty(), nowNs);
             drainUpdates();
         }
-        if (failure == null && requests().submit(nowNs)) {
-            drainUpdates();
-        }
-        while (failure == null && requests().appendMore(nowNs)) {
-            drainUpdates();
+        if (failure == null && isMarked(REQUESTS)) {
+            submitRequests(requests(), nowNs);
         }
         if (failure == null) {
             lag.process(nowNs);
         }
         publish();
         rescheduleClock();
+    }
+
+    private void submitRequests(PendingRequests pending, long nowNs) {
+        for (boolean more = pending.submit(nowNs); more; more = failure == null && pending.appendMore(nowNs)) {
+            drainUpdates();
+        }
+        if (!pending.hasWork()) {
+            unmark(REQUESTS);
+        }
     }
 
     private void rescheduleClock() {
@@ -386,7 +414,9 @@ public final class Replica extends Scheduled {
         for (int i = 0; i < update.ranges.size(); i++) {
             services.readRange(this, update.ranges.get(i));
         }
-        requests().onUpdate(update);
+        if (requests != null) {
+            requests.onUpdate(update);
+        }
         for (int i = 0; i < update.snapshotsWanted.size(); i++) {
             offers().offer(update.snapshotsWanted.get(i), iterationNs);
         }
@@ -443,7 +473,7 @@ public final class Replica extends Scheduled {
 
     private void publish() {
         status.publish();
-        if (raft.hasCommittedInTerm() && lag.hasCaughtUp()) {
+        if (isMarked(REQUESTS) && raft.hasCommittedInTerm() && lag.hasCaughtUp()) {
             requests().onReady();
         }
     }
@@ -461,7 +491,7 @@ public final class Replica extends Scheduled {
 
     /** When the pending requests need a check other than for a deadline; {@code Long.MAX_VALUE} for never. */
     public long nextPollNs(long nowNs, long protocolNowNs) {
-        return requests == null ? Long.MAX_VALUE : requests.nextPollNs(nowNs, protocolNowNs);
+        return requests == null || !isMarked(REQUESTS) ? Long.MAX_VALUE : requests.nextPollNs(nowNs, protocolNowNs);
     }
 
     /** The bytes of log entries that the replica keeps on the heap, other than proposals. */
@@ -556,13 +586,23 @@ public final class Replica extends Scheduled {
         if (requests != null && requests.isEmpty()) {
             lastReadId = requests.lastReadId();
             requests = null;
+            unmark(REQUESTS);
         }
         offers = null;
         feed.shrink();
         raft.shrink();
     }
 
-    PendingRequests requests() {
+    /** Takes the batches of proposals that have entries in {@code [low, high)}. */
+    void takeBatches(long low, long high, List<ProposalBatch> into) {
+        if (requests != null) {
+            requests.proposals().take(low, high, into);
+        }
+    }
+
+    /** Marks the requests, because the caller may add one. */
+    private PendingRequests requests() {
+        mark(REQUESTS);
         if (requests == null) {
             requests = new PendingRequests(this, services, batcher, feed, lastReadId);
         }
@@ -598,6 +638,7 @@ public final class Replica extends Scheduled {
 
     /** Schedules a sync of an on-disk state machine; false if there is nothing to sync. */
     public boolean requestSync() {
+        mark(SNAPSHOTS); // a new subscription needs its grace period before the sync ends
         return feed.requestSync();
     }
 
@@ -626,6 +667,10 @@ public final class Replica extends Scheduled {
     /** Whether the replica has neither failed nor been retired. */
     public boolean isActive() {
         return failure == null && !retired;
+    }
+
+    public boolean isRetired() {
+        return retired;
     }
 
     /** Makes sure that the replica is never processed again, so that it gives its state machine no more work. */

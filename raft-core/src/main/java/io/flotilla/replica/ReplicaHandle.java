@@ -17,6 +17,7 @@ import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.rsm.SkippedEntries;
 import io.flotilla.spi.LogSize;
 import java.util.SortedMap;
+import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,13 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicaHandle {
     /** The index of the entry with the initial membership. */
     private static final long BOOTSTRAP_INDEX = 1;
+
+    // These indexes change with every write. A volatile store would wait for all earlier stores that missed the CPU
+    // cache.
+    private static final AtomicLongFieldUpdater<ReplicaHandle> LAST_INDEX =
+            AtomicLongFieldUpdater.newUpdater(ReplicaHandle.class, "lastIndex");
+    private static final AtomicLongFieldUpdater<ReplicaHandle> COMMIT_INDEX =
+            AtomicLongFieldUpdater.newUpdater(ReplicaHandle.class, "commitIndex");
 
     private final GroupConfig config;
     private final long groupUid;
@@ -373,8 +381,8 @@ public final class ReplicaHandle {
     }
 
     void publishIndexes(long first, long commit, long last) {
-        lastIndex = last;
-        commitIndex = commit;
+        LAST_INDEX.lazySet(this, last);
+        COMMIT_INDEX.lazySet(this, commit);
         if (firstIndex != first) {
             firstIndex = first;
             notifyWatcher();

@@ -79,6 +79,7 @@ public final class RetainedLog {
     TransferPins pins(long nowNs) {
         if (pins == null) {
             pins = new TransferPins(replica, nowNs);
+            replica.mark(Scheduled.SNAPSHOTS);
         }
         return pins;
     }
@@ -88,6 +89,10 @@ public final class RetainedLog {
         if (pins != null && !pins.update(nowNs)) {
             pins = null;
         }
+    }
+
+    boolean hasWork() {
+        return pins != null || awaitsCover();
     }
 
     boolean isPinned() {
@@ -250,6 +255,7 @@ public final class RetainedLog {
             if (!awaitsCover()) {
                 wantedIndex = index;
                 wantedNs = nowNs;
+                replica.mark(Scheduled.SNAPSHOTS);
             }
         }
     }

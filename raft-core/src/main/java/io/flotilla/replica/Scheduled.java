@@ -29,6 +29,15 @@ public abstract class Scheduled {
         }
     }
 
+    /** The bit of {@link #marks} for requests other than appended proposals. */
+    static final int REQUESTS = 1;
+
+    /** The bit of {@link #marks} for snapshots, transfer pins and compaction. */
+    static final int SNAPSHOTS = 2;
+
+    /** The parts of the replica that may have work. The others are skipped, because reading their objects misses the CPU cache. */
+    private byte marks = SNAPSHOTS;
+
     // The next four fields belong to the TimerWheel.
     long timerDeadlineNs = Long.MAX_VALUE;
     short timerBucket;
@@ -78,5 +87,17 @@ public abstract class Scheduled {
     /** When the replica's timer fires; {@code Long.MAX_VALUE} if it has no timer. */
     public long timerDeadlineNs() {
         return timerDeadlineNs;
+    }
+
+    void mark(int part) {
+        marks = (byte) (marks | part);
+    }
+
+    void unmark(int part) {
+        marks = (byte) (marks & ~part);
+    }
+
+    boolean isMarked(int part) {
+        return (marks & part) != 0;
     }
 }

@@ -130,6 +130,7 @@ public final class Snapshots {
                             replica.key() + " already has " + MAX_CALLERS + " pending snapshot calls"));
         } else {
             callers.add(request);
+            replica.mark(Scheduled.SNAPSHOTS);
         }
     }
 
@@ -183,6 +184,7 @@ public final class Snapshots {
      */
     void requestForMember() {
         wanted |= inProgress == null;
+        replica.mark(Scheduled.SNAPSHOTS);
     }
 
     /** As {@link #requestForMember()}, and pins the log that will follow the snapshot for the member on that host. */
@@ -204,6 +206,7 @@ public final class Snapshots {
     public void onDamaged(SnapshotRecord snapshot) {
         if (snapshot.equals(handle.snapshot())) {
             damaged = snapshot;
+            replica.mark(Scheduled.SNAPSHOTS);
             wanted = true;
         }
     }
@@ -225,20 +228,44 @@ public final class Snapshots {
     }
 
     /**
-     * Runs in each iteration of the replica: compacts the log of an in-memory state machine, and begins a snapshot if
+     * Compacts the log of an in-memory state machine, and begins a snapshot if
      * one is due.
      */
     void process(long nowNs) {
         retained.updatePins(nowNs);
         advanceGrace(nowNs);
-        SnapshotRecord newest = handle.snapshot();
-        if (automatic && newest != null && newest.index() >= raft.firstIndex()) {
+        if (hasCoveredEntries()) {
             long index = replica.compactableIndex();
             if (index >= raft.firstIndex()) {
                 raft.step(new LocalInput.Compact(index), nowNs);
             }
         }
         begin(nowNs);
+        if (!hasWork()) {
+            replica.unmark(Scheduled.SNAPSHOTS);
+        }
+    }
+
+    /** Whether {@link #process} may have something to do, now or when time has passed. */
+    boolean hasWork() {
+        return wanted
+                || inProgress != null
+                || grace != null
+                || !callers.isEmpty()
+                || retained.hasWork()
+                || hasCoveredEntries()
+                || hasReachedThreshold();
+    }
+
+    private boolean hasCoveredEntries() {
+        return automatic && coveredIndex() >= raft.firstIndex();
+    }
+
+    /** Called when the state machine has applied entries. */
+    void onApplied() {
+        if (hasReachedThreshold()) {
+            replica.mark(Scheduled.SNAPSHOTS);
+        }
     }
 
     /** Begins a snapshot if one is due or requested, and a thread is free. */
@@ -290,11 +317,16 @@ public final class Snapshots {
         if (wanted || !automatic) {
             return wanted;
         }
+        return retained.awaitsCover() || hasReachedThreshold();
+    }
+
+    private boolean hasReachedThreshold() {
         SnapshotRecord last = handle.snapshot();
         long bytes = feed.appliedBytes() - savedBytes;
         long entries = feed.appliedIndex() - (last == null ? 0 : last.index());
-        return retained.awaitsCover()
-                || ((bytes >= dueBytes || entries >= dueEntries) && (last == null || bytes >= last.length() / 2));
+        return automatic
+                && (bytes >= dueBytes || entries >= dueEntries)
+                && (last == null || bytes >= last.length() / 2);
     }
 
     /** Called when the state is captured, so updates can continue. */
@@ -360,6 +392,7 @@ public final class Snapshots {
         handle.publishSnapshotFailure(null);
         damaged = null;
         savedBytes = task.appliedBytes;
+        replica.mark(Scheduled.SNAPSHOTS);
         handle.publishSnapshot(record);
         answer(task.callers, record);
     }

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,7 +39,7 @@ public final class PeerIncarnations {
     /** The peers on a release without membership changes and snapshot transfer. */
     private final Set<String> older = new TreeSet<>();
     /** The feature bits of each host's last handshake, including handshakes from before this host restarted. */
-    private final Map<String, Long> featuresByHost = new TreeMap<>();
+    private final Map<String, Long> featuresByHost = new ConcurrentSkipListMap<>();
 
     /** The peers that have persisted any store incarnation of this host, possibly from before this host was wiped. */
     private final Set<String> knownBy = new TreeSet<>();
@@ -115,7 +116,7 @@ public final class PeerIncarnations {
     }
 
     /** Whether the last handshake of that host lacked a feature bit; false for a host that has not connected yet. */
-    public synchronized boolean lacksFeature(String hostId, long feature) {
+    public boolean lacksFeature(String hostId, long feature) {
         return (featuresByHost.getOrDefault(hostId, feature) & feature) != feature;
     }
 

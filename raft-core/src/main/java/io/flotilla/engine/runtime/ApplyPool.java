@@ -89,6 +89,22 @@ public final class ApplyPool {
         if (stopped || !queue.offer(work)) {
             return false;
         }
+        onQueued();
+        return true;
+    }
+
+    /** Moves as many tasks as fit from {@code batch} to the queue, and wakes one thread for all of them. Thread safe. */
+    void offerAll(ArrayDeque<Runnable> batch) {
+        int before = batch.size();
+        while (!batch.isEmpty() && !stopped && queue.offer(batch.getFirst())) {
+            batch.removeFirst();
+        }
+        if (batch.size() < before) {
+            onQueued();
+        }
+    }
+
+    private void onQueued() {
         VarHandle.fullFence(); // either a worker that goes idle sees the task, or this thread sees that worker
         FlotillaException cause = ended;
         if (cause != null) {
@@ -96,7 +112,6 @@ public final class ApplyPool {
         } else {
             wakeOne();
         }
-        return true;
     }
 
     /**

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs a step worker's tasks that may call user code. Futures complete on the configured executor or the callback
  * threads, which run no state machine, so a timeout is never late because of one. They complete on the step worker only
- * if that is configured. Owned by the step worker, which buffers tasks while a pool's queue is full. After
+ * if that is configured. Owned by the step worker, which buffers tasks until {@link #flush}. After
  * {@link #end}, any thread may call it, and nothing is buffered.
  */
 public final class CallbackExecutor {
@@ -54,10 +54,10 @@ public final class CallbackExecutor {
         applyPool.submit(work);
     }
 
-    /** Submits the buffered tasks again. */
-    public void resubmitBuffered() {
-        applyPool.resubmit();
-        callbackPool.resubmit();
+    /** Hands the buffered tasks to the pools, as far as their queues have room. */
+    public void flush() {
+        applyPool.flush();
+        callbackPool.flush();
     }
 
     /** The number of buffered tasks. */
@@ -90,7 +90,7 @@ public final class CallbackExecutor {
         return result;
     }
 
-    /** A pool, and the tasks that did not fit into its queue. */
+    /** A pool, and the tasks that are not in its queue yet. */
     private final class BufferedPool {
         private final ApplyPool pool;
         private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
@@ -105,15 +105,13 @@ public final class CallbackExecutor {
                 if (!pool.offer(work)) {
                     ApplyPool.abandon(work, cause);
                 }
-            } else if (!waiting.isEmpty() || !pool.offer(work)) {
+            } else {
                 waiting.add(work);
             }
         }
 
-        void resubmit() {
-            while (!waiting.isEmpty() && pool.offer(waiting.getFirst())) {
-                waiting.removeFirst();
-            }
+        void flush() {
+            pool.offerAll(waiting);
         }
 
         void abandon(FlotillaException cause) {

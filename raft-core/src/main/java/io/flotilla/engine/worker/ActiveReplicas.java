@@ -198,7 +198,7 @@ public final class ActiveReplicas {
     /** Returns the replica of a group. The last result is cached, because requests come in runs for one group. */
     public @Nullable Replica find(long groupId) {
         Replica last = lastFound;
-        if (last == null || last.key().groupId() != groupId) {
+        if (last == null || last.groupId() != groupId) {
             last = byGroup.get(groupId);
             lastFound = last;
         }
