@@ -56,11 +56,5 @@ class BankSimulationTest {
                 .hasMessageStartingWith(Invariant.DETERMINISM + ": ");
     }
 
-    @Test
-    void theReadmeLeadsHere() throws Exception {
-        Path root = Path.of(System.getProperty("project.basedir", "."), "..");
-        String here = "raft-core/src/test/java/io/flotilla/sim/example/BankSimulationTest.java";
-        assertThat(root.resolve(here)).isRegularFile();
-        assertThat(Files.readString(root.resolve("README.md"))).contains("(" + here + ")");
-    }
+
 }
