@@ -2,10 +2,10 @@ package io.flotilla;
 
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
-import io.flotilla.host.OfflineImport;
-import io.flotilla.host.OfflineLogs;
-import io.flotilla.host.OfflineRepair;
-import io.flotilla.host.StoredHost;
+import io.flotilla.host.offline.OfflineImport;
+import io.flotilla.host.offline.OfflineLogs;
+import io.flotilla.host.offline.OfflineRepair;
+import io.flotilla.host.offline.StoredHost;
 import io.flotilla.spi.StoreInfo;
 import java.nio.file.Path;
 import java.util.List;

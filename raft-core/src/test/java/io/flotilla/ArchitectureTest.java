@@ -7,6 +7,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
@@ -174,19 +175,11 @@ final class ArchitectureTest {
 
     @Test
     void hostPackagesHaveNoCycle() {
-        noClasses()
-                .that()
-                .resideInAPackage(BASE + ".host")
+        slices().matching(BASE + ".(**)")
+                .that(DescribedPredicate.describe(
+                        "belong to the host", slice -> slice.getNamePart(1).startsWith("host")))
                 .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage(BASE + ".host.placement", BASE + ".host.subscription", BASE + ".host.assembly")
-                .check(CORE);
-        noClasses()
-                .that()
-                .resideInAPackage(BASE + ".host.placement")
-                .should()
-                .dependOnClassesThat()
-                .resideInAPackage(BASE + ".host.assembly")
+                .beFreeOfCycles()
                 .check(CORE);
     }
 

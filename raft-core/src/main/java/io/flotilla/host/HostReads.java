@@ -5,6 +5,8 @@ import io.flotilla.LogEntry;
 import io.flotilla.Outcome;
 import io.flotilla.Reads;
 import io.flotilla.codec.SessionEntry;
+import io.flotilla.host.calls.GroupCalls;
+import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.model.CorruptBlockException;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryCursor;

@@ -5,6 +5,7 @@ import io.flotilla.SnapshotInfo;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.Engine;
+import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.Request;

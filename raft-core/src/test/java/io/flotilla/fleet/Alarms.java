@@ -25,46 +25,46 @@ import java.util.PriorityQueue;
 import java.util.TreeMap;
 
 /** A fleet whose state machines record their calls. Each command sets a timer, and each timer entry fires at most one. */
-final class Alarms {
-    static final long NO_TIMER = -1;
+public final class Alarms {
+    public static final long NO_TIMER = -1;
 
     private static final Codec<Long> NUMBER = Codec.of((value, out) -> out.writeLong(value), DataInput::readLong);
     private static final GroupCodec<Long, Long, Long> CODEC = new GroupCodec<>(NUMBER, NUMBER, NUMBER);
 
-    final Fleet fleet = new Fleet(StateMachineKind.IN_MEMORY);
+    public final Fleet fleet = new Fleet(StateMachineKind.IN_MEMORY);
     /** By log index in group 1: when a timer first fired there, in virtual milliseconds. */
-    final TreeMap<Long, Long> firedMs = new TreeMap<>();
+    public final TreeMap<Long, Long> firedMs = new TreeMap<>();
     /** A call whose description starts with this throws on h1. */
-    String failing = "nothing";
+    public String failing = "nothing";
 
     /** Runs in the failing call, before it throws. */
-    Runnable beforeFailure = () -> {};
+    public Runnable beforeFailure = () -> {};
 
-    long graceMs;
-    boolean keepsDeadlines;
-    boolean startsTimeAutomatically = true;
+    public long graceMs;
+    public boolean keepsDeadlines;
+    public boolean startsTimeAutomatically = true;
     /** Whether snapshots omit the time, as those of a version without timers do. */
-    boolean savesNoTime;
+    public boolean savesNoTime;
 
     private final Map<String, List<String>> calls = new TreeMap<>();
 
-    Alarms() {
+    public Alarms() {
         fleet.machines = (host, group) -> StateMachineFactory.inMemory((id, replica) -> new Machine(host));
     }
 
     /** A command is a delay in milliseconds, and its result is the group time. */
-    GroupClient<Long, Long, Long> client(int host, long group) {
+    public GroupClient<Long, Long, Long> client(int host, long group) {
         return GroupClient.of(fleet.host(host), group, CODEC);
     }
 
     /** Sets a timer in group 1, and returns the virtual time before which it must not fire. */
-    long set(long delayMs) {
+    public long set(long delayMs) {
         long nowMs = fleet.stage.nowMs();
         fleet.await(client(4, 1).propose(delayMs, Fleet.TIMEOUT));
         return nowMs + delayMs;
     }
 
-    List<String> calls(String host) {
+    public List<String> calls(String host) {
         return calls.computeIfAbsent(host, key -> new ArrayList<>());
     }
 

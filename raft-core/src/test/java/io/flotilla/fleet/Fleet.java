@@ -10,7 +10,6 @@ import io.flotilla.ReplicaResolver;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
-import io.flotilla.host.HostCounter;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
@@ -29,33 +28,33 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Simulated hosts h1 to h5, with four step workers and a resolver for every group. Each replica counts its commands. */
-final class Fleet {
-    static final Duration TIMEOUT = Duration.ofSeconds(10);
-    static final Duration SHORT = Duration.ofMillis(300);
-    static final byte[] COMMAND = {1, 2, 3};
+public final class Fleet {
+    public static final Duration TIMEOUT = Duration.ofSeconds(10);
+    public static final Duration SHORT = Duration.ofMillis(300);
+    public static final byte[] COMMAND = {1, 2, 3};
 
-    final Stage stage = new Stage(5, 11, EngineConfig.forProcessors(16));
+    public final Stage stage = new Stage(5, 11, EngineConfig.forProcessors(16));
     /** The state on disk, by "host/group". */
-    final Map<String, HostCounter> disks = new TreeMap<>();
+    public final Map<String, HostCounter> disks = new TreeMap<>();
 
     private final StateMachineKind kind;
     /** The hosts on which the factories of {@link #factory} throw. */
-    final Set<String> failingToOpen = new TreeSet<>();
+    public final Set<String> failingToOpen = new TreeSet<>();
 
-    boolean cleanupFails;
+    public boolean cleanupFails;
     /** Adjusts the settings of each new replica. */
-    UnaryOperator<GroupConfig> groupSettings = UnaryOperator.identity();
+    public UnaryOperator<GroupConfig> groupSettings = UnaryOperator.identity();
 
     /** By host and group. Replace it before the first group is created. */
-    BiFunction<String, Long, StateMachineFactory> machines =
+    public BiFunction<String, Long, StateMachineFactory> machines =
             (host, group) -> disk(host, group).factory();
 
-    Fleet(StateMachineKind kind) {
+    public Fleet(StateMachineKind kind) {
         this(kind, (host, config) -> {});
     }
 
     /** Starts h1 to h4. */
-    Fleet(StateMachineKind kind, BiConsumer<String, NodeHostConfig.Builder> settings) {
+    public Fleet(StateMachineKind kind, BiConsumer<String, NodeHostConfig.Builder> settings) {
         this.kind = kind;
         stage.configure(settings.andThen((host, config) -> config.resolver(new ReplicaResolver() {
             @Override
@@ -79,11 +78,11 @@ final class Fleet {
         IntStream.rangeClosed(1, 4).forEach(this::start);
     }
 
-    HostCounter disk(String host, long group) {
+    public HostCounter disk(String host, long group) {
         return disks.computeIfAbsent(host + "/" + group, key -> new HostCounter(kind, 0));
     }
 
-    StateMachineFactory factory(String host, long group) {
+    public StateMachineFactory factory(String host, long group) {
         return failingToOpen.contains(host)
                 ? StateMachineFactory.inMemory((groupId, replicaId) -> {
                     throw new IOException("too many open files");
@@ -91,26 +90,26 @@ final class Fleet {
                 : machines.apply(host, group);
     }
 
-    NodeHost host(int host) {
+    public NodeHost host(int host) {
         return stage.host("h" + host);
     }
 
-    void start(int host) {
+    public void start(int host) {
         assertThat(stage.start("h" + host).groups().startAll(group -> machines.apply("h" + host, group)))
                 .isEmpty();
     }
 
-    void crash(int host) {
+    public void crash(int host) {
         stage.crash("h" + host);
     }
 
-    void restart(int host) {
+    public void restart(int host) {
         crash(host);
         start(host);
     }
 
     /** Restarts a host with an empty disk, and lets it meet the others. */
-    void wipe(int host) {
+    public void wipe(int host) {
         crash(host);
         stage.wipe("h" + host);
         start(host);
@@ -118,13 +117,13 @@ final class Fleet {
     }
 
     /** Wipes a host and adds it to group 1 again. */
-    void rebuild(int host) {
+    public void rebuild(int host) {
         wipe(host);
         await(host(1).addMember(1, "h" + host, "", TIMEOUT));
     }
 
     /** Creates a group on the first hosts, led by h1. */
-    Fleet create(long group, int voters) {
+    public Fleet create(long group, int voters) {
         Map<Long, String> members = new TreeMap<>();
         for (long id = 1; id <= voters; id++) {
             members.put(id, "h" + id);
@@ -138,22 +137,22 @@ final class Fleet {
     }
 
     /** Drops all frames between two hosts without breaking their connections. */
-    void mute(int one, int other) {
+    public void mute(int one, int other) {
         stage.setLoss("h" + one, "h" + other, 100);
         stage.setLoss("h" + other, "h" + one, 100);
     }
 
-    ProposalResult write(int host) {
+    public ProposalResult write(int host) {
         return await(host(host).propose(1, COMMAND, TIMEOUT));
     }
 
     @Nullable
-    Object count(int host) {
+    public Object count(int host) {
         return await(host(host).read(1, "count", TIMEOUT));
     }
 
     /** Compacts the log of group 1 on these hosts. */
-    void compact(int... hosts) {
+    public void compact(int... hosts) {
         for (int host : hosts) {
             count(host);
             await(host(host).snapshot(1, TIMEOUT));
@@ -161,7 +160,7 @@ final class Fleet {
         }
     }
 
-    void until(BooleanSupplier condition) {
+    public void until(BooleanSupplier condition) {
         assertThat(stage.runUntil(condition, 30_000))
                 .as(() -> stage.hosts().values().stream()
                         .map(NodeHost::status)
@@ -170,12 +169,12 @@ final class Fleet {
                 .isTrue();
     }
 
-    <T> T await(CompletableFuture<T> future) {
+    public <T> T await(CompletableFuture<T> future) {
         until(future::isDone);
         return future.join();
     }
 
-    void assertFails(CompletableFuture<?> future, Class<? extends FlotillaException> type, Outcome outcome) {
+    public void assertFails(CompletableFuture<?> future, Class<? extends FlotillaException> type, Outcome outcome) {
         assertThat(await(future.<Throwable>handle((value, cause) -> cause)))
                 .isInstanceOfSatisfying(
                         type, failure -> assertThat(failure.outcome()).isEqualTo(outcome));

@@ -19,14 +19,14 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /** A transport wrapper that records the bytes of the successful host calls that its host makes. */
-final class HostCallRecorder extends FaultyTransport {
+public final class HostCallRecorder extends FaultyTransport {
     /** One call, with its request and answer in hexadecimal. */
-    record Exchange(String service, String request, String answer) {}
+    public record Exchange(String service, String request, String answer) {}
 
     private final Map<Long, HostRequest.CallHost> pending = new HashMap<>();
     private final Consumer<Exchange> sink;
 
-    HostCallRecorder(Transport transport, Consumer<Exchange> sink) {
+    public HostCallRecorder(Transport transport, Consumer<Exchange> sink) {
         super(transport);
         this.sink = sink;
     }

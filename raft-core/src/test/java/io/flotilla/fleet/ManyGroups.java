@@ -19,22 +19,22 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
 
 /** Groups 1 to {@code count} on the simulated hosts h1 to h3, which have one step worker each. */
-final class ManyGroups {
-    static final List<String> HOSTS = List.of("h1", "h2", "h3");
+public final class ManyGroups {
+    public static final List<String> HOSTS = List.of("h1", "h2", "h3");
     private static final Map<Long, String> MEMBERS = Map.of(1L, "h1", 2L, "h2", 3L, "h3");
 
-    final Stage stage;
-    final int count;
+    public final Stage stage;
+    public final int count;
     /** The failures that have ended {@link #keepWriting}. */
-    final List<Throwable> failures = new ArrayList<>();
+    public final List<Throwable> failures = new ArrayList<>();
 
     private long writes;
 
-    ManyGroups(int count, InternalLimits limits, String... olderHosts) {
+    public ManyGroups(int count, InternalLimits limits, String... olderHosts) {
         this(count, EngineConfig.DEFAULT, limits, olderHosts);
     }
 
-    ManyGroups(int count, EngineConfig engine, InternalLimits limits, String... olderHosts) {
+    public ManyGroups(int count, EngineConfig engine, InternalLimits limits, String... olderHosts) {
         this.count = count;
         this.stage = new Stage(Shape.plain().with(Setting.HOSTS, 3), 7, engine, limits);
         for (String host : olderHosts) {
@@ -50,7 +50,7 @@ final class ManyGroups {
     }
 
     /** The production limits, with these in their place. */
-    static InternalLimits limits(int pacedRounds, int groupsInProgress, long logBlocks) {
+    public static InternalLimits limits(int pacedRounds, int groupsInProgress, long logBlocks) {
         return new InternalLimits(
                 PRODUCTION.maxMessageBytes(),
                 PRODUCTION.maxSessions(),
@@ -63,12 +63,12 @@ final class ManyGroups {
                 true);
     }
 
-    static InternalLimits limits(int pacedRounds, int groupsInProgress) {
+    public static InternalLimits limits(int pacedRounds, int groupsInProgress) {
         return limits(pacedRounds, groupsInProgress, PRODUCTION.logBlocks());
     }
 
     /** Keeps one write in flight until one fails. */
-    void keepWriting(NodeHost host, long group) {
+    public void keepWriting(NodeHost host, long group) {
         var unused = host.propose(group, Fleet.COMMAND, Fleet.TIMEOUT).whenComplete((result, cause) -> {
             if (cause != null) {
                 failures.add(cause);
@@ -80,7 +80,7 @@ final class ManyGroups {
     }
 
     /** Writes once to each group through h1, and checks that all writes succeed. */
-    void assertAllAcceptWrites() {
+    public void assertAllAcceptWrites() {
         List<? extends CompletableFuture<?>> results = ids().mapToObj(
                         group -> stage.host("h1").propose(group, Fleet.COMMAND, Fleet.TIMEOUT))
                 .toList();
@@ -89,27 +89,27 @@ final class ManyGroups {
     }
 
     /** The writes that {@link #keepWriting} has completed. */
-    long writes() {
+    public long writes() {
         return writes;
     }
 
-    LongStream ids() {
+    public LongStream ids() {
         return LongStream.rangeClosed(1, count);
     }
 
-    NodeHost leaderOf(long group) {
+    public NodeHost leaderOf(long group) {
         return stage.host(stage.host("h1").leader(group).hostId());
     }
 
     /** The sum of a counter over all hosts. */
-    long counter(String name) {
+    public long counter(String name) {
         return stage.hosts().values().stream()
                 .mapToLong(host -> host.info().counters().getOrDefault(name, 0L))
                 .sum();
     }
 
     /** Checks the condition every 50 ms, because it may look at every group. */
-    void until(BooleanSupplier condition, long ms) {
+    public void until(BooleanSupplier condition, long ms) {
         long deadlineMs = stage.nowMs() + ms;
         while (!condition.getAsBoolean()) {
             assertThat(stage.nowMs()).as(() -> stage.host("h1").status()).isLessThan(deadlineMs);

@@ -7,23 +7,23 @@ import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 
 /** Records the signals of one subscription. */
-final class RecordingSubscriber<T> implements Flow.Subscriber<T> {
-    final List<T> items = new ArrayList<>();
+public final class RecordingSubscriber<T> implements Flow.Subscriber<T> {
+    public final List<T> items = new ArrayList<>();
 
     @Nullable
-    Throwable error;
+    public Throwable error;
 
-    Runnable afterItem = () -> {};
+    public Runnable afterItem = () -> {};
 
     private final long initialDemand;
     private Flow.@Nullable Subscription subscription;
 
-    RecordingSubscriber(Flow.Publisher<T> publisher, long initialDemand) {
+    public RecordingSubscriber(Flow.Publisher<T> publisher, long initialDemand) {
         this.initialDemand = initialDemand;
         publisher.subscribe(this);
     }
 
-    Flow.Subscription subscription() {
+    public Flow.Subscription subscription() {
         return Objects.requireNonNull(subscription);
     }
 

@@ -7,7 +7,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.runtime.InternalLimits;
-import io.flotilla.host.HostCounter;
+import io.flotilla.fleet.HostCounter;
 import io.flotilla.sim.Quiet;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
-import io.flotilla.host.HostCounter;
+import io.flotilla.fleet.HostCounter;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
 import io.flotilla.statemachine.StateMachineKind;

@@ -2,11 +2,11 @@ package io.flotilla.host.placement;
 
 import io.flotilla.GroupState;
 import io.flotilla.engine.identity.PeerIncarnations;
-import io.flotilla.host.BootstrapService.Status;
-import io.flotilla.host.Deadline;
-import io.flotilla.host.Futures;
-import io.flotilla.host.GroupCreator;
+import io.flotilla.host.bootstrap.BootstrapService.Status;
+import io.flotilla.host.bootstrap.GroupCreator;
+import io.flotilla.host.calls.Deadline;
 import io.flotilla.model.Membership;
+import io.flotilla.request.Futures;
 import io.flotilla.spi.Transport;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;

@@ -1,6 +1,6 @@
 package io.flotilla.host.placement;
 
-import io.flotilla.host.Deadline;
+import io.flotilla.host.calls.Deadline;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;

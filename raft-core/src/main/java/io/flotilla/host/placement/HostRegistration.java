@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.GroupState;
 import io.flotilla.ProposalResult;
-import io.flotilla.host.Deadline;
+import io.flotilla.host.calls.Deadline;
 import io.flotilla.placement.Placement;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -4,7 +4,7 @@ import io.flotilla.GroupInfo;
 import io.flotilla.ReplicaRole;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.identity.PeerIncarnations;
-import io.flotilla.host.HostStatus;
+import io.flotilla.host.monitor.HostStatus;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;

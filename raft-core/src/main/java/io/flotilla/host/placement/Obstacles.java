@@ -1,13 +1,13 @@
 package io.flotilla.host.placement;
 
 import io.flotilla.ReplicaRole;
-import io.flotilla.host.Backoff;
 import io.flotilla.model.MemberRole;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.Move;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.placement.Planner;
+import io.flotilla.request.Backoff;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

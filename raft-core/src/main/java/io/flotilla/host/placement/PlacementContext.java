@@ -2,15 +2,15 @@ package io.flotilla.host.placement;
 
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.engine.Engine;
-import io.flotilla.host.GroupCalls;
-import io.flotilla.host.GroupCreator;
-import io.flotilla.host.HostCallRouter;
 import io.flotilla.host.HostGroups;
-import io.flotilla.host.InactiveMembers;
-import io.flotilla.host.ReplicaCatalog;
-import io.flotilla.host.ReplicaLifecycle;
-import io.flotilla.host.ReplicaRegistry;
-import io.flotilla.host.RequestIntake;
+import io.flotilla.host.bootstrap.GroupCreator;
+import io.flotilla.host.bootstrap.InactiveMembers;
+import io.flotilla.host.calls.GroupCalls;
+import io.flotilla.host.calls.HostCallRouter;
+import io.flotilla.host.calls.RequestIntake;
+import io.flotilla.host.replicas.ReplicaCatalog;
+import io.flotilla.host.replicas.ReplicaLifecycle;
+import io.flotilla.host.replicas.ReplicaRegistry;
 import io.flotilla.spi.Transport;
 
 /**

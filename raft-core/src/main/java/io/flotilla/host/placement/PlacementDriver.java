@@ -1,7 +1,7 @@
 package io.flotilla.host.placement;
 
 import io.flotilla.config.LeaderBalancing;
-import io.flotilla.host.PreferredHosts;
+import io.flotilla.host.balance.PreferredHosts;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.MembershipEdit;
 import io.flotilla.placement.ClusterView;

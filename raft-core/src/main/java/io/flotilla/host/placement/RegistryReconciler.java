@@ -1,12 +1,12 @@
 package io.flotilla.host.placement;
 
 import io.flotilla.GroupState;
-import io.flotilla.host.BootstrapService;
-import io.flotilla.host.Deadline;
-import io.flotilla.host.Futures;
+import io.flotilla.host.bootstrap.BootstrapService;
+import io.flotilla.host.calls.Deadline;
 import io.flotilla.model.KnownStores;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.PlacementConfig;
+import io.flotilla.request.Futures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -3,7 +3,7 @@ package io.flotilla.host.placement;
 import io.flotilla.GroupState;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
-import io.flotilla.host.Deadline;
+import io.flotilla.host.calls.Deadline;
 import io.flotilla.placement.Placement;
 import io.flotilla.request.ReadRequest;
 import java.nio.ByteBuffer;

@@ -1,9 +1,9 @@
 package io.flotilla.host.placement;
 
-import io.flotilla.host.Futures;
-import io.flotilla.host.ReplicaRegistry;
+import io.flotilla.host.replicas.ReplicaRegistry;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.Futures;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,10 +2,10 @@ package io.flotilla.host.placement;
 
 import io.flotilla.HostCalls;
 import io.flotilla.ReplicaRole;
-import io.flotilla.host.Futures;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.placement.ClusterView;
+import io.flotilla.request.Futures;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package io.flotilla.host.subscription;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.engine.Engine;
-import io.flotilla.host.Futures;
+import io.flotilla.request.Futures;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.EngineAgent;
 import java.util.Comparator;

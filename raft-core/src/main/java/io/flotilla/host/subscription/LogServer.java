@@ -3,7 +3,7 @@ package io.flotilla.host.subscription;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.LogFetch;
-import io.flotilla.host.RequestIntake;
+import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.spi.LogDb;
 import java.util.LinkedHashMap;

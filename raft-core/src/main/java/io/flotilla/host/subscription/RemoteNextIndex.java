@@ -1,8 +1,8 @@
 package io.flotilla.host.subscription;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.host.Futures;
-import io.flotilla.host.RetryLoop;
+import io.flotilla.host.calls.RetryLoop;
+import io.flotilla.request.Futures;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 

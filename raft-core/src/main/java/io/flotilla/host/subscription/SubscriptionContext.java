@@ -5,9 +5,9 @@ import io.flotilla.Groups;
 import io.flotilla.HostCalls;
 import io.flotilla.codec.Handshake;
 import io.flotilla.engine.Engine;
-import io.flotilla.host.GroupCalls;
-import io.flotilla.host.ReplicaRegistry;
-import io.flotilla.host.RequestIntake;
+import io.flotilla.host.calls.GroupCalls;
+import io.flotilla.host.calls.RequestIntake;
+import io.flotilla.host.replicas.ReplicaRegistry;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 

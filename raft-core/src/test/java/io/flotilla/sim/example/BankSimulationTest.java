@@ -13,8 +13,6 @@ import io.flotilla.sim.Violation;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.sim.work.MachineMaker;
 import io.flotilla.statemachine.StateMachineFactory;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -55,6 +53,4 @@ class BankSimulationTest {
                 .isInstanceOf(Violation.class)
                 .hasMessageStartingWith(Invariant.DETERMINISM + ": ");
     }
-
-
 }

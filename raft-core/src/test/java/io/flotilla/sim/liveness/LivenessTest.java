@@ -312,7 +312,11 @@ class LivenessTest {
                 return;
             }
             hangFollowers(world);
-            NodeHost leader = world.hosts().stream().map(each -> Objects.requireNonNull(each.node())).filter(each -> each.info(1).role().equals("leader")).findFirst().orElseThrow();
+            NodeHost leader = world.hosts().stream()
+                    .map(each -> Objects.requireNonNull(each.node()))
+                    .filter(each -> each.info(1).role().equals("leader"))
+                    .findFirst()
+                    .orElseThrow();
             var unused = leader.propose(1, new byte[] {1}, Duration.ofSeconds(60));
             assertThatThrownBy(() -> new IdleCheck(world, world.hosts()).await())
                     .isInstanceOf(Violation.class)

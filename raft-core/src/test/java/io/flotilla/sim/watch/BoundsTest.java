@@ -25,7 +25,11 @@ class BoundsTest {
         try (Quiet quiet = new Quiet()) {
             world.hosts().forEach(SimHost::start);
             world.runFor(5_000 * MS);
-            SimHost host = world.hosts().stream().filter(each -> Objects.requireNonNull(each.node()).info(1).role().equals("leader")).findFirst().orElseThrow();
+            SimHost host = world.hosts().stream()
+                    .filter(each ->
+                            Objects.requireNonNull(each.node()).info(1).role().equals("leader"))
+                    .findFirst()
+                    .orElseThrow();
             NodeHost node = Objects.requireNonNull(host.node());
             world.hosts().forEach(each -> each.disk().hang(world.nowNs() + 60_000 * MS));
             var unused = node.propose(1, new byte[BYTES], Duration.ofSeconds(60));

@@ -11,7 +11,7 @@ import io.flotilla.example.kv.config.KvConfigException;
 import io.flotilla.example.kv.config.KvConfigReader;
 import io.flotilla.example.kv.members.AddressBook;
 import io.flotilla.example.kv.members.MemberChanges;
-import io.flotilla.host.HostCounter;
+import io.flotilla.fleet.HostCounter;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.sim.Stage;

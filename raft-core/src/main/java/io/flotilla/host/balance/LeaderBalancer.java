@@ -1,0 +1,153 @@
+package io.flotilla.host.balance;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.codec.HostMessage;
+import io.flotilla.config.LeaderBalancing;
+import io.flotilla.engine.Engine;
+import io.flotilla.host.calls.GroupCalls;
+import io.flotilla.host.calls.RequestIntake;
+import io.flotilla.host.replicas.ReplicaRegistry;
+import io.flotilla.model.Membership;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.Backoff;
+import io.flotilla.request.TransferRequest;
+import io.flotilla.spi.EngineAgent;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Evens out leaderships. Each host announces how many groups it leads, and transfers a leadership only to a preferred
+ * host or to a host that leads at least two groups fewer. A slow host
+ * gives its leaderships away. A balanced cluster therefore moves nothing. Runs on its own
+ * thread.
+ */
+public final class LeaderBalancer implements EngineAgent {
+    /**
+     * The interval at which the leader count is announced. It is shorter than any balancing interval, so that the
+     * counts include the previous round's transfers.
+     */
+    private static final long ANNOUNCE_NS = 400_000_000L;
+
+    private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(5);
+
+    /** A leadership transfer. {@code blockedWrites} completes with true if the transfer started and then failed. */
+    private record Transfer(String toHost, CompletableFuture<Boolean> blockedWrites) {}
+
+    private final LeaderBalancing settings;
+    private final Engine engine;
+    private final ReplicaRegistry replicas;
+    private final RequestIntake requests;
+    private final String self;
+    private final BooleanSupplier suspended;
+    private final List<Transfer> transfers = new ArrayList<>();
+    private final Backoff failedTargets = new Backoff(Duration.ofSeconds(2), Duration.ofSeconds(60));
+    private long announceAtNs;
+    private long roundAtNs;
+    /**
+     * The position in the list of led groups at which the next round continues. Rotating prevents failing transfers
+     * from using up every round.
+     */
+    private int offset;
+
+    public LeaderBalancer(
+            LeaderBalancing settings,
+            Engine engine,
+            ReplicaRegistry replicas,
+            RequestIntake requests,
+            BooleanSupplier suspended) {
+        this.suspended = suspended;
+        this.settings = PreferredHosts.guard(settings);
+        this.engine = engine;
+        this.replicas = replicas;
+        this.requests = requests;
+        this.self = engine.identity().hostId();
+        this.announceAtNs = requests.nowNs();
+        this.roundAtNs = announceAtNs + settings.interval().toNanos();
+    }
+
+    @Override
+    public String roleName() {
+        return "balancer";
+    }
+
+    @Override
+    public long nextDeadlineNs() {
+        return announceAtNs;
+    }
+
+    @Override
+    public int doWork() {
+        long nowNs = requests.nowNs();
+        if (nowNs - announceAtNs < 0) {
+            return 0;
+        }
+        announceAtNs = nowNs + ANNOUNCE_NS;
+        if (suspended.getAsBoolean() || !engine.acceptsLeaders()) {
+            return 0;
+        }
+        List<ReplicaHandle> led = replicas.all().stream()
+                .filter(handle -> handle.leader().replicaId() == handle.config().replicaId())
+                .toList();
+        if (engine.describeStuckCalls().isEmpty()) { // a host that sends no count is given no leaderships
+            engine.workers().broadcast(new HostMessage.LeaderCount(led.size()));
+        }
+        removeFinished(nowNs);
+        if (nowNs - roundAtNs >= 0 && transfers.isEmpty()) {
+            roundAtNs = nowNs + settings.interval().toNanos();
+            Map<String, Integer> counts = engine.incarnations().loads().leaderCounts(nowNs);
+            counts.keySet().removeIf(host -> failedTargets.isPaused(host, nowNs));
+            balance(led, counts);
+        }
+        return 0;
+    }
+
+    private void removeFinished(long nowNs) {
+        transfers.removeIf(transfer -> {
+            boolean done = transfer.blockedWrites.isDone();
+            if (done && transfer.blockedWrites.join()) {
+                failedTargets.onFailure(transfer.toHost, "a leadership transfer failed", nowNs);
+            }
+            return done;
+        });
+    }
+
+    private void balance(List<ReplicaHandle> led, Map<String, Integer> counts) {
+        for (int seen = 0; seen < led.size() && transfers.size() < settings.maxTransfers(); seen++) {
+            offset = (offset + 1) % led.size();
+            long groupId = led.get(offset).config().groupId();
+            Membership membership = led.get(offset).membership();
+            String target =
+                    membership.isChanging() ? null : target(groupId, membership, led.size() - transfers.size(), counts);
+            if (target != null) {
+                counts.merge(target, 1, Integer::sum);
+                TransferRequest request = TransferRequest.optional(
+                        groupId, GroupCalls.voterOn(membership, target), TRANSFER_TIMEOUT.toNanos());
+                transfers.add(new Transfer(
+                        target,
+                        requests.submit(request)
+                                .handle((nothing, cause) -> cause instanceof FlotillaException.LeadershipLost
+                                        || cause instanceof FlotillaException.DeadlineExceeded)));
+            }
+        }
+    }
+
+    private @Nullable String target(long groupId, Membership membership, int ownCount, Map<String, Integer> counts) {
+        List<String> candidates = settings.candidates(
+                groupId,
+                membership.voters().values().stream()
+                        .filter(host -> host.equals(self) || counts.containsKey(host))
+                        .toList(),
+                host -> engine.incarnations().loads().isSlow(host, requests.nowNs()));
+        return candidates.stream()
+                .filter(host -> !host.equals(self))
+                .min(Comparator.comparingInt(host -> counts.getOrDefault(host, 0)))
+                .filter(host -> !candidates.contains(self) || counts.getOrDefault(host, 0) <= ownCount - 2)
+                .orElse(null);
+    }
+}

@@ -1,0 +1,5 @@
+/** Balances leaders over hosts, without a metadata group. */
+@NullMarked
+package io.flotilla.host.balance;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,150 @@
+package io.flotilla.host.bootstrap;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.ReplicaResolver;
+import io.flotilla.codec.MembershipCodec;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.engine.Engine;
+import io.flotilla.host.calls.Deadline;
+import io.flotilla.host.calls.GroupCalls;
+import io.flotilla.host.replicas.ReplicaCatalog;
+import io.flotilla.host.replicas.ReplicaLifecycle;
+import io.flotilla.model.Membership;
+import io.flotilla.statemachine.StateMachineFactory;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Starts the initial members of new groups on this host, at the request of a {@link GroupCreator}. Thread safe.
+ *
+ * <p>A request holds a group id and a group uid. With an initial membership after them, it asks to start the replica.
+ * Otherwise it only asks for the replica's {@link Status}. The answer is the code of that status, in one byte.
+ */
+public final class BootstrapService {
+    public static final String NAME = "flotilla.groups.bootstrap";
+
+    /** What a host has of a group. */
+    public enum Status {
+        NONE,
+        PRESENT,
+        /** The replica was deleted, or the membership names an earlier store of the host. */
+        LOST,
+        DESTROYED,
+        /** The host has or had a different group with the same id. */
+        CONFLICT
+    }
+
+    /** The statuses in the order of their codes on the wire. */
+    static final List<Status> CODES =
+            List.of(Status.NONE, Status.PRESENT, Status.LOST, Status.DESTROYED, Status.CONFLICT);
+
+    private final Engine engine;
+    private final ReplicaCatalog catalog;
+    private final ReplicaLifecycle lifecycle;
+    private final @Nullable ReplicaResolver resolver;
+    /** The starts in progress, by group id. A repeated request joins the first, so that retries do not fill the queue. */
+    private final Map<Long, CompletableFuture<@Nullable Void>> starting = new ConcurrentSkipListMap<>();
+
+    public BootstrapService(
+            Engine engine, ReplicaCatalog catalog, ReplicaLifecycle lifecycle, @Nullable ReplicaResolver resolver) {
+        this.engine = engine;
+        this.catalog = catalog;
+        this.lifecycle = lifecycle;
+        this.resolver = resolver;
+    }
+
+    static byte[] request(long groupId, long groupUid, @Nullable Membership members) {
+        byte[] encoded = members == null ? new byte[0] : MembershipCodec.encode(members);
+        return ByteBuffer.allocate(2 * Long.BYTES + encoded.length)
+                .putLong(groupId)
+                .putLong(groupUid)
+                .put(encoded)
+                .array();
+    }
+
+    public CompletableFuture<byte[]> serve(byte[] request) {
+        ByteBuffer in = ByteBuffer.wrap(request);
+        long groupId = in.getLong();
+        long groupUid = in.getLong();
+        Status status = status(groupId, groupUid);
+        if (status != Status.NONE || !in.hasRemaining()) {
+            return CompletableFuture.completedFuture(encode(status));
+        }
+        Membership members = MembershipCodec.decode(Arrays.copyOfRange(request, in.position(), request.length));
+        long replicaId = GroupCalls.voterOn(members, engine.identity().hostId());
+        long store = Objects.requireNonNull(members.members().get(replicaId), "not a member")
+                .storeIncarnation();
+        if (store != 0 && !engine.incarnations().isOwn(store)) {
+            return CompletableFuture.completedFuture(encode(Status.LOST));
+        }
+        return queueStart(GroupConfig.founding(groupId, replicaId, members.voters()), members)
+                .thenCompose(started -> engine.workers().awaitWrites(groupId))
+                .thenApply(durable -> encode(status(groupId, groupUid)));
+    }
+
+    private static byte[] encode(Status status) {
+        return new byte[] {(byte) CODES.indexOf(status)};
+    }
+
+    private Status status(long groupId, long groupUid) {
+        long known = catalog.uidOf(groupId);
+        if (known == 0) {
+            return Status.NONE;
+        }
+        if (known != groupUid) {
+            return Status.CONFLICT;
+        }
+        if (engine.destroyedGroups().contains(groupId)) {
+            return Status.DESTROYED;
+        }
+        return catalog.get(groupId) == null ? Status.LOST : Status.PRESENT;
+    }
+
+    private CompletableFuture<@Nullable Void> queueStart(GroupConfig defaults, Membership members) {
+        CompletableFuture<@Nullable Void> started = new CompletableFuture<>();
+        CompletableFuture<@Nullable Void> earlier = starting.putIfAbsent(defaults.groupId(), started);
+        if (earlier != null) {
+            return earlier;
+        }
+        boolean queued = engine.runBlocking(() -> {
+            try {
+                start(defaults, members);
+                started.complete(null);
+            } catch (Throwable e) { // the resolver may throw anything
+                started.completeExceptionally(e);
+            }
+        });
+        if (!queued) {
+            started.completeExceptionally(Deadline.notYet("too many replicas are waiting to start"));
+        }
+        return started.whenComplete((nothing, cause) -> {
+            var unused = starting.remove(defaults.groupId());
+        });
+    }
+
+    private void start(GroupConfig defaults, Membership members) {
+        if (resolver == null) {
+            throw new FlotillaException.InvalidRequest("there is no resolver; set NodeHostConfig.Builder.resolver");
+        }
+        StateMachineFactory factory = resolver.factory(defaults.groupId());
+        if (factory == null) {
+            throw new FlotillaException.InvalidRequest("the resolver declines the group; make it return a factory");
+        }
+        GroupConfig settings = resolver.settings(defaults);
+        if (settings.groupId() != defaults.groupId() || !Objects.equals(settings.founders(), defaults.founders())) {
+            throw new FlotillaException.InvalidRequest(
+                    "the resolver's settings change the group or its members; derive them from the defaults");
+        }
+        if (members.isPlain()) {
+            lifecycle.start(settings, factory);
+        } else {
+            lifecycle.startRegistered(settings, factory, members);
+        }
+    }
+}

@@ -1,0 +1,208 @@
+package io.flotilla.host.bootstrap;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.engine.Engine;
+import io.flotilla.host.calls.GroupCalls;
+import io.flotilla.host.calls.HostCallRouter;
+import io.flotilla.host.replicas.ReplicaCatalog;
+import io.flotilla.host.replicas.ReplicaLifecycle;
+import io.flotilla.host.replicas.ReplicaRegistry;
+import io.flotilla.model.Member;
+import io.flotilla.model.MemberRole;
+import io.flotilla.model.MemberSpec;
+import io.flotilla.model.Membership;
+import io.flotilla.model.MembershipEdit;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.Futures;
+import io.flotilla.request.Request;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Replaces initial members that may never become active. Thread safe. There are three cases:
+ *
+ * <ul>
+ *   <li>The replica was deleted.
+ *   <li>The host was wiped, and the replica was never created there.
+ *   <li>The host was wiped, and the replica waits for a member that cannot accept the new store.
+ * </ul>
+ *
+ * <p>The group cannot tell such a member from one that is down, so its host is asked. The member is removed before its
+ * host is added again: if the old replica did become active in the meantime, it would keep a second replica from
+ * starting there.
+ */
+public final class InactiveMembers {
+    /**
+     * The service that tells whether a replica is inactive. Request: a group id and a replica id. Answer: one byte, 1
+     * if that replica is inactive.
+     */
+    private static final String SERVICE = "flotilla.member.inactive";
+
+    private static final long FINISH_NS = 60_000_000_000L;
+    /** How long placement waits for a member to become active. */
+    private static final long GRACE_NS = 30_000_000_000L;
+
+    /** When a replica was first and last found inactive. */
+    private record Period(long replicaId, long firstNs, long lastNs) {}
+
+    private final Engine engine;
+    private final ReplicaRegistry replicas;
+    private final ReplicaLifecycle lifecycle;
+    private final GroupCalls calls;
+    private final HostCallRouter hostCalls;
+    private final ReplicaCatalog catalog;
+    /** The periods of inactivity, by group id. Guarded by {@code this}. */
+    private final Map<Long, Period> periods = new TreeMap<>();
+
+    public InactiveMembers(
+            Engine engine,
+            ReplicaRegistry replicas,
+            ReplicaCatalog catalog,
+            ReplicaLifecycle lifecycle,
+            GroupCalls calls,
+            HostCallRouter hostCalls) {
+        this.engine = engine;
+        this.replicas = replicas;
+        this.lifecycle = lifecycle;
+        this.calls = calls;
+        this.hostCalls = hostCalls;
+        this.catalog = catalog;
+        hostCalls.register(SERVICE, request -> {
+            ByteBuffer ids = ByteBuffer.wrap(request);
+            boolean inactive = isInactive(new ReplicaKey(ids.getLong(), ids.getLong()));
+            return CompletableFuture.completedFuture(new byte[] {(byte) (inactive ? 1 : 0)});
+        });
+    }
+
+    /** Sets the role of a host. An inactive initial member on that host is replaced by a new replica. */
+    public CompletableFuture<Membership> setMember(long groupId, String hostId, MemberSpec spec, Duration timeout) {
+        MembershipEdit edit = new MembershipEdit.OneHost(hostId, spec);
+        long deadlineNs = engine.clock().nanoTime() + Request.timeoutNs(timeout);
+        return Futures.then(calls.changeMembership(groupId, edit, timeout), result -> {
+            long id = unrecordedMemberOn(result, hostId);
+            if (id == 0) {
+                return CompletableFuture.completedFuture(result);
+            }
+            ReplicaKey key = new ReplicaKey(groupId, id);
+            return askIfInactive(hostId, key, deadlineNs)
+                    .thenCompose(inactive -> inactive
+                            ? replace(key, hostId, edit, deadlineNs).exceptionally(cause -> {
+                                throw finishLater(key, hostId, edit, Futures.toFlotillaException(cause));
+                            })
+                            : CompletableFuture.completedFuture(result));
+        });
+    }
+
+    private CompletableFuture<Membership> replace(ReplicaKey key, String hostId, MembershipEdit edit, long deadlineNs) {
+        return remove(key, hostId, deadlineNs)
+                .thenCompose(removed -> calls.changeMembership(key.groupId(), edit, timeUntil(deadlineNs)));
+    }
+
+    /**
+     * Continues the replacement after the caller's deadline, because the member may already be removed. Returns the
+     * error for the caller.
+     */
+    private FlotillaException finishLater(ReplicaKey key, String hostId, MembershipEdit edit, FlotillaException cause) {
+        var unused = replace(key, hostId, edit, engine.clock().nanoTime() + FINISH_NS);
+        return new FlotillaException.DeadlineExceeded(
+                Outcome.UNKNOWN,
+                "the replacement of " + key + " on host " + hostId + " has not finished: " + cause.getMessage()
+                        + "; repeat the call");
+    }
+
+    /**
+     * Returns the id of the host's member if the membership records no store for it; otherwise 0. No leader invites
+     * such a member.
+     */
+    private static long unrecordedMemberOn(Membership membership, String hostId) {
+        for (Map.Entry<Long, Member> entry : membership.members().entrySet()) {
+            Member member = entry.getValue();
+            if (member.hostId().equals(hostId) && member.storeIncarnation() == 0 && member.role() == MemberRole.VOTER) {
+                return entry.getKey();
+            }
+        }
+        return 0;
+    }
+
+    /**
+     * Asks a host whether its replica is inactive. Yields false if the host does not answer, because it is down or
+     * runs an older release.
+     */
+    private CompletableFuture<Boolean> askIfInactive(String hostId, ReplicaKey key, long deadlineNs) {
+        byte[] request = ByteBuffer.allocate(2 * Long.BYTES)
+                .putLong(key.groupId())
+                .putLong(key.replicaId())
+                .array();
+        Duration timeout = timeUntil(engine.clock().nanoTime()
+                + Math.min(
+                        engine.links().timings().responseTimeoutNs(),
+                        deadlineNs - engine.clock().nanoTime()));
+        return hostCalls
+                .call(hostId, SERVICE, request, timeout)
+                .handle((answer, failure) -> failure == null && answer.length == 1 && answer[0] == 1);
+    }
+
+    /**
+     * Removes the member. The change is conditional on the membership index, so it cannot remove a successor that a
+     * concurrent call has added.
+     */
+    private CompletableFuture<Membership> remove(ReplicaKey key, String hostId, long deadlineNs) {
+        return calls.membership(key.groupId(), timeUntil(deadlineNs)).thenCompose(current -> {
+            if (unrecordedMemberOn(current.membership(), hostId) != key.replicaId()) {
+                return CompletableFuture.completedFuture(current.membership());
+            }
+            MembershipEdit without = new MembershipEdit.Replace(
+                    new MembershipEdit.OneHost(hostId, null).targetOf(current.membership()), current.index());
+            return calls.changeMembership(key.groupId(), without, timeUntil(deadlineNs))
+                    .exceptionallyCompose(
+                            cause -> Futures.toFlotillaException(cause) instanceof FlotillaException.MembershipChanged
+                                    ? remove(key, hostId, deadlineNs)
+                                    : CompletableFuture.failedFuture(cause));
+        });
+    }
+
+    private Duration timeUntil(long deadlineNs) {
+        return Duration.ofNanos(Math.max(1, deadlineNs - engine.clock().nanoTime()));
+    }
+
+    /**
+     * Whether this host was wiped, and placement's polls have found the replica inactive throughout the grace period.
+     */
+    public synchronized boolean isOverdue(ReplicaKey key) {
+        Period before = periods.remove(key.groupId());
+        if (!wasWiped() || !isInactive(key)) {
+            return false;
+        }
+        long nowNs = engine.clock().nanoTime();
+        boolean continues = before != null && before.replicaId == key.replicaId() && nowNs - before.lastNs < GRACE_NS;
+        long firstNs = before != null && continues ? before.firstNs : nowNs;
+        periods.put(key.groupId(), new Period(key.replicaId(), firstNs, nowNs));
+        return nowNs - firstNs >= GRACE_NS;
+    }
+
+    private boolean isInactive(ReplicaKey key) {
+        long groupId = key.groupId();
+        if (catalog.highestRemovedReplicaId(groupId) >= key.replicaId()) {
+            return true;
+        }
+        if (catalog.get(groupId) == null) {
+            // Only a wiped host reports a missing replica as inactive. On other hosts the group's creator may just be
+            // late.
+            return wasWiped() && (lifecycle.isLocal(groupId) || !lifecycle.wasEverHere(groupId));
+        }
+        ReplicaHandle handle = replicas.member(groupId);
+        return handle != null
+                && handle.key().equals(key)
+                && handle.status().role().equals("waiting")
+                && wasWiped();
+    }
+
+    private boolean wasWiped() {
+        return !engine.incarnations().hostsPinningFormerStore().isEmpty();
+    }
+}

@@ -1,0 +1,112 @@
+package io.flotilla.host.bootstrap;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.engine.Engine;
+import io.flotilla.host.replicas.ReplicaLifecycle;
+import io.flotilla.host.replicas.SnapshotImport;
+import io.flotilla.host.replicas.StartRule;
+import io.flotilla.model.Member;
+import io.flotilla.model.MemberRole;
+import io.flotilla.model.Membership;
+import io.flotilla.placement.Placement;
+import io.flotilla.statemachine.StateMachineFactory;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Checks the application's own starts and imports against the group registry. Methods block. Thread safe. */
+public final class ManualStarts {
+    private static final Duration REGISTRY_TIMEOUT = Duration.ofSeconds(10);
+    /** How long the result of a search for the registry is used, so that a bulk start waits only once. */
+    private static final long SEARCH_VALID_NS = 10_000_000_000L;
+
+    private final Engine engine;
+    private final ReplicaLifecycle lifecycle;
+    /** Returns null on a host without placement. */
+    private final Supplier<@Nullable GroupRegistry> registry;
+
+    private volatile long nextSearchNs;
+
+    public ManualStarts(Engine engine, ReplicaLifecycle lifecycle, Supplier<@Nullable GroupRegistry> registry) {
+        this.engine = engine;
+        this.lifecycle = lifecycle;
+        this.registry = registry;
+        this.nextSearchNs = engine.clock().nanoTime();
+    }
+
+    public void start(GroupConfig group, StateMachineFactory factory) {
+        searchRegistry(group);
+        lifecycle.start(group, factory);
+    }
+
+    /**
+     * Initial members wait only for each other, so on wiped hosts they would acknowledge writes for a registered id. No
+     * search is needed if all known hosts are initial members: one that knows of the registry blocks the group.
+     */
+    private void searchRegistry(GroupConfig group) {
+        GroupRegistry found = registry.get();
+        if (found == null
+                || group.groupId() == Placement.METADATA_GROUP
+                || group.founders() == null
+                || lifecycle.hasReplicaOrTombstone(group.groupId())
+                || engine.clock().nanoTime() - nextSearchNs < 0
+                || group.founders()
+                        .values()
+                        .containsAll(engine.addresses().addresses().keySet())) {
+            return;
+        }
+        if (engine.await(found.isEnabled(attemptTimeout()), REGISTRY_TIMEOUT)) {
+            lifecycle.onRegistryEnabled();
+        }
+        nextSearchNs = engine.clock().nanoTime() + SEARCH_VALID_NS;
+    }
+
+    public void importSnapshot(GroupConfig group, Path file, StateMachineFactory factory) {
+        searchRegistry(group);
+        long groupId = group.groupId();
+        GroupRegistry found = registry.get();
+        if (found == null || !lifecycle.needsRegistry(groupId)) {
+            lifecycle.start(group, factory, file, null);
+            return;
+        }
+        lifecycle.requireOpen();
+        lifecycle.starter.validate(group);
+        if (!lifecycle.isVacant(groupId)
+                || lifecycle.decide(StartRule.Origin.ASSIGNED, groupId, group.replicaId(), 0)
+                        != StartRule.Decision.START) {
+            throw new FlotillaException.InvalidRequest(
+                    "group " + groupId + " has or had a replica on this host; import under another group id");
+        }
+        Membership members = soleMember(group);
+        long groupUid =
+                SnapshotImport.uidOf(file, factory.kind(), engine.identity().deployment(), groupId, members);
+        engine.await(found.recordImport(groupId, groupUid, REGISTRY_TIMEOUT), REGISTRY_TIMEOUT.plus(attemptTimeout()));
+        lifecycle.start(group, factory, file, members);
+    }
+
+    /** The membership names this store, so the group uid does too, and a wiped host cannot repeat the import. */
+    private Membership soleMember(GroupConfig group) {
+        String hostId = engine.identity().hostId();
+        Map<Long, String> voters = group.foundingMembership().voters();
+        if (voters.size() != 1 || !voters.containsValue(hostId)) {
+            throw new FlotillaException.InvalidRequest("group " + group.groupId() + " cannot be imported on "
+                    + voters.values() + ", because the group registry is on; name only host " + hostId
+                    + ", and placement adds the other replicas");
+        }
+        SortedMap<Long, Member> members = new TreeMap<>();
+        members.put(
+                group.replicaId(),
+                Member.of(hostId, MemberRole.VOTER).withStore(engine.identity().storeIncarnation()));
+        return Membership.of(members, new TreeSet<>(), group.replicaId());
+    }
+
+    private Duration attemptTimeout() {
+        return Duration.ofNanos(engine.links().timings().attemptTimeoutNs());
+    }
+}

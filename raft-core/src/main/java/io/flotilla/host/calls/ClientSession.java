@@ -1,0 +1,189 @@
+package io.flotilla.host.calls;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.HostMetrics;
+import io.flotilla.Outcome;
+import io.flotilla.ProposalResult;
+import io.flotilla.client.Session;
+import io.flotilla.client.SessionCommand;
+import io.flotilla.codec.SessionEntry;
+import io.flotilla.config.Limits;
+import io.flotilla.request.Futures;
+import io.flotilla.request.Request;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The client's side of a session: its window of sequence numbers. Thread safe. */
+final class ClientSession implements Session {
+    private static final byte DONE = 0;
+    /**
+     * The state of a prepared command that is not in flight. Its result stays cached, but the command does not stop the
+     * window from advancing.
+     */
+    private static final byte REPEATABLE = 1;
+
+    private static final byte IN_FLIGHT = 2;
+
+    private final RequestIntake requests;
+    private final long groupId;
+    private final long id;
+    private final long token;
+    /** Guards {@link #states}, {@link #lowest} and {@link #next}. */
+    private final Object lock = new Object();
+    /**
+     * A ring with the state of each sequence number in {@code [lowest, next)}. Its length is a power of two. It starts
+     * small, because a host may have a session in every group.
+     */
+    private byte[] states = new byte[8];
+
+    private long lowest = 1;
+    private long next = 1;
+    private volatile boolean closed;
+
+    ClientSession(RequestIntake requests, long groupId, long id, long token) {
+        this.requests = requests;
+        this.groupId = groupId;
+        this.id = id;
+        this.token = token;
+    }
+
+    @Override
+    public long groupId() {
+        return groupId;
+    }
+
+    @Override
+    public CompletableFuture<ProposalResult> propose(byte[] payload, Duration timeout) {
+        long timeoutNs = Request.timeoutNs(timeout);
+        try {
+            return send(newProposal(payload), timeoutNs);
+        } catch (FlotillaException e) {
+            return requests.metrics().countRefusal(HostMetrics.Operation.PROPOSAL, e);
+        }
+    }
+
+    @Override
+    public SessionCommand prepare(byte[] payload) {
+        byte[] entry = newEntry(payload, REPEATABLE);
+        return SessionCommand.fromBytes(ByteBuffer.allocate(Long.BYTES + entry.length)
+                .putLong(groupId)
+                .put(entry)
+                .array());
+    }
+
+    static byte[] entryOf(SessionCommand command) {
+        byte[] bytes = command.toBytes();
+        return Arrays.copyOfRange(bytes, Long.BYTES, bytes.length);
+    }
+
+    @Override
+    public CompletableFuture<ProposalResult> propose(SessionCommand command, Duration timeout) {
+        long timeoutNs = Request.timeoutNs(timeout);
+        byte[] entry = entryOf(command);
+        if (command.groupId() != groupId || command.sessionId() != id || SessionEntry.token(entry, 0) != token) {
+            return CompletableFuture.failedFuture(new FlotillaException.InvalidRequest(
+                    command + " belongs to another session; repeat it with NodeHost.propose"));
+        }
+        setState(command.sequence(), IN_FLIGHT);
+        return send(proposalOf(entry, true), timeoutNs);
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> close(Duration timeout) {
+        closed = true;
+        byte[] entry = SessionEntry.encode(SessionEntry.CLOSE, id, token, new byte[0]);
+        return Futures.map(
+                new SessionProposal(requests, groupId, entry, RetriedRequest.Effect.NONE_YET)
+                        .start(Request.timeoutNs(timeout)),
+                result -> null);
+    }
+
+    private byte[] newEntry(byte[] payload, byte state) {
+        if (payload.length > Limits.MAX_SESSION_PAYLOAD_BYTES) {
+            throw new FlotillaException.PayloadTooBig(payload.length, Limits.MAX_SESSION_PAYLOAD_BYTES);
+        }
+        if (closed) {
+            throw new FlotillaException.SessionExpired(
+                    Outcome.NOT_APPLIED,
+                    "session " + id + " of group " + groupId + " is closed or was evicted; open a new one");
+        }
+        byte[] entry = SessionEntry.encode(SessionEntry.COMMAND, id, token, payload);
+        synchronized (lock) {
+            if (next - lowest == Limits.SESSION_WINDOW && states[slot(lowest)] == REPEATABLE) {
+                lowest++;
+            }
+            while (lowest < next && states[slot(lowest)] == DONE) {
+                lowest++;
+            }
+            if (next - lowest == Limits.SESSION_WINDOW) {
+                throw new FlotillaException.Busy("session " + id + " of group " + groupId
+                        + " has reached its window of " + Limits.SESSION_WINDOW + " proposals; wait for the oldest");
+            }
+            if (next - lowest == states.length) {
+                growRing();
+            }
+            states[slot(next)] = state;
+            SessionEntry.putSequence(entry, next++, lowest);
+        }
+        return entry;
+    }
+
+    long id() {
+        return id;
+    }
+
+    /** Whether the session was closed here, or a proposal has found it expired. */
+    boolean isClosed() {
+        return closed;
+    }
+
+    /**
+     * Gives a copy of the payload its sequence number. The caller must start the proposal. Throws as {@link #prepare}
+     * does.
+     */
+    SessionProposal newProposal(byte[] payload) {
+        return proposalOf(newEntry(payload, IN_FLIGHT), false);
+    }
+
+    private SessionProposal proposalOf(byte[] entry, boolean prepared) {
+        long sequence = SessionEntry.sequence(entry, 0);
+        // A prepared command may have been proposed before, here or elsewhere.
+        RetriedRequest.Effect effect = prepared ? RetriedRequest.Effect.POSSIBLE : RetriedRequest.Effect.NONE_YET;
+        return new SessionProposal(requests, groupId, entry, effect) {
+            @Override
+            void beforeAnswer(@Nullable Throwable failure) {
+                setState(sequence, prepared && failure != null ? REPEATABLE : DONE);
+                if (!prepared && failure instanceof FlotillaException.SessionExpired) {
+                    closed = true;
+                }
+            }
+        };
+    }
+
+    private CompletableFuture<ProposalResult> send(SessionProposal proposal, long timeoutNs) {
+        requests.metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
+        return proposal.start(timeoutNs);
+    }
+
+    private void setState(long sequence, byte state) {
+        synchronized (lock) {
+            if (sequence >= lowest && sequence < next) {
+                states[slot(sequence)] = state;
+            }
+        }
+    }
+
+    /** Doubles the ring. With a copy in each half, every sequence number finds its state at its new position. */
+    private void growRing() {
+        int length = states.length;
+        states = Arrays.copyOf(states, 2 * length);
+        System.arraycopy(states, 0, states, length, length);
+    }
+
+    private int slot(long sequence) {
+        return (int) (sequence & (states.length - 1));
+    }
+}

@@ -1,0 +1,119 @@
+package io.flotilla.host.calls;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.request.Request;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The deadline of a call that consists of several requests, and the policy for retrying such a call. Thread safe. */
+public final class Deadline {
+
+    private static final long FIRST_PAUSE_NS = 20_000_000L;
+    private static final long MAX_PAUSE_NS = 500_000_000L;
+
+    private final RequestIntake requests;
+    private final long deadlineNs;
+
+    public Deadline(RequestIntake requests, Duration timeout) {
+        this.requests = requests;
+        this.deadlineNs = requests.nowNs() + Request.timeoutNs(timeout);
+    }
+
+    public Duration remaining() {
+        return Duration.ofNanos(Math.max(0, deadlineNs - requests.nowNs()));
+    }
+
+    /** The remaining time, but at most {@code limit}. */
+    public Duration atMost(Duration limit) {
+        Duration left = remaining();
+        return left.compareTo(limit) < 0 ? left : limit;
+    }
+
+    /** The remaining time, but at most {@link RequestIntake#attemptTimeout}. */
+    public Duration step() {
+        return atMost(requests.attemptTimeout());
+    }
+
+    /** An error that {@link #retry} treats as temporary, and reports at the deadline. */
+    public static FlotillaException notYet(String reason) {
+        return new FlotillaException.Busy(reason);
+    }
+
+    /**
+     * Repeats an idempotent call until it succeeds, fails permanently, or the deadline passes.
+     *
+     * @param action names the call in the timeout's message
+     * @param outcome the outcome to report if the retries end without an answer
+     */
+    public <T extends @Nullable Object> CompletableFuture<T> retry(
+            String action, Outcome outcome, Supplier<CompletableFuture<T>> call) {
+        FlotillaException refusal = requests.refusal(remaining().toNanos());
+        if (refusal != null) {
+            return CompletableFuture.failedFuture(refusal);
+        }
+        return new Retries<>(requests, action, outcome, call).start(remaining().toNanos());
+    }
+
+    private static final class Retries<T extends @Nullable Object> extends RetryLoop<T> {
+        private static final int MAX_DOUBLINGS = 5;
+
+        private final String action;
+        private final Outcome outcome;
+        private final Supplier<CompletableFuture<T>> call;
+        private @Nullable String reason;
+        private @Nullable FlotillaException lastAttempt;
+
+        Retries(RequestIntake requests, String action, Outcome outcome, Supplier<CompletableFuture<T>> call) {
+            super(requests, 0);
+            this.action = action;
+            this.outcome = outcome;
+            this.call = call;
+        }
+
+        @Override
+        protected void attempt(long timeoutNs, long nowNs) {
+            var unused = CompletableFuture.completedFuture(call)
+                    .thenCompose(Supplier::get)
+                    .whenComplete(this::onDone);
+        }
+
+        @Override
+        protected long pauseNs(int earlierFailures) {
+            return Math.min(FIRST_PAUSE_NS << Math.min(earlierFailures, MAX_DOUBLINGS), MAX_PAUSE_NS);
+        }
+
+        @Override
+        protected boolean shouldRetry(FlotillaException failure) {
+            lastAttempt = failure;
+            // An attempt that the deadline cut short says less than the attempt before it.
+            if (reason == null || remainingNs() > MAX_PAUSE_NS) {
+                reason = failure.getMessage();
+            }
+            return !isPermanent(failure) && requests.refusal(1) == null;
+        }
+
+        private static boolean isPermanent(FlotillaException failure) {
+            return failure instanceof FlotillaException.InvalidRequest
+                    || failure instanceof FlotillaException.GroupDestroyed
+                    || failure instanceof FlotillaException.Unsupported;
+        }
+
+        @Override
+        protected FlotillaException finalError(FlotillaException last) {
+            if (isPermanent(last)) {
+                return last;
+            }
+            FlotillaException refusal = last.equals(lastAttempt) ? requests.refusal(1) : last;
+            if (refusal == null) {
+                return new FlotillaException.DeadlineExceeded(outcome, action + " timed out: " + reason);
+            }
+            String message = action + " was abandoned: " + refusal.getMessage();
+            return refusal instanceof FlotillaException.Stopped
+                    ? new FlotillaException.Stopped(outcome, message)
+                    : new FlotillaException.Unavailable(outcome, message, refusal);
+        }
+    }
+}

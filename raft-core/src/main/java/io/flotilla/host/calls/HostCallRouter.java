@@ -1,0 +1,104 @@
+package io.flotilla.host.calls;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.HostCalls;
+import io.flotilla.Outcome;
+import io.flotilla.codec.Handshake;
+import io.flotilla.codec.RequestCodec;
+import io.flotilla.engine.Engine;
+import io.flotilla.request.CallerFuture;
+import io.flotilla.request.Futures;
+import io.flotilla.request.HostCallRequest;
+import io.flotilla.request.Request;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Implements {@link HostCalls}. */
+public final class HostCallRouter implements HostCalls {
+    private static final int MAX_REQUEST_BYTES = 1_000_000;
+    private static final Pattern NAME = Pattern.compile("[a-z0-9.-]{1,64}");
+
+    private final Engine engine;
+    private final RequestIntake requests;
+    private final Map<String, Service> services = new ConcurrentSkipListMap<>();
+
+    public HostCallRouter(Engine engine, RequestIntake requests) {
+        this.engine = engine;
+        this.requests = requests;
+    }
+
+    @Override
+    public void register(String name, Service service) {
+        if (!NAME.matcher(name).matches() || services.putIfAbsent(name, service) != null) {
+            throw new FlotillaException.InvalidRequest(
+                    "the service name \"" + name + "\" is taken or does not match " + NAME);
+        }
+    }
+
+    @Override
+    public CompletableFuture<byte[]> call(String hostId, String service, byte[] request, Duration timeout) {
+        long timeoutNs = Request.timeoutNs(timeout);
+        FlotillaException refusal = requests.refusal(timeoutNs);
+        refusal = refusal != null ? refusal : refusal(hostId, service, request);
+        if (refusal != null) {
+            return CompletableFuture.failedFuture(refusal);
+        }
+        HostCallRequest call = new HostCallRequest(hostId, service, request.clone(), timeoutNs);
+        requests.offer(call);
+        CompletableFuture<byte[]> result = call.exceptionally(cause -> {
+            throw cause instanceof FlotillaException.LeadershipLost lost
+                    ? notConnected(hostId, lost.outcome())
+                    : Futures.toFlotillaException(cause);
+        });
+        return Futures.relay(result, new CallerFuture<>());
+    }
+
+    @Override
+    public boolean lacksFeature(String hostId, long bits) {
+        return engine.incarnations().reports().lacksFeature(hostId, bits);
+    }
+
+    private @Nullable FlotillaException refusal(String hostId, String service, byte[] request) {
+        if (!NAME.matcher(service).matches()) {
+            return new FlotillaException.InvalidRequest("the service name \"" + service + "\" does not match " + NAME);
+        }
+        if (request.length > MAX_REQUEST_BYTES) {
+            return new FlotillaException.PayloadTooBig(request.length, MAX_REQUEST_BYTES);
+        }
+        if (engine.incarnations().lacksFeature(hostId, Handshake.HOST_CALLS)) {
+            return new FlotillaException.Unsupported("host " + hostId + " runs an older release; upgrade it first");
+        }
+        boolean known = engine.incarnations().acceptsRequests(hostId)
+                && engine.incarnations().featuresOf(hostId) != 0;
+        return known || engine.incarnations().isOwn(hostId) ? null : notConnected(hostId, Outcome.NOT_APPLIED);
+    }
+
+    private static FlotillaException notConnected(String hostId, Outcome outcome) {
+        return new FlotillaException.Unavailable(outcome, "host " + hostId + " is not connected", null);
+    }
+
+    /** Runs a call on this host. The future fails only with a {@link FlotillaException}. */
+    public CompletableFuture<byte[]> serve(String name, byte[] request) {
+        CompletableFuture<byte[]> result = CompletableFuture.completedFuture(request)
+                .thenCompose(bytes -> service(name).serve(bytes));
+        return Futures.map(result, answer -> {
+            if (answer.length > RequestCodec.MAX_RESULT_BYTES) {
+                throw new FlotillaException.PayloadTooBig(answer.length, RequestCodec.MAX_RESULT_BYTES);
+            }
+            return answer;
+        });
+    }
+
+    private Service service(String name) {
+        Service service = services.get(name);
+        if (service == null) {
+            throw new FlotillaException.Unsupported(
+                    "host " + engine.identity().hostId() + " has no service " + name + "; it may still be starting");
+        }
+        return service;
+    }
+}

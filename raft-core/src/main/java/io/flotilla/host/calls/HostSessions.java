@@ -1,0 +1,167 @@
+package io.flotilla.host.calls;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.HostMetrics;
+import io.flotilla.ProposalResult;
+import io.flotilla.client.ManagedSessions;
+import io.flotilla.client.SessionCommand;
+import io.flotilla.config.Limits;
+import io.flotilla.request.CallerFuture;
+import io.flotilla.request.Futures;
+import io.flotilla.request.Request;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Proposes commands through the sessions that a host shares between its callers. Thread safe. */
+public final class HostSessions implements ManagedSessions {
+    private final RequestIntake requests;
+    private final SessionPool forProposals;
+    /**
+     * Prepared commands have their own sessions, so that other proposals do not push them out of the window of sequence
+     * numbers.
+     */
+    private final SessionPool forPrepared;
+
+    public HostSessions(RequestIntake requests, GroupCalls calls) {
+        this.requests = requests;
+        this.forProposals = new SessionPool(requests, calls);
+        this.forPrepared = new SessionPool(requests, calls);
+    }
+
+    @Override
+    public CompletableFuture<ProposalResult> propose(long groupId, byte[] payload, Duration timeout) {
+        if (payload.length > Limits.MAX_SESSION_PAYLOAD_BYTES) {
+            return requests.metrics().countRefusal(HostMetrics.Operation.PROPOSAL, tooBig(payload));
+        }
+        ManagedProposal proposal = new ManagedProposal(groupId, deadlineNs(timeout));
+        requests.metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
+        proposal.submit(payload);
+        return proposal;
+    }
+
+    @Override
+    public CompletableFuture<SessionCommand> prepare(long groupId, byte[] payload, Duration timeout) {
+        if (payload.length > Limits.MAX_SESSION_PAYLOAD_BYTES) {
+            return CompletableFuture.failedFuture(tooBig(payload));
+        }
+        byte[] copy = payload.clone();
+        return Futures.map(
+                forPrepared.get(groupId, copy.length, deadlineNs(timeout)), session -> session.prepare(copy));
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> open(long groupId, Duration timeout) {
+        return Futures.map(forProposals.get(groupId, 0, deadlineNs(timeout)), session -> null);
+    }
+
+    /** Proposes or repeats a command that was prepared on any host. */
+    public CompletableFuture<ProposalResult> repeat(SessionCommand command, Duration timeout) {
+        long sessionId = command.sessionId();
+        SessionProposal proposal =
+                new SessionProposal(
+                        requests, command.groupId(), ClientSession.entryOf(command), RetriedRequest.Effect.POSSIBLE) {
+                    @Override
+                    void beforeAnswer(@Nullable Throwable failure) {
+                        if (endsSession(failure)) {
+                            forPrepared.discard(groupId, sessionId);
+                        }
+                    }
+                };
+        requests.metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
+        return proposal.start(Request.timeoutNs(timeout));
+    }
+
+    /** Drops the sessions of a destroyed group. Does not block. */
+    public void onDestroyed(long groupId) {
+        forProposals.discard(groupId);
+        forPrepared.discard(groupId);
+    }
+
+    private static boolean endsSession(@Nullable Throwable failure) {
+        return failure instanceof FlotillaException.SessionExpired
+                || failure instanceof FlotillaException.GroupDestroyed;
+    }
+
+    private long deadlineNs(Duration timeout) {
+        return requests.nowNs() + Request.timeoutNs(timeout);
+    }
+
+    private static FlotillaException tooBig(byte[] payload) {
+        return new FlotillaException.PayloadTooBig(payload.length, Limits.MAX_SESSION_PAYLOAD_BYTES);
+    }
+
+    /**
+     * A command that moves to a new session if its session expires, but only if none of its attempts can have been
+     * applied.
+     */
+    private final class ManagedProposal extends CallerFuture<ProposalResult> {
+        private final long groupId;
+        private final long deadlineNs;
+        private volatile @Nullable SessionProposal current;
+
+        ManagedProposal(long groupId, long deadlineNs) {
+            this.groupId = groupId;
+            this.deadlineNs = deadlineNs;
+        }
+
+        /** Proposes the command in the group's shared session. Does not retain {@code payload}. */
+        void submit(byte[] payload) {
+            ClientSession open = forProposals.find(groupId);
+            if (open != null) {
+                send(open, payload);
+                return;
+            }
+            byte[] copy = payload.clone();
+            var unused = forProposals.get(groupId, copy.length, deadlineNs).whenComplete((session, failure) -> {
+                if (failure == null) {
+                    send(session, copy);
+                } else {
+                    completeExceptionally(Futures.toFlotillaException(failure));
+                }
+            });
+        }
+
+        private void send(ClientSession session, byte[] payload) {
+            if (isDone()) {
+                return;
+            }
+            SessionProposal proposal;
+            try {
+                proposal = session.newProposal(payload);
+            } catch (FlotillaException.SessionExpired e) {
+                submit(payload); // another caller has just found the session expired
+                return;
+            } catch (FlotillaException e) {
+                completeExceptionally(e);
+                return;
+            }
+            current = proposal;
+            proposal.observe((result, failure) -> {
+                current = null;
+                if (endsSession(failure)) {
+                    forProposals.discard(groupId, session.id());
+                }
+                if (failure == null) {
+                    complete(result);
+                } else if (failure instanceof FlotillaException.SessionExpired && !proposal.mayHaveRunEarlier()) {
+                    submit(proposal.command());
+                } else {
+                    completeExceptionally(failure);
+                }
+            });
+            var unused = proposal.start(deadlineNs - requests.nowNs());
+        }
+
+        /** Cancels the future and ends the retries. An attempt that was already sent may still be applied. */
+        @Override
+        public boolean cancel(boolean mayInterruptIfRunning) {
+            boolean cancelled = super.cancel(mayInterruptIfRunning);
+            SessionProposal proposal = current;
+            if (cancelled && proposal != null) {
+                proposal.cancel(false);
+            }
+            return cancelled;
+        }
+    }
+}

@@ -1,0 +1,272 @@
+package io.flotilla.host.calls;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.HostMetrics;
+import io.flotilla.Outcome;
+import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
+import io.flotilla.config.Limits;
+import io.flotilla.engine.Engine;
+import io.flotilla.engine.flow.Timings;
+import io.flotilla.engine.routing.RoutingErrors;
+import io.flotilla.engine.worker.Inbox;
+import io.flotilla.host.replicas.ReplicaLifecycle;
+import io.flotilla.host.replicas.ReplicaRegistry;
+import io.flotilla.host.replicas.ReplicaStarter;
+import io.flotilla.model.EntryKind;
+import io.flotilla.replica.MembershipTargets;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.replica.ReplicaStatus;
+import io.flotilla.request.CallerFuture;
+import io.flotilla.request.DelayRequest;
+import io.flotilla.request.FencedProposal;
+import io.flotilla.request.HostCallRequest;
+import io.flotilla.request.Measurements;
+import io.flotilla.request.MemoryLimit;
+import io.flotilla.request.Proposal;
+import io.flotilla.request.Request;
+import io.flotilla.request.RoutedRequest;
+import io.flotilla.request.TimedRequest;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.agrona.DirectBuffer;
+import org.jspecify.annotations.Nullable;
+
+/** Checks requests against the host's state and limits, and queues them for their step worker. Thread safe. */
+public final class RequestIntake {
+    private final String hostId;
+    private final Engine engine;
+    private final ReplicaLifecycle lifecycle;
+    private final ReplicaRegistry replicas;
+
+    public RequestIntake(String hostId, Engine engine, ReplicaLifecycle lifecycle, ReplicaRegistry replicas) {
+        this.hostId = hostId;
+        this.engine = engine;
+        this.lifecycle = lifecycle;
+        this.replicas = replicas;
+    }
+
+    /** Proposes a copy of {@code payload}. If {@code payload} is null, copies a range of {@code buffer} instead. */
+    public CompletableFuture<ProposalResult> propose(
+            long groupId,
+            int length,
+            byte @Nullable [] payload,
+            @Nullable DirectBuffer buffer,
+            int offset,
+            Duration timeout,
+            Routing routing) {
+        if (length > Limits.MAX_PAYLOAD_BYTES) {
+            return refuse(new FlotillaException.PayloadTooBig(length, Limits.MAX_PAYLOAD_BYTES));
+        }
+        return countAndOffer(new Proposal(
+                groupId,
+                EntryKind.COMMAND,
+                copy(length, payload, buffer, offset),
+                Request.timeoutNs(timeout),
+                routing,
+                metrics().now()));
+    }
+
+    private Proposal countAndOffer(Proposal proposal) {
+        metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
+        offer(proposal);
+        return proposal;
+    }
+
+    /** Proposes a copy of {@code payload} if the local replica is the leader of {@code term}. */
+    public CompletableFuture<ProposalResult> proposeInTerm(long groupId, long term, byte[] payload, Duration timeout) {
+        if (payload.length > Limits.MAX_PAYLOAD_BYTES) {
+            return refuse(new FlotillaException.PayloadTooBig(payload.length, Limits.MAX_PAYLOAD_BYTES));
+        }
+        if (term < 1) {
+            return refuse(new FlotillaException.InvalidRequest(
+                    "the expected term is " + term + ", but terms start at 1; pass the term from onLeaderStart"));
+        }
+        return countAndOffer(new FencedProposal(
+                groupId,
+                term,
+                EntryKind.COMMAND,
+                payload.clone(),
+                Request.timeoutNs(timeout),
+                metrics().now()));
+    }
+
+    private CompletableFuture<ProposalResult> refuse(FlotillaException cause) {
+        return metrics().countRefusal(HostMetrics.Operation.PROPOSAL, cause);
+    }
+
+    /** Gives a request its memory permit and queues it, or fails it. */
+    public void offer(RoutedRequest<?> request) {
+        FlotillaException refusal = refusal(request.timeoutNs());
+        refusal = refusal != null ? refusal : acquirePermit(request);
+        if (refusal != null) {
+            request.reject(refusal);
+        } else {
+            enqueue(request);
+        }
+    }
+
+    /** Acquires the request's memory permit. Returns null on success, and otherwise the error. */
+    private @Nullable FlotillaException acquirePermit(RoutedRequest<?> request) {
+        boolean forGroup = !(request instanceof HostCallRequest);
+        ReplicaHandle handle = forGroup ? replicas.member(request.groupId()) : null;
+        if (handle == null) {
+            if (forGroup && request.routing() == Routing.LOCAL_ONLY) {
+                return noReplica(request.groupId());
+            }
+            MemoryLimit limit = forGroup
+                    ? engine.memory().remoteGroup(request.groupId())
+                    : engine.memory().hostCalls();
+            return request.acquirePermit(limit) ? null : RoutingErrors.remoteLimitReached();
+        }
+        if (engine.isStoreFull()) {
+            return new FlotillaException.Busy("the disk of this host's log store is full; free some space");
+        }
+        return request.acquirePermit(handle.limit()) ? null : handle.busyError();
+    }
+
+    /** The memory limit that proposals to this group count against. */
+    MemoryLimit limitOf(long groupId) {
+        ReplicaHandle handle = replicas.member(groupId);
+        return handle == null ? engine.memory().remoteGroup(groupId) : handle.limit();
+    }
+
+    private void enqueue(Request request) {
+        if (!engine.workers().of(request.groupId()).offer(request)) {
+            request.reject(Inbox.queueFullError());
+        }
+    }
+
+    /**
+     * Calls {@code then} after {@code delayNs}. If the host is overloaded or closes, calls it with an error instead.
+     */
+    public void delay(long groupId, long delayNs, CallerFuture.Observer<@Nullable Void> then) {
+        DelayRequest delay = new DelayRequest(groupId, delayNs);
+        delay.observe(then);
+        enqueue(delay);
+    }
+
+    public Timings timings() {
+        return engine.links().timings();
+    }
+
+    /** The timeout of a request to a host that may never answer. */
+    public Duration attemptTimeout() {
+        return Duration.ofNanos(timings().attemptTimeoutNs());
+    }
+
+    /** False if this host or its replica has failed, so that a retry is pointless. */
+    public boolean canRoute(long groupId) {
+        ReplicaHandle handle = replicas.member(groupId);
+        return !lifecycle.isClosed()
+                && engine.failure() == null
+                && (handle == null || !handle.status().hasFailed());
+    }
+
+    /** Whether this host has a full replica of the group, or waits to join it. */
+    public boolean hasData(long groupId) {
+        ReplicaHandle handle = replicas.member(groupId);
+        return handle == null ? lifecycle.isLocal(groupId) : !handle.isWitness();
+    }
+
+    /** Whether the group has an active voter on this host. */
+    public boolean hasActiveVoter(long groupId) {
+        ReplicaHandle handle = replicas.member(groupId);
+        return handle != null
+                && handle.status().isActive()
+                && handle.membership().voters().containsKey(handle.config().replicaId());
+    }
+
+    public long nowNs() {
+        return engine.clock().nanoTime();
+    }
+
+    Measurements metrics() {
+        return engine.metrics();
+    }
+
+    private static byte[] copy(int length, byte @Nullable [] payload, @Nullable DirectBuffer buffer, int offset) {
+        byte[] copy = new byte[length];
+        if (payload != null) {
+            System.arraycopy(payload, 0, copy, 0, length);
+        } else if (buffer != null) {
+            buffer.getBytes(offset, copy);
+        }
+        return copy;
+    }
+
+    /** Passes a request to the local replica of its group. */
+    public <T extends @Nullable Object> CompletableFuture<T> submit(TimedRequest<T> request) {
+        FlotillaException refusal = refusal(request.timeoutNs());
+        if (refusal == null && !lifecycle.isLocal(request.groupId())) {
+            refusal = noReplica(request.groupId());
+        }
+        if (refusal != null) {
+            request.reject(refusal);
+        } else {
+            enqueue(request);
+        }
+        return request;
+    }
+
+    @Nullable
+    FlotillaException refusal(long timeoutNs) {
+        if (lifecycle.isClosed()) {
+            return new FlotillaException.Stopped(Outcome.NOT_APPLIED, "host " + hostId + " is closed");
+        }
+        String failure = engine.failure();
+        if (failure != null) {
+            return ReplicaStarter.hostDisabledError(hostId, failure);
+        }
+        return timeoutNs > 0
+                ? null
+                : new FlotillaException.DeadlineExceeded(
+                        Outcome.NOT_APPLIED, "the timeout has already passed; it must be positive");
+    }
+
+    /**
+     * Throws if {@code otherHost} is evidently not a member, because programs written for earlier releases expect that
+     * error to be thrown. A replica that may have missed the addition of that host leaves the decision to the leader.
+     */
+    public void requirePossibleMember(long groupId, String otherHost) {
+        ReplicaHandle handle = replicas.member(groupId);
+        if (handle == null) {
+            return;
+        }
+        ReplicaStatus status = handle.status();
+        if (status.isReady()
+                && !status.membership().hasHost(otherHost)
+                && (status.leader().hostId().equals(hostId)
+                        || !engine.addresses().addresses().containsKey(otherHost))) {
+            throw MembershipTargets.notAMember(handle.config().groupId(), otherHost, status.membership());
+        }
+    }
+
+    /** Returns the local replica of a group, or throws if there is none or it was removed. */
+    public ReplicaHandle requireMember(long groupId) {
+        ReplicaHandle handle = replicas.member(groupId);
+        if (handle == null) {
+            throw noReplica(groupId);
+        }
+        return handle;
+    }
+
+    /** As {@link #requireMember}, but also throws if the replica is a witness or holds the data of a second cluster. */
+    public ReplicaHandle requireFullReplica(long groupId) {
+        lifecycle.requireOpen();
+        ReplicaHandle handle = requireMember(groupId);
+        if (handle.isWitness()) {
+            throw new FlotillaException.WitnessReplica(groupId);
+        }
+        if (engine.isSplitBrain()) {
+            throw ReplicaStarter.hostDisabledError(hostId, String.valueOf(engine.failure()));
+        }
+        return handle;
+    }
+
+    private FlotillaException noReplica(long groupId) {
+        return engine.destroyedGroups().contains(groupId)
+                ? new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId)
+                : new FlotillaException.UnknownGroup(groupId);
+    }
+}

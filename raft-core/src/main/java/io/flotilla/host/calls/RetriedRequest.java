@@ -1,0 +1,85 @@
+package io.flotilla.host.calls;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.request.RoutedRequest;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The retry policy for a request that is safe to repeat until its deadline.  Every attempt is a new request, because an attempt that has
+ * timed out may still be in the log.
+ */
+public abstract class RetriedRequest<T extends @Nullable Object> extends RetryLoop<T> {
+
+    /** What the attempts so far may have done. */
+    public enum Effect {
+        /** The request never changes anything. */
+        READ_ONLY,
+        NONE_YET,
+        POSSIBLE
+    }
+
+    private Effect effect;
+    private boolean mayHaveRunEarlier;
+
+    RetriedRequest(RequestIntake requests, long groupId, Effect effect) {
+        super(requests, groupId);
+        this.effect = effect;
+    }
+
+    abstract RoutedRequest<T> newAttempt(long timeoutNs, long nowNs);
+
+    /** Whether an attempt before the latest one may have been applied. */
+    final boolean mayHaveRunEarlier() {
+        return mayHaveRunEarlier;
+    }
+
+    @Override
+    protected final void attempt(long timeoutNs, long nowNs) {
+        mayHaveRunEarlier = effect == Effect.POSSIBLE;
+        RoutedRequest<T> attempt = newAttempt(timeoutNs, nowNs);
+        attempt.observe(this);
+        requests.offer(attempt);
+    }
+
+    @Override
+    protected final boolean shouldRetry(FlotillaException failure) {
+        if (effect == Effect.NONE_YET && failure.outcome() != Outcome.NOT_APPLIED) {
+            effect = Effect.POSSIBLE;
+        }
+        return isTransient(failure);
+    }
+
+    private boolean isTransient(FlotillaException failure) {
+        if (failure instanceof FlotillaException.Busy || failure instanceof FlotillaException.UnknownGroup) {
+            return effect == Effect.POSSIBLE; // if no attempt can have had an effect, the caller can safely retry
+        }
+        if (failure instanceof FlotillaException.Stopped || failure instanceof FlotillaException.Unavailable) {
+            return requests.canRoute(groupId);
+        }
+        return failure instanceof FlotillaException.NoLeader
+                || failure instanceof FlotillaException.LeadershipLost
+                || failure instanceof FlotillaException.DeadlineExceeded;
+    }
+
+    /** Has an outcome that covers all attempts, not only the last. */
+    @Override
+    protected final FlotillaException finalError(FlotillaException last) {
+        Outcome outcome = effect == Effect.POSSIBLE ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
+        String message = String.valueOf(last.getMessage());
+        FlotillaException failure;
+        if (last.outcome() == outcome || last.outcome() == Outcome.APPLIED) {
+            failure = last;
+        } else if (last instanceof FlotillaException.GroupDestroyed) {
+            failure = new FlotillaException.GroupDestroyed(outcome, groupId);
+        } else if (isTransient(last)) {
+            failure = new FlotillaException.DeadlineExceeded(
+                    outcome, "no attempt succeeded before the deadline: " + message);
+        } else if (last instanceof FlotillaException.Stopped) {
+            failure = new FlotillaException.Stopped(outcome, message);
+        } else {
+            failure = new FlotillaException.Unavailable(outcome, message, last);
+        }
+        return failure;
+    }
+}

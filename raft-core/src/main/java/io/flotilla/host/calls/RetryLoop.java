@@ -1,0 +1,97 @@
+package io.flotilla.host.calls;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.config.Limits;
+import io.flotilla.request.CallerFuture;
+import io.flotilla.request.Futures;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Repeats a call until it succeeds, fails permanently, or its deadline passes. Subclasses supply the call and the
+ * policy. One attempt runs at a time. The loop has no timer: each pause is a request in the router.
+ */
+public abstract class RetryLoop<T extends @Nullable Object> extends CallerFuture<T>
+        implements CallerFuture.Observer<T> {
+    private static final long PAUSE_NS = 10_000_000L;
+
+    protected final RequestIntake requests;
+    protected final long groupId;
+    private long deadlineNs;
+    /** Limits an attempt, because a partitioned leader never answers. Doubled after each timeout. */
+    private long attemptNs;
+
+    private int failures;
+
+    protected RetryLoop(RequestIntake requests, long groupId) {
+        this.requests = requests;
+        this.groupId = groupId;
+    }
+
+    /** Starts an attempt, which must end in one call of {@link #onDone}. */
+    protected abstract void attempt(long timeoutNs, long nowNs);
+
+    /** Called once for each failed attempt. Returns whether another attempt could succeed. */
+    protected abstract boolean shouldRetry(FlotillaException failure);
+
+    /** The pause after an attempt, given the number of failures before it. */
+    protected long pauseNs(int earlierFailures) {
+        return PAUSE_NS;
+    }
+
+    /** The error for the caller, given that of the last attempt or pause. */
+    protected FlotillaException finalError(FlotillaException last) {
+        return last;
+    }
+
+    /** Called once after the last attempt, before the caller is answered. {@code failure} is null on success. */
+    void beforeAnswer(@Nullable Throwable failure) {}
+
+    /** Starts the first attempt, and returns this future. */
+    public final CompletableFuture<T> start(long timeoutNs) {
+        long nowNs = requests.nowNs();
+        deadlineNs = nowNs + timeoutNs;
+        attemptNs = requests.timings().attemptTimeoutNs();
+        attempt(Math.min(attemptNs, timeoutNs), nowNs);
+        return this;
+    }
+
+    protected final long remainingNs() {
+        return deadlineNs - requests.nowNs();
+    }
+
+    @Override
+    public final void onDone(@Nullable T result, @Nullable Throwable cause) {
+        if (cause == null) {
+            beforeAnswer(null);
+            complete(result);
+            return;
+        }
+        FlotillaException failure = Futures.toFlotillaException(cause);
+        long pauseNs = pauseNs(failures++);
+        if (!shouldRetry(failure) || isDone() || remainingNs() <= pauseNs) {
+            giveUp(failure);
+            return;
+        }
+        if (failure instanceof FlotillaException.DeadlineExceeded) {
+            attemptNs = Math.min(2 * attemptNs, Limits.MAX_TIMEOUT.toNanos());
+        }
+        requests.delay(groupId, pauseNs, (nothing, refusal) -> {
+            long nowNs = requests.nowNs();
+            if (refusal != null) {
+                giveUp(Futures.toFlotillaException(refusal));
+            } else if (deadlineNs - nowNs <= 0) {
+                giveUp(failure);
+            } else {
+                attempt(Math.min(attemptNs, deadlineNs - nowNs), nowNs);
+            }
+        });
+    }
+
+    /** Ends the loop without another attempt. */
+    protected final void giveUp(FlotillaException last) {
+        FlotillaException failure = finalError(last);
+        beforeAnswer(failure);
+        completeExceptionally(failure);
+    }
+}

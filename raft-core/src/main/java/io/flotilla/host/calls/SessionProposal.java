@@ -1,0 +1,28 @@
+package io.flotilla.host.calls;
+
+import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
+import io.flotilla.codec.SessionEntry;
+import io.flotilla.model.EntryKind;
+import io.flotilla.request.Proposal;
+import java.util.Arrays;
+
+/** Proposes a session entry until it is applied. The group deduplicates repeated entries. */
+public class SessionProposal extends RetriedRequest<ProposalResult> {
+    private final byte[] entry;
+
+    public SessionProposal(RequestIntake requests, long groupId, byte[] entry, Effect effect) {
+        super(requests, groupId, effect);
+        this.entry = entry;
+    }
+
+    @Override
+    final Proposal newAttempt(long timeoutNs, long nowNs) {
+        return new Proposal(groupId, EntryKind.SESSION, entry, timeoutNs, Routing.FORWARD, nowNs);
+    }
+
+    /** Returns a copy of the user's command. */
+    final byte[] command() {
+        return Arrays.copyOfRange(entry, SessionEntry.HEADER_LENGTH, entry.length);
+    }
+}

@@ -1,0 +1,156 @@
+package io.flotilla.host.monitor;
+
+import io.flotilla.HostHealth;
+import io.flotilla.engine.Engine;
+import io.flotilla.engine.flow.Timings;
+import io.flotilla.host.replicas.ReplicaJoins;
+import io.flotilla.host.replicas.ReplicaLifecycle;
+import io.flotilla.host.replicas.ReplicaRegistry;
+import io.flotilla.model.Member;
+import io.flotilla.model.MemberRole;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.replica.ServingState;
+import io.flotilla.spi.Transport;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** Computes a host's health and status messages. Thread safe. */
+public final class HostStatus {
+    /** A log store commit that takes longer than this is reported as a problem. */
+    public static final long SLOW_COMMIT_MS = 2_000;
+
+    private static final String OK = "ok";
+
+    private final String hostId;
+    private final Engine engine;
+    private final Transport transport;
+    private final ReplicaLifecycle lifecycle;
+    private final ReplicaJoins joins;
+    private final ReplicaRegistry replicas;
+    private final Supplier<List<String>> agentProblems;
+
+    public HostStatus(
+            String hostId,
+            Engine engine,
+            Transport transport,
+            ReplicaLifecycle lifecycle,
+            ReplicaJoins joins,
+            ReplicaRegistry replicas,
+            Supplier<List<String>> agentProblems) {
+        this.agentProblems = agentProblems;
+        this.hostId = hostId;
+        this.engine = engine;
+        this.transport = transport;
+        this.lifecycle = lifecycle;
+        this.joins = joins;
+        this.replicas = replicas;
+    }
+
+    public HostHealth health() {
+        boolean live = !lifecycle.isClosed() && engine.failure() == null;
+        List<Long> unready = replicas.all().stream()
+                .filter(handle -> !isReady(handle))
+                .map(handle -> handle.config().groupId())
+                .toList();
+        boolean ready = live
+                && !engine.isStoreFull()
+                && engine.pendingWriteAgeMs() < TimeUnit.NANOSECONDS.toMillis(Timings.STORE_STALL_NS)
+                && lifecycle.failures().openFailures().isEmpty()
+                && joins.describePendingJoins().isEmpty()
+                && unready.isEmpty();
+        return new HostHealth(live, ready, problems(), Objects.requireNonNullElse(engine.fatalFailure(), ""), unready);
+    }
+
+    private boolean isReady(ReplicaHandle handle) {
+        return handle.isRemoved()
+                || (handle.status().isReady()
+                        && !handle.isStuck()
+                        && !isCatchingUp(handle)
+                        && !(handle.serving() == ServingState.BEHIND && peersKeepUp(handle)));
+    }
+
+    /** A replica that is being moved here does not count, because placement moves replicas to all hosts at once. */
+    private static boolean isCatchingUp(ReplicaHandle handle) {
+        if (handle.serving() != ServingState.CATCHING_UP) {
+            return false;
+        }
+        Member self = handle.membership().members().get(handle.config().replicaId());
+        return self != null && (self.role() != MemberRole.LEARNER || self.target() == MemberRole.LEARNER);
+    }
+
+    /** Whether at least half of the voters are on hosts without any lag. Otherwise an overload could make all hosts unready. */
+    private boolean peersKeepUp(ReplicaHandle handle) {
+        long nowNs = engine.clock().nanoTime();
+        long timeoutNs = engine.links().timings().attemptTimeoutNs();
+        Collection<String> voters = handle.membership().voters().values();
+        return 2
+                        * voters.stream()
+                                .filter(host -> !engine.links().isSilent(host, timeoutNs, nowNs)
+                                        && !engine.incarnations().loads().isLagging(host, nowNs))
+                                .count()
+                >= voters.size();
+    }
+
+    public String text() {
+        List<String> problems = problems();
+        return problems.isEmpty()
+                ? "ok: "
+                        + replicas.all().stream()
+                                .filter(handle -> !handle.isRemoved())
+                                .count() + " groups"
+                : String.join("\n", problems);
+    }
+
+    private List<String> problems() {
+        List<String> lines = new ArrayList<>();
+        if (lifecycle.isClosed()) {
+            lines.add("host " + hostId + " is closed");
+        }
+        String failure = engine.failure();
+        if (failure != null) {
+            lines.add("host is disabled: " + failure);
+        }
+        if (engine.isStoreFull()) {
+            lines.add("the disk of the log store is full: proposals are refused until there is space");
+        }
+        long commitMs = engine.pendingWriteAgeMs();
+        if (commitMs >= SLOW_COMMIT_MS) {
+            lines.add("the log store has not answered for " + commitMs + " ms: the disk is slow or stalled");
+        }
+        lines.addAll(joins.describePendingJoins());
+        lifecycle
+                .failures()
+                .joinFailures()
+                .forEach((group, reason) -> lines.add("group " + group + " could not be joined: " + reason));
+        lifecycle.failures().openFailures().forEach((group, reason) -> {
+            if (replicas.get(group) == null) {
+                lines.add("group " + group + " could not be started: " + reason);
+            }
+        });
+        lines.addAll(agentProblems.get());
+        lines.addAll(engine.refusedHosts().messages());
+        lines.addAll(engine.links().describeProblems());
+        lines.addAll(engine.logBudget().describeProblems());
+        lines.addAll(engine.describeStuckCalls());
+        lines.addAll(engine.describeDeadAgents());
+        new TreeMap<>(transport.connections()).forEach((host, connection) -> {
+            if (!connection.connected()) {
+                lines.add("host " + host + " is not connected: " + connection.lastProblem());
+            }
+        });
+        replicas.all().forEach(handle -> {
+            if (!handle.statusText().equals(OK) && !handle.isStuck() && !handle.isRemoved()) {
+                lines.add("[" + handle.config().groupId() + ":"
+                        + handle.config().replicaId() + "] " + handle.statusText());
+            } else if (handle.status().isReady() && isCatchingUp(handle)) {
+                lines.add(handle.key() + " is catching up after its start");
+            }
+        });
+        return lines;
+    }
+}

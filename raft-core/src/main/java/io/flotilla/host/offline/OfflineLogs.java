@@ -1,0 +1,90 @@
+package io.flotilla.host.offline;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.model.CorruptBlockException;
+import io.flotilla.model.GroupFeatures;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.model.TermRuns;
+import io.flotilla.snapshot.FileSnapshotStorage;
+import io.flotilla.spi.LogDbException;
+import io.flotilla.spi.RecoveredLog;
+import io.flotilla.spi.StoreInfo;
+import io.flotilla.spi.WriteBatch;
+import io.flotilla.statemachine.StateMachineKind;
+import java.io.IOException;
+
+/** Verifies and truncates logs for {@link io.flotilla.StoppedHost}. Not thread safe. */
+public final class OfflineLogs {
+    private final StoredHost host;
+
+    public OfflineLogs(StoredHost host) {
+        this.host = host;
+    }
+
+    public void verify(long groupId) {
+        try {
+            storedLog(groupId).verify();
+        } catch (LogDbException | IOException | CorruptBlockException e) {
+            throw damaged(groupId, e);
+        }
+    }
+
+    public void verify(long groupId, long appliedIndex) {
+        verify(groupId);
+        String mismatch = storedLog(groupId).reasonCannotStart(appliedIndex);
+        if (mismatch != null) {
+            throw new FlotillaException.BadDirectory("group " + groupId + ": " + mismatch, null);
+        }
+    }
+
+    public void truncate(long groupId, long appliedIndex) {
+        StoredLog stored = storedLog(groupId);
+        RecoveredLog log = stored.log();
+        if (host.groupRecord(groupId).kindCode() != StateMachineKind.ON_DISK.code()
+                || appliedIndex > log.terms().lastIndex()) {
+            throw new FlotillaException.InvalidRequest("the log of group " + groupId + " cannot be truncated at "
+                    + appliedIndex + ": that needs an on-disk state machine and an index of at most "
+                    + log.terms().lastIndex());
+        }
+        try {
+            SnapshotRecord snapshot = stored.snapshot();
+            WriteBatch batch = stored.truncate(
+                    appliedIndex,
+                    new OfflineRepair(host).plan(groupId).before().features().supports(GroupFeatures.SESSIONS));
+            if (batch.isEmpty()) {
+                return;
+            }
+            host.save(batch);
+            TermRuns terms = log.terms().copy();
+            terms.compactTo(appliedIndex);
+            host.logs.put(
+                    log.key(),
+                    new RecoveredLog(log.key(), log.groupUid(), log.hardState(), terms, log.lastWriteId() + 1));
+            if (snapshot != null && stored.snapshot() == null) {
+                stored.snapshots().delete(snapshot.name());
+            }
+        } catch (LogDbException | IOException | CorruptBlockException e) {
+            throw damaged(groupId, e);
+        }
+    }
+
+    public StoreInfo storeInfo() {
+        host.requireOpen();
+        return host.store.info();
+    }
+
+    private StoredLog storedLog(long groupId) {
+        RecoveredLog log =
+                host.logs.get(new ReplicaKey(groupId, host.groupRecord(groupId).replicaId()));
+        if (log == null) {
+            throw new FlotillaException.BadDirectory("the log of group " + groupId + " is not in the store", null);
+        }
+        return new StoredLog(log, host.store, host.records, FileSnapshotStorage.of(host.config));
+    }
+
+    private static FlotillaException damaged(long groupId, Exception cause) {
+        return new FlotillaException.BadDirectory(
+                "the log or snapshot of group " + groupId + " is damaged: " + cause.getMessage(), cause);
+    }
+}

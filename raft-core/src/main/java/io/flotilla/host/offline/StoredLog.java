@@ -1,0 +1,118 @@
+package io.flotilla.host.offline;
+
+import static java.util.Objects.requireNonNullElse;
+
+import io.flotilla.codec.RecordCodec;
+import io.flotilla.codec.StoredRecord;
+import io.flotilla.engine.identity.HostIdentity;
+import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.host.replicas.MachineOpener;
+import io.flotilla.host.replicas.SessionRecovery;
+import io.flotilla.model.EntryBlock;
+import io.flotilla.model.LogWrite;
+import io.flotilla.rsm.SessionTable;
+import io.flotilla.snapshot.SnapshotReader;
+import io.flotilla.spi.LogDb;
+import io.flotilla.spi.LogDbException;
+import io.flotilla.spi.RecoveredLog;
+import io.flotilla.spi.SnapshotStorage;
+import io.flotilla.spi.WriteBatch;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Offline verification and truncation of one replica's log and snapshot, for {@link io.flotilla.StoppedHost}. */
+public record StoredLog(RecoveredLog log, LogDb store, Map<String, byte[]> records, SnapshotStorage snapshots) {
+    private static final int READ_BYTES = 1 << 20;
+
+    /** Reads every entry and the snapshot, which verifies their checksums. */
+    public void verify() throws LogDbException, IOException {
+        long high = log.terms().lastIndex() + 1;
+        for (long next = log.terms().firstIndex(); next < high; ) {
+            List<EntryBlock> blocks = store.read(log.key(), next, high, READ_BYTES);
+            if (blocks.isEmpty()) {
+                throw new IOException("the log lacks entry " + next);
+            }
+            blocks.forEach(EntryBlock::decompress);
+            next = blocks.get(blocks.size() - 1).lastIndex() + 1;
+        }
+        StoredRecord.SnapshotRecord snapshot = snapshot();
+        if (snapshot != null && snapshot.hasFile()) {
+            try (SnapshotStorage.StoredFile file = snapshots.open(snapshot.name())) {
+                new SnapshotReader(file).verify();
+            }
+        }
+    }
+
+    /**
+     * Returns why the replica could not start if its on-disk state machine were at {@code openedIndex}; null if it
+     * could start.
+     */
+    public @Nullable String reasonCannotStart(long openedIndex) {
+        StoredRecord.SnapshotRecord snapshot = snapshot();
+        if (snapshot != null && snapshot.installing()) {
+            return null;
+        }
+        long applied = MachineOpener.appliedIndex(openedIndex, snapshot);
+        if (snapshot != null
+                && snapshot.hasFile()
+                && snapshot.index() >= log.terms().firstIndex() - 1) {
+            // If the state machine is behind, the next start restores it from this snapshot.
+            return MachineOpener.replayProblem(Math.max(applied, snapshot.index()), log.terms());
+        }
+        StoredRecord.SessionsRecord sessions =
+                read(RecordKeys.sessionsKey(log.key().groupId()), StoredRecord.SessionsRecord.class);
+        if (sessions != null && applied < sessions.commandIndex() && log.terms().firstIndex() > 1) {
+            return "state machine has applied index " + applied + ", but had synced index " + sessions.commandIndex()
+                    + ": state machine data is missing; restore it from a backup";
+        }
+        return MachineOpener.replayProblem(applied, log.terms());
+    }
+
+    public StoredRecord.@Nullable SnapshotRecord snapshot() {
+        return read(RecordKeys.snapshotKey(log.key().groupId()), StoredRecord.SnapshotRecord.class);
+    }
+
+    /**
+     * Returns the writes that drop the entries up to {@code applied} and an older snapshot. The batch is empty if the
+     * log cannot be truncated there.
+     */
+    public WriteBatch truncate(long applied, boolean hasSessions) throws LogDbException {
+        WriteBatch batch = new WriteBatch();
+        long groupId = log.key().groupId();
+        StoredRecord.SnapshotRecord snapshot = snapshot();
+        StoredRecord.SessionsRecord sessions = requireNonNullElse(
+                read(RecordKeys.sessionsKey(groupId), StoredRecord.SessionsRecord.class),
+                new StoredRecord.SessionsRecord(0, 0, new byte[0]));
+        if (applied < Math.max(1, log.terms().firstIndex() - 1)
+                || applied < sessions.commandIndex()
+                || (snapshot != null && snapshot.installing())) {
+            return batch;
+        }
+        if (hasSessions && sessions.index() < applied) {
+            byte[] table = SessionRecovery.replay(
+                            log.key(),
+                            new SessionTable(sessions.table()),
+                            Math.max(sessions.index() + 1, log.terms().firstIndex()),
+                            applied + 1,
+                            store)
+                    .encode();
+            batch.records()
+                    .add(new WriteBatch.RecordWrite(
+                            RecordKeys.sessionsKey(groupId),
+                            RecordCodec.encode(new StoredRecord.SessionsRecord(applied, applied, table))));
+        }
+        if (snapshot != null && snapshot.index() <= applied) {
+            batch.records().add(new WriteBatch.RecordWrite(RecordKeys.snapshotKey(groupId), null));
+        }
+        batch.writes()
+                .add(new LogWrite(log.key(), log.groupUid(), log.lastWriteId() + 1, null, applied, List.of(), applied));
+        return batch;
+    }
+
+    private <R extends StoredRecord> @Nullable R read(String key, Class<R> type) {
+        byte[] bytes = records.get(key);
+        return bytes == null ? null : HostIdentity.decode(key, bytes, type);
+    }
+}

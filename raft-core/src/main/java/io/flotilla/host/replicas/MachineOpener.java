@@ -1,0 +1,218 @@
+package io.flotilla.host.replicas;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.engine.runtime.InternalLimits;
+import io.flotilla.model.GroupFeatures;
+import io.flotilla.model.MemoryBudget;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.model.TermRuns;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.rsm.ReplicaMachine;
+import io.flotilla.snapshot.SnapshotHeader;
+import io.flotilla.snapshot.SnapshotReader;
+import io.flotilla.spi.SnapshotStorage;
+import io.flotilla.spi.SnapshotStorage.StoredFile;
+import io.flotilla.statemachine.SnapshotFile;
+import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StateMachineKind;
+import io.flotilla.statemachine.StopSignal;
+import io.flotilla.statemachine.managed.ManagedStateMachine;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates a replica's state machine and restores it to the point where log replay starts: an on-disk one from its own
+ * data, an in-memory one from its latest snapshot. A failure closes the state machine and prevents that replica from
+ * starting, but does not affect the host.
+ */
+public final class MachineOpener {
+    private static final Logger LOG = LoggerFactory.getLogger(MachineOpener.class);
+
+    private final SnapshotStorage snapshots;
+    /** A directory for the extra files of a snapshot while it is restored. */
+    private final Path scratch;
+
+    private final InternalLimits.Source source;
+    private final int maxSessions;
+    private final MemoryBudget resultMemory;
+
+    MachineOpener(SnapshotStorage snapshots, Path scratch, InternalLimits.Source source, MemoryBudget resultMemory) {
+        this.resultMemory = resultMemory;
+        this.source = source;
+        this.maxSessions = source.internalLimits().maxSessions();
+        this.snapshots = snapshots;
+        this.scratch = scratch;
+    }
+
+    /**
+     * Creates and restores a state machine. Blocks, and runs user code.
+     *
+     * @param snapshot the newest recorded snapshot; null for none
+     * @param stop lets the state machine see that the start was cancelled
+     * @throws FlotillaException.Unavailable if the state machine cannot be opened or restored
+     */
+    ReplicaMachine open(
+            ReplicaKey key, StateMachineFactory factory, @Nullable SnapshotRecord snapshot, StopSignal stop) {
+        ManagedStateMachine machine = null;
+        try {
+            machine = source.wrap(factory.make(key.groupId(), key.replicaId()));
+            if (snapshot != null && (machine.kind() != StateMachineKind.ON_DISK || snapshot.installing())) {
+                return recover(key, machine, snapshot, stop);
+            }
+            long commandIndex = machine.open(stop);
+            return new ReplicaMachine(
+                    machine, appliedIndex(commandIndex, snapshot), commandIndex, maxSessions, resultMemory);
+        } catch (Throwable e) { // user code may throw anything
+            if (machine != null) {
+                close(key, machine);
+            }
+            if (e instanceof FlotillaException.Unavailable known) {
+                throw known;
+            }
+            throw unavailable(key + " cannot create or open its state machine: " + e, e);
+        }
+    }
+
+    /**
+     * Returns the applied index of an on-disk state machine whose last command is at {@code opened}. The result can be
+     * higher if an installed snapshot also covers later internal entries.
+     */
+    public static long appliedIndex(long opened, @Nullable SnapshotRecord snapshot) {
+        return snapshot != null && opened >= snapshot.commandIndex() ? Math.max(opened, snapshot.index()) : opened;
+    }
+
+    /** Whether the snapshot file exists and its checksums match. Blocks. */
+    boolean isIntact(SnapshotRecord snapshot) {
+        if (!snapshot.hasFile()) {
+            return false;
+        }
+        try (StoredFile file = snapshots.open(snapshot.name())) {
+            new SnapshotReader(file).verify();
+            return true;
+        } catch (IOException e) {
+            LOG.warn("snapshot {} cannot be used: {}", snapshot.name(), e.toString());
+            return false;
+        }
+    }
+
+    private ReplicaMachine recover(ReplicaKey key, ManagedStateMachine machine, SnapshotRecord record, StopSignal stop)
+            throws Exception {
+        machine.open(stop);
+        String which = key + " needs snapshot \"" + record.name() + "\" of index " + record.index() + ", which ";
+        try (StoredFile file = snapshots.open(record.name())) {
+            SnapshotHeader header;
+            SnapshotReader reader;
+            try {
+                reader = new SnapshotReader(file);
+                reader.verify();
+                header = reader.header();
+            } catch (IOException e) {
+                throw unavailable(which + "is damaged: " + e.getMessage() + "; restore it from a backup", e);
+            }
+            if (header.groupUid() != record.groupUid()
+                    || header.index() != record.index()
+                    || header.term() != record.term()
+                    || header.kindCode() != machine.kind().code()) {
+                throw unavailable(which + "does not match the stored file: " + header, null);
+            }
+            recover(key, machine, reader, stop);
+            ReplicaMachine recovered =
+                    new ReplicaMachine(machine, header.index(), header.commandIndex(), maxSessions, resultMemory);
+            if (header.membership().membership().features().supports(GroupFeatures.SESSIONS)) {
+                recovered.restoreSessions(recovered.decodeSessions(header.sessions(), header.index()), header.index());
+            }
+            return recovered;
+        } catch (IOException e) {
+            throw unavailable(which + "cannot be read: " + e + "; restore it from a backup", e);
+        }
+    }
+
+    private void recover(ReplicaKey key, ManagedStateMachine machine, SnapshotReader reader, StopSignal stop)
+            throws IOException {
+        Path directory = scratch.resolve(key.groupId() + "-" + key.replicaId());
+        List<SnapshotFile> files = reader.files(directory);
+        try {
+            machine.recoverFromSnapshot(reader.state(), files, stop);
+        } catch (Throwable e) { // user code may throw anything
+            throw unavailable(key + " state machine cannot recover from its snapshot: " + e, e);
+        } finally {
+            delete(directory, files);
+        }
+    }
+
+    private static void delete(Path directory, List<SnapshotFile> files) {
+        try {
+            for (SnapshotFile file : files) {
+                Files.deleteIfExists(file.file());
+            }
+            Files.deleteIfExists(directory);
+        } catch (IOException e) { // the next restore overwrites any leftovers
+            LOG.warn("cannot delete a file extracted from a snapshot: {}", e.toString());
+        }
+    }
+
+    /**
+     * Checks that the log can continue from the state machine's state.
+     *
+     * @param log the terms of the log; null for a replica that never ran
+     * @throws FlotillaException.Unavailable if it cannot; the state machine is then closed
+     */
+    static void requireReplayableLog(ReplicaKey key, ReplicaMachine machine, @Nullable TermRuns log) {
+        String mismatch = replayProblem(machine.appliedIndex(), log);
+        if (mismatch != null) {
+            throw closeAndCreateError(key, machine, key + " " + mismatch);
+        }
+    }
+
+    /** Returns why the log cannot be replayed from {@code appliedIndex}; null if it can. */
+    public static @Nullable String replayProblem(long appliedIndex, @Nullable TermRuns log) {
+        long lastIndex = log == null ? 0 : log.lastIndex();
+        if (appliedIndex > lastIndex) {
+            return "state machine has applied index " + appliedIndex + ", but its log ends at " + lastIndex
+                    + ": log entries are missing, or the state machine's data belongs to another replica";
+        }
+        if (log != null && appliedIndex < log.firstIndex() - 1) {
+            return "state machine has applied index " + appliedIndex + ", but its log begins at " + log.firstIndex()
+                    + ": synced state machine data is missing; restore it from a backup";
+        }
+        return null;
+    }
+
+    /** Closes a state machine that cannot be used, and returns the error. */
+    static FlotillaException closeAndCreateError(ReplicaKey key, ReplicaMachine machine, String message) {
+        close(key, machine::close);
+        return unavailable(message, null);
+    }
+
+    private static FlotillaException unavailable(String message, @Nullable Throwable cause) {
+        return new FlotillaException.Unavailable(Outcome.NOT_APPLIED, message, cause);
+    }
+
+    /** Closes a state machine, and logs any exception. */
+    static void close(ReplicaKey key, AutoCloseable machine) {
+        try {
+            machine.close();
+        } catch (Throwable e) { // an exception in user code must not affect the host
+            LOG.warn("{} cannot close the state machine: {}", key, e.toString());
+        }
+    }
+
+    /**
+     * Closes a replica's state machine now, or when its current call returns. The future completes when all calls to
+     * the state machine have returned.
+     */
+    public static CompletableFuture<@Nullable Void> release(ReplicaHandle handle) {
+        if (!handle.machine().closeWhenIdle(() -> close(handle.key(), handle.machine()::close))) {
+            LOG.warn("{} state machine is still busy; it will be closed when the call returns", handle.key());
+        }
+        return handle.machine().released();
+    }
+}

@@ -1,0 +1,152 @@
+package io.flotilla.host.replicas;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.codec.GroupUid;
+import io.flotilla.codec.StoredRecord.GroupRecord;
+import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.model.HardState;
+import io.flotilla.model.LogStart;
+import io.flotilla.model.LogWrite;
+import io.flotilla.model.Membership;
+import io.flotilla.model.MembershipEntry;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.raft.Repair;
+import io.flotilla.snapshot.FileSnapshotStorage;
+import io.flotilla.snapshot.SnapshotHeader;
+import io.flotilla.snapshot.SnapshotReader;
+import io.flotilla.snapshot.SnapshotWriter;
+import io.flotilla.spi.SnapshotStorage;
+import io.flotilla.spi.SnapshotStorage.NewFile;
+import io.flotilla.spi.SnapshotStorage.StoredFile;
+import io.flotilla.statemachine.StateMachineKind;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * An exported snapshot copied into a host's storage to bootstrap a group. It has the original state, with the identity
+ * and membership of the new group.
+ *
+ * @param group the group record to store
+ * @param snapshot the snapshot record to store; the state machine has not installed the snapshot yet
+ * @param term the term in which the group starts
+ */
+public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long term) {
+    /**
+     * Copies {@code file} into {@code storage}, where it is durable when this returns. Blocks.
+     *
+     * @param founding the new group's configuration
+     * @param members its initial members
+     * @throws FlotillaException.BadSnapshot if the file is not a whole snapshot of that group
+     * @throws FlotillaException.SnapshotFailed if it cannot be written
+     */
+    public static SnapshotImport copy(
+            Path file,
+            SnapshotStorage storage,
+            String deployment,
+            GroupConfig founding,
+            Membership members,
+            boolean anyGroup) {
+        try (StoredFile source = FileSnapshotStorage.openFile(file)) {
+            SnapshotReader reader = new SnapshotReader(source);
+            reader.verify();
+            SnapshotHeader header = reader.header();
+            if (!anyGroup && header.groupId() != founding.groupId()) {
+                throw new FlotillaException.BadSnapshot(
+                        file + " is a snapshot of group " + header.groupId() + ", not of group " + founding.groupId(),
+                        null);
+            }
+            return write(header, writer -> writer.finishAs(reader), storage, deployment, founding, members);
+        } catch (IOException e) {
+            throw unreadableError(file, e);
+        }
+    }
+
+    /** Verifies {@code file}, and returns the uid of the group that its import would start. Blocks. */
+    public static long uidOf(Path file, StateMachineKind kind, String deployment, long groupId, Membership members) {
+        try (StoredFile source = FileSnapshotStorage.openFile(file)) {
+            SnapshotReader reader = new SnapshotReader(source);
+            reader.verify();
+            requireKind(file, reader.header().kindCode(), kind);
+            return uidOf(reader.header(), deployment, groupId, members);
+        } catch (IOException e) {
+            throw unreadableError(file, e);
+        }
+    }
+
+    private static long uidOf(SnapshotHeader was, String deployment, long groupId, Membership members) {
+        return GroupUid.ofImport(GroupUid.of(deployment, groupId, members), was.groupUid(), was.index(), was.term());
+    }
+
+    static void requireKind(Path file, int kindCode, StateMachineKind expected) {
+        if (kindCode != expected.code()) {
+            throw new FlotillaException.BadSnapshot(
+                    file + " is not a snapshot of a state machine of kind " + expected, null);
+        }
+    }
+
+    private static FlotillaException unreadableError(Path file, IOException cause) {
+        return new FlotillaException.BadSnapshot(file + " cannot be imported: " + cause.getMessage(), cause);
+    }
+
+    /** Writes the rest of a snapshot file, and returns its length. */
+    public interface Body {
+        long finish(SnapshotWriter writer) throws IOException;
+    }
+
+    /** Writes the first snapshot of a new group, at the index and term of {@code was}. */
+    public static SnapshotImport write(
+            SnapshotHeader was,
+            Body body,
+            SnapshotStorage storage,
+            String deployment,
+            GroupConfig founding,
+            Membership members) {
+        long groupId = founding.groupId();
+        long groupUid = uidOf(was, deployment, groupId, members);
+        SnapshotHeader header = new SnapshotHeader(
+                groupId,
+                groupUid,
+                was.index(),
+                was.term(),
+                was.commandIndex(),
+                was.kindCode(),
+                new MembershipEntry(1, 1, members)); // an initial membership is always entry 1 of term 1
+        String name = groupId + "-" + founding.replicaId() + "-" + was.index();
+        long length;
+        long checksum;
+        try (NewFile copy = storage.create(name)) {
+            SnapshotWriter writer = new SnapshotWriter(copy, header);
+            length = body.finish(writer);
+            checksum = writer.checksum();
+            copy.commit();
+        } catch (IOException e) {
+            throw new FlotillaException.SnapshotFailed("snapshot " + name + " cannot be written: " + e, e);
+        }
+        // Under the same id, the group reuses the indexes of the writes after the backup, as it does after a repair.
+        long term = was.groupId() == groupId ? Repair.nextTerm(was.term(), members.highestReplicaId()) : was.term();
+        return new SnapshotImport(
+                new GroupRecord(groupId, founding.replicaId(), groupUid, was.kindCode(), members),
+                new SnapshotRecord(
+                        groupId, groupUid, name, was.index(), was.term(), was.commandIndex(), length, checksum, true),
+                term);
+    }
+
+    public HardState hardState() {
+        return new HardState(term, 0, snapshot.index());
+    }
+
+    /** The write that starts the new replica's log after the snapshot. */
+    public LogWrite firstWrite() {
+        return new LogWrite(
+                new ReplicaKey(group.groupId(), group.replicaId()),
+                group.groupUid(),
+                1,
+                hardState(),
+                snapshot.index(),
+                List.of(),
+                0,
+                new LogStart(snapshot.index(), snapshot.term()));
+    }
+}

@@ -1,0 +1,5 @@
+/** Starts, records, stops and deletes a host's replicas. */
+@NullMarked
+package io.flotilla.host.replicas;
+
+import org.jspecify.annotations.NullMarked;

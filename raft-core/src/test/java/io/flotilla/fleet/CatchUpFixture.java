@@ -1,0 +1,160 @@
+package io.flotilla.fleet;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.GroupInfo;
+import io.flotilla.NodeHost;
+import io.flotilla.config.EngineConfig;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.sim.Stage;
+import io.flotilla.statemachine.StateMachineKind;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Three initial members of group 1 that commit entries and compact their logs, and a member that must catch up: a
+ * fourth host, or the third after downtime.
+ */
+public final class CatchUpFixture {
+    public static final Duration TIMEOUT = Duration.ofSeconds(60);
+    /** Snapshots of so many bytes take a dozen parts. */
+    public static final int LARGE = 3 << 20;
+
+    /** More log than is kept for a member that is away. */
+    private static final int FORGOTTEN_MIB = 44;
+
+    public final Stage stage = new Stage(4, 7, EngineConfig.DEFAULT);
+    public final SimGroups sim = new SimGroups(stage, 1);
+    final TreeMap<String, HostCounter> machines = new TreeMap<>();
+    public long proposed;
+
+    public CatchUpFixture(StateMachineKind kind, int padding) {
+        for (String host : new String[] {"h1", "h2", "h3", "h4"}) {
+            machines.put(host, new HostCounter(kind, padding));
+        }
+    }
+
+    public HostCounter machine(long host) {
+        return Objects.requireNonNull(machines.get("h" + host));
+    }
+
+    public NodeHost host(long host) {
+        return sim.host(host);
+    }
+
+    public GroupInfo info(long host) {
+        return host(host).info(1);
+    }
+
+    public CatchUpFixture started() {
+        for (long host = 1; host <= 3; host++) {
+            startFounder(host);
+        }
+        sim.awaitReady();
+        propose(1, 20);
+        return this;
+    }
+
+    /** Saves only what a test asks for. */
+    private NodeHost startFounder(long host) {
+        NodeHost founder = stage.start("h" + host);
+        founder.startReplica(
+                GroupConfig.founding(1, host, SimGroups.FOUNDERS).withSnapshotAfter(Long.MAX_VALUE, Long.MAX_VALUE),
+                machine(host).factory());
+        return founder;
+    }
+
+    public void propose(long host, int count) {
+        for (int i = 0; i < count; i++) {
+            proposed++;
+            assertThat(sim.await(sim.propose(host, 1, "a command")).value()).isEqualTo(proposed);
+        }
+    }
+
+    /** The founder that leads; 0 for none. */
+    public long leader() {
+        for (long host : new long[] {1, 2, 3}) {
+            if (stage.hosts().containsKey("h" + host) && info(host).role().equals("leader")) {
+                return host;
+            }
+        }
+        return 0;
+    }
+
+    /** Everyone saves, and forgets what everyone has. */
+    public void forget() {
+        stage.hosts().keySet().forEach(host -> sim.await(stage.host(host).snapshot(1, TIMEOUT)));
+        await(() ->
+                stage.hosts().values().stream().allMatch(host -> host.info(1).firstIndex() > 10));
+    }
+
+    /** The third host goes away, and the others write more than they keep for it. @return the one that leads */
+    public long leaveThirdBehind() {
+        stage.crash("h3");
+        machine(3).crash();
+        await(() -> leader() != 0);
+        long before = info(1).lastIndex();
+        write(FORGOTTEN_MIB);
+        sim.await(host(1).snapshot(1, TIMEOUT));
+        sim.await(host(2).snapshot(1, TIMEOUT));
+        await(() -> info(1).firstIndex() > before + 1 && info(2).firstIndex() > before + 1);
+        return leader();
+    }
+
+    public void write(int mib) {
+        for (int i = 0; i < mib; i++) {
+            proposed++;
+            sim.await(host(leader()).propose(1, new byte[1_000_000], TIMEOUT));
+        }
+    }
+
+    /** The third host comes back. */
+    public NodeHost thirdReturns() {
+        return startFounder(3);
+    }
+
+    /** The fourth host waits to become a member, and is asked for. */
+    public NodeHost fourthJoins() {
+        NodeHost fourth = stage.start("h4");
+        fourth.startReplica(GroupConfig.joining(1), machine(4).factory());
+        stage.runFor(500);
+        var unused = host(1).addMember(1, "h4", "h4:1", TIMEOUT);
+        return fourth;
+    }
+
+    public void await(BooleanSupplier condition) {
+        assertThat(stage.runUntil(condition, 120_000)).as(this::status).isTrue();
+    }
+
+    /** A host has everything, by itself. */
+    public void awaitCaughtUp(long host) {
+        await(() -> host(host).info().groups().stream()
+                .anyMatch(info ->
+                        info.appliedIndex() == lastIndex() && !info.role().equals("installing")));
+        sim.await(host(host).ready(1, TIMEOUT));
+        assertThat(sim.await(host(host).read(1, "count", TIMEOUT))).isEqualTo(proposed);
+        assertThat(machine(host).open()).isEqualTo(1);
+    }
+
+    private long lastIndex() {
+        return stage.hosts().values().stream()
+                .flatMap(host -> host.info().groups().stream())
+                .mapToLong(GroupInfo::lastIndex)
+                .max()
+                .orElse(0);
+    }
+
+    private String status() {
+        StringBuilder words = new StringBuilder();
+        stage.hosts()
+                .forEach((name, host) -> words.append('\n')
+                        .append(name)
+                        .append(": ")
+                        .append(host.status())
+                        .append(' ')
+                        .append(stage.snapshots(name).names()));
+        return words.toString();
+    }
+}

@@ -1,0 +1,241 @@
+package io.flotilla.fleet;
+
+import io.flotilla.StateHash;
+import io.flotilla.statemachine.Command;
+import io.flotilla.statemachine.CommandBatch;
+import io.flotilla.statemachine.ConcurrentStateMachine;
+import io.flotilla.statemachine.OnDiskStateMachine;
+import io.flotilla.statemachine.Result;
+import io.flotilla.statemachine.SnapshotFile;
+import io.flotilla.statemachine.SnapshotFiles;
+import io.flotilla.statemachine.StateMachine;
+import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StateMachineKind;
+import io.flotilla.statemachine.StopSignal;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/** The state machines of one host, which count commands: of any kind, on a disk that outlives them, with a snapshot as large as a test wants, and with the trouble that it makes. */
+public final class HostCounter {
+    /** What a machine does first. */
+    @FunctionalInterface
+    public interface First {
+        void run() throws Exception;
+    }
+
+    private static final First NOTHING = () -> {};
+
+    private final StateMachineKind kind;
+    private final int padding;
+    private volatile boolean writeThrough;
+
+    /** The flush of a database that several counters share; null if this one has its own. */
+    private volatile @Nullable Runnable sharedFlush;
+
+    private volatile long[] applied = {0, 0};
+
+    public volatile First beforeSave = NOTHING;
+    public volatile First beforeRecovery = NOTHING;
+    public volatile Runnable beforeClose = () -> {};
+    public volatile First beforePrepare = NOTHING;
+    public volatile First beforeLookup = NOTHING;
+    private volatile Runnable beforeUpdate = () -> {};
+    /** What is on disk: count, index of the last command. */
+    private volatile long[] synced = {0, 0};
+
+    private final AtomicInteger open = new AtomicInteger();
+    private final AtomicInteger recoveries = new AtomicInteger();
+
+    /** @param padding bytes that each snapshot has beside the count */
+    public HostCounter(StateMachineKind kind, int padding) {
+        this.kind = kind;
+        this.padding = padding;
+    }
+
+    public StateMachineFactory factory() {
+        return switch (kind) {
+            case IN_MEMORY -> StateMachineFactory.inMemory((group, replica) -> new Machine());
+            case CONCURRENT -> StateMachineFactory.concurrent((group, replica) -> new Machine());
+            case ON_DISK -> StateMachineFactory.onDisk((group, replica) -> new Machine());
+        };
+    }
+
+    /** Machines that were made and not closed. */
+    public int open() {
+        return open.get();
+    }
+
+    /** The process has ended, in the middle of whatever its machines did. */
+    public void crash() {
+        open.set(0);
+    }
+
+    /** What a crash may leave on disk of a recovery that it has ended. */
+    public void tear() {
+        synced = new long[] {-5, 1_000_000};
+    }
+
+    /** Runs {@code action} whenever a state machine is closed. */
+    public void onClose(Runnable action) {
+        beforeClose = action;
+    }
+
+    /** Runs {@code action} inside the next update, which does not return before the action does. */
+    public void duringNextUpdate(Runnable action) {
+        beforeUpdate = () -> {
+            beforeUpdate = () -> {};
+            action.run();
+        };
+    }
+
+    public void failSnapshots() {
+        beforeSave = () -> {
+            throw new IllegalStateException("cannot save");
+        };
+    }
+
+    /** From now on every restore of a snapshot fails, or works again. */
+    public void failRestores(boolean fail) {
+        beforeRecovery = !fail
+                ? NOTHING
+                : () -> {
+                    throw new IllegalStateException("cannot restore");
+                };
+    }
+
+    /** From now on every update is durable at once, so that the state is ahead of its last sync after a crash. */
+    public void writeThrough() {
+        writeThrough = true;
+    }
+
+    /** From now on the durable index is reported, and a sync runs {@code flush}, which must call {@link #flush}. */
+    public void shareDatabase(Runnable flush) {
+        sharedFlush = flush;
+    }
+
+    /** Makes the applied commands durable. */
+    public void flush() {
+        synced = applied;
+    }
+
+    /** How often a machine has recovered from a snapshot. */
+    public int recoveries() {
+        return recoveries.get();
+    }
+
+    private final class Machine implements StateMachine, ConcurrentStateMachine<long[]>, OnDiskStateMachine<long[]> {
+        private volatile long[] state = synced;
+
+        Machine() {
+            open.incrementAndGet();
+            applied = state;
+        }
+
+        @Override
+        public long open(StopSignal stop) {
+            return state[1];
+        }
+
+        @Override
+        public Result update(Command command) {
+            beforeUpdate.run();
+            state = new long[] {state[0] + 1, command.index()};
+            applied = state;
+            if (writeThrough) {
+                synced = state;
+            }
+            return Result.of(state[0]);
+        }
+
+        @Override
+        public void update(CommandBatch batch) {
+            while (batch.next()) {
+                batch.result(update(batch.command()));
+            }
+        }
+
+        @Override
+        public Object lookup(Object query) throws Exception {
+            beforeLookup.run();
+            if (StateHash.QUERY.equals(query)) {
+                return ByteBuffer.allocate(Long.BYTES).putLong(state[0]).array();
+            }
+            // A query in bytes gives the size of the answer, which starts with the count.
+            return query instanceof byte[] size
+                    ? ByteBuffer.allocate(ByteBuffer.wrap(size).getInt())
+                            .putLong(state[0])
+                            .array()
+                    : state[0];
+        }
+
+        @Override
+        public void sync() {
+            Runnable flush = sharedFlush;
+            if (flush == null) {
+                synced = state;
+            } else {
+                flush.run();
+            }
+        }
+
+        @Override
+        public long durableIndex() {
+            return sharedFlush == null ? -1 : synced[1];
+        }
+
+        @Override
+        public long[] prepareSnapshot() throws Exception {
+            beforePrepare.run();
+            return state;
+        }
+
+        @Override
+        public void saveSnapshot(OutputStream out, SnapshotFiles files, StopSignal stop) throws Exception {
+            saveSnapshot(state, out, stop);
+        }
+
+        @Override
+        public void saveSnapshot(long[] context, OutputStream out, SnapshotFiles files, StopSignal stop)
+                throws Exception {
+            saveSnapshot(context, out, stop);
+        }
+
+        @Override
+        public void saveSnapshot(long[] context, OutputStream out, StopSignal stop) throws Exception {
+            beforeSave.run();
+            DataOutputStream data = new DataOutputStream(out);
+            data.writeLong(context[0]);
+            data.writeLong(context[1]);
+            data.write(new byte[padding]);
+        }
+
+        @Override
+        public void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) throws Exception {
+            recoverFromSnapshot(in, stop);
+        }
+
+        @Override
+        public void recoverFromSnapshot(InputStream in, StopSignal stop) throws Exception {
+            beforeRecovery.run();
+            DataInputStream data = new DataInputStream(in);
+            state = new long[] {data.readLong(), data.readLong()};
+            if (kind == StateMachineKind.ON_DISK) {
+                synced = state;
+            }
+            applied = state;
+            recoveries.incrementAndGet();
+        }
+
+        @Override
+        public void close() {
+            beforeClose.run();
+            open.decrementAndGet();
+        }
+    }
+}

@@ -1,0 +1,76 @@
+package io.flotilla.fleet.bootstrap;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.NodeHost;
+import io.flotilla.config.EngineConfig;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.fleet.SimGroups;
+import io.flotilla.sim.Stage;
+import io.flotilla.testkit.CounterMachine;
+import java.time.Duration;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** One host bootstraps a group as its only member, while the other two bootstrap it with all three. */
+class BootstrapConflictTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    private static final Map<Long, String> ALONE = Map.of(3L, "h3");
+
+    private final Stage stage = new Stage(3, 7, EngineConfig.DEFAULT.withApplyWithStep(true));
+    private final SimGroups sim = new SimGroups(stage, 1);
+
+    private NodeHost startThird() {
+        NodeHost third = stage.start("h3");
+        third.startReplica(GroupConfig.founding(1, 3, ALONE), CounterMachine.factory());
+        return third;
+    }
+
+    private void awaitFailed(NodeHost host) {
+        assertThat(stage.runUntil(() -> host.info(1).role().equals("failed"), 10_000))
+                .as(host.status())
+                .isTrue();
+        assertThat(sim.failure(host.propose(1, new byte[1], TIMEOUT)))
+                .isInstanceOf(FlotillaException.Unavailable.class)
+                .hasMessageContaining("{3=h3}")
+                .hasMessageContaining("{1=h1, 2=h2, 3=h3}");
+    }
+
+    @Test
+    void emptySingleMemberGroupYieldsInAConflict() {
+        sim.startHost(1, CounterMachine.factory());
+        sim.startHost(2, CounterMachine.factory());
+        awaitFailed(startThird());
+        assertThat(sim.await(sim.propose(1, 1, "goes on")).value()).isEqualTo(1);
+        NodeHost leader = sim.host(sim.leaderOf(1, 1));
+        assertThat(stage.runUntil(() -> leader.status().contains("host h3 has a conflicting group 1"), 5_000))
+                .isTrue();
+    }
+
+    /** A name was misspelt, and nobody will ever come under it. */
+    @Test
+    void conflictIsReportedWhileWaitingForAnInitialMember() {
+        sim.startHost(1, CounterMachine.factory());
+        sim.startHost(2, CounterMachine.factory());
+        NodeHost third = stage.start("h3");
+        third.startReplica(GroupConfig.founding(1, 3, Map.of(1L, "h1", 2L, "h0", 3L, "h3")), CounterMachine.factory());
+        assertThat(stage.runUntil(() -> third.info(1).status().contains("{1=h1, 2=h2, 3=h3}"), 10_000))
+                .as(third.status())
+                .isTrue();
+        assertThat(third.info(1).status()).contains("{1=h1, 2=h0, 3=h3}");
+        assertThat(sim.await(sim.propose(1, 1, "goes on")).value()).isEqualTo(1);
+    }
+
+    @Test
+    void newGroupYieldsToAGroupWithCommands() {
+        NodeHost third = startThird();
+        assertThat(sim.await(sim.propose(3, 1, "first")).value()).isEqualTo(1);
+        sim.startHost(1, CounterMachine.factory());
+        sim.startHost(2, CounterMachine.factory());
+        awaitFailed(sim.host(1));
+        awaitFailed(sim.host(2));
+        assertThat(sim.await(sim.propose(3, 1, "second")).value()).isEqualTo(2);
+        assertThat(third.status()).contains("has a conflicting group 1, with members {1=h1, 2=h2, 3=h3}");
+    }
+}

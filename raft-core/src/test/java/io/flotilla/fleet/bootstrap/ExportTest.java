@@ -1,0 +1,62 @@
+package io.flotilla.fleet.bootstrap;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.SnapshotInfo;
+import io.flotilla.fleet.CatchUpFixture;
+import io.flotilla.statemachine.StateMachineKind;
+import io.flotilla.statemachine.StorageFullException;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** An export is as recent as its result says. */
+class ExportTest {
+    @ParameterizedTest
+    @EnumSource(StateMachineKind.class)
+    void exportOnALaggingHostHasEveryAcknowledgedWrite(StateMachineKind kind, @TempDir Path directory) {
+        CatchUpFixture late = new CatchUpFixture(kind, 0).started();
+        late.host(3).exportSnapshot(1, directory.resolve("backup"));
+        long lastIndex = late.info(late.leaveThirdBehind()).lastIndex();
+
+        SnapshotInfo second = late.thirdReturns().exportSnapshot(1, directory.resolve("backup"));
+
+        assertThat(second.linearizable()).isTrue();
+        assertThat(second.index()).isEqualTo(lastIndex);
+    }
+
+    @Test
+    void exportWithoutAQuorumHasTheLocalState(@TempDir Path directory) {
+        CatchUpFixture late = new CatchUpFixture(StateMachineKind.IN_MEMORY, 0).started();
+        SnapshotInfo first = late.host(1).exportSnapshot(1, directory.resolve("backup"));
+        late.propose(1, 1);
+        late.awaitCaughtUp(1);
+        late.stage.crash("h2");
+        late.stage.crash("h3");
+
+        SnapshotInfo second = late.host(1).exportSnapshot(1, directory.resolve("backup"));
+
+        assertThat(second.linearizable()).isFalse();
+        assertThat(second.index()).isEqualTo(first.index() + 1);
+    }
+
+    @Test
+    void fullDiskInPrepareSnapshotFailsOnlyThatSnapshot(@TempDir Path directory) {
+        CatchUpFixture late = new CatchUpFixture(StateMachineKind.ON_DISK, 0).started();
+        late.machine(1).beforePrepare = () -> {
+            throw new StorageFullException("full", new IOException());
+        };
+        assertThatThrownBy(() -> late.host(1).exportSnapshot(1, directory.resolve("backup")))
+                .isInstanceOf(FlotillaException.SnapshotFailed.class);
+
+        late.machine(1).beforePrepare = () -> {};
+
+        assertThat(late.host(1).exportSnapshot(1, directory.resolve("backup")).linearizable())
+                .isTrue();
+    }
+}

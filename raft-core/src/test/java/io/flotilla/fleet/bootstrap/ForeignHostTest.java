@@ -1,0 +1,214 @@
+package io.flotilla.fleet.bootstrap;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.codec.FrameType;
+import io.flotilla.codec.FrameWriter;
+import io.flotilla.codec.GroupUid;
+import io.flotilla.codec.Handshake;
+import io.flotilla.codec.HandshakeCodec;
+import io.flotilla.codec.HostRequest;
+import io.flotilla.codec.Lane;
+import io.flotilla.config.EngineConfig;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.config.Limits;
+import io.flotilla.fleet.SimGroups;
+import io.flotilla.model.Message;
+import io.flotilla.model.Message.Heartbeat;
+import io.flotilla.model.Message.RequestVote;
+import io.flotilla.sim.Stage;
+import io.flotilla.spi.FrameParts;
+import io.flotilla.spi.Transport;
+import io.flotilla.spi.TransportException;
+import io.flotilla.testkit.CounterMachine;
+import io.flotilla.testkit.RecordingListener;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** A host of the same deployment that is no member of a group cannot speak for one that is. */
+class ForeignHostTest {
+    private static final long FAR_TERM = 1L << 40;
+
+    @Test
+    void messageFromTheWrongHostIsIgnored() throws TransportException {
+        SimGroups sim = besideAnother(81);
+        long term = sim.host(1).leader(1).term();
+        Transport stranger = stranger(sim);
+        long groupUid = GroupUid.of(
+                "sim", 1, GroupConfig.founding(1, 1, SimGroups.FOUNDERS).foundingMembership());
+        for (long claimed = 1; claimed <= 4; claimed++) {
+            for (long to = 1; to <= 3; to++) {
+                send(stranger, to, new Heartbeat(1, groupUid, claimed, to, FAR_TERM, 0, 0));
+                send(stranger, to, new RequestVote(1, groupUid, claimed, to, FAR_TERM, 1 << 20, FAR_TERM, true));
+            }
+        }
+        sim.cluster.runFor(1_000);
+        assertThat(sim.host(1).leader(1).term()).isEqualTo(term);
+        sim.await(sim.propose(1, 1, "undisturbed"));
+    }
+
+    /** For the founder that never met it, the store with which it comes back is the first. */
+    @Test
+    void memberIsBoundToItsStore() throws TransportException {
+        SimGroups sim = besideAnother(84);
+        long leader = sim.leaderOf(1, 1);
+        long other = leader % 3 + 1;
+        sim.cluster.partition(List.of("h" + other), List.of("h4"));
+        sim.cluster.start("h4").startReplica(GroupConfig.joining(1), CounterMachine.factory());
+        sim.cluster.runFor(1_000); // its store is met
+        sim.await(sim.host(leader).addMember(1, "h4", "h4:1", SimGroups.TIMEOUT));
+        sim.cluster.crash("h4");
+        sim.cluster.heal();
+        Transport emptied = sim.cluster.endOf("h4");
+        emptied.start(new RecordingListener("sim", "h4") {
+            @Override
+            public byte[] handshake(String target) {
+                return HandshakeCodec.encode(new Handshake(
+                        1,
+                        1,
+                        "sim",
+                        "h4",
+                        0xE397,
+                        1,
+                        Lane.MESSAGES,
+                        Limits.MAX_FRAME_BYTES,
+                        Handshake.JOINS | Handshake.MEMBERSHIP_CHANGES,
+                        target));
+            }
+        });
+        awaitConnected(sim, emptied);
+        long term = sim.host(other).leader(1).term();
+        long groupUid = GroupUid.of(
+                "sim", 1, GroupConfig.founding(1, 1, SimGroups.FOUNDERS).foundingMembership());
+        for (long to = 1; to <= 3; to++) {
+            send(emptied, to, new RequestVote(1, groupUid, 4, to, FAR_TERM, 1 << 20, FAR_TERM, true));
+        }
+        sim.cluster.runFor(1_000);
+        assertThat(sim.host(other).leader(1).term()).isEqualTo(term);
+        sim.await(sim.propose(other, 1, "undisturbed"));
+    }
+
+    @Test
+    void aForgedReplicaIdDoesNotKeepTheRealLeaderOut() throws TransportException {
+        Forgery forgery = forgeTheIdOfANewLeader();
+        SimGroups sim = forgery.sim;
+        sim.cluster.runFor(3_000);
+
+        sim.cluster.heal();
+        sim.cluster.runFor(5_000);
+
+        assertThat(sim.host(forgery.absent).leader(1).hostId()).isEqualTo("h5");
+    }
+
+    @Test
+    void aForgedReplicaIdDoesNotKeepTheOnlyCandidateOut() throws TransportException {
+        Forgery forgery = forgeTheIdOfANewLeader();
+        SimGroups sim = forgery.sim;
+        String formerLeader = "h" + forgery.formerLeader;
+        sim.cluster.partition(List.of("h" + (forgery.absent % 3 + 1)), List.of(formerLeader, "h5"));
+        var unused = sim.propose(5, 1, "makes the log of h5 the longest");
+        sim.cluster.runFor(100);
+        sim.cluster.crash(formerLeader);
+        sim.cluster.runFor(5_000);
+
+        sim.cluster.heal();
+        sim.cluster.runFor(60_000);
+
+        assertThat(sim.host(forgery.absent).leader(1).hostId()).isEqualTo("h5");
+    }
+
+    private record Forgery(SimGroups sim, long formerLeader, long absent) {}
+
+    /** Replica 4 on h5 joins and leads while a founder is cut off. That founder first hears of it from h4. */
+    private static Forgery forgeTheIdOfANewLeader() throws TransportException {
+        SimGroups sim = new SimGroups(new Stage(5, 85, EngineConfig.DEFAULT.withApplyWithStep(true)), 1);
+        sim.startAll();
+        sim.awaitReady();
+        sim.cluster.start("h5").startReplica(GroupConfig.joining(1), CounterMachine.factory());
+        sim.cluster.runFor(1_000); // the other hosts learn its store
+        long leader = sim.leaderOf(1, 1);
+        long absent = leader % 3 + 1;
+        sim.cluster.partition(List.of("h" + absent), List.of("h" + leader, "h" + (absent % 3 + 1), "h5"));
+        sim.await(sim.host(leader).addMember(1, "h5", "h5:1", SimGroups.TIMEOUT));
+        sim.await(sim.host(leader).transferLeadership(1, 4, SimGroups.TIMEOUT));
+        long groupUid = GroupUid.of(
+                "sim", 1, GroupConfig.founding(1, 1, SimGroups.FOUNDERS).foundingMembership());
+        send(stranger(sim), absent, new Heartbeat(1, groupUid, 4, absent, 0, 0, 0));
+        return new Forgery(sim, leader, absent);
+    }
+
+    @Test
+    void aRequestOfAnotherHostMakesOneHopAndNamesTheIncarnationOfTheGroup() throws TransportException {
+        SimGroups sim = besideAnother(82);
+        long leader = sim.leaderOf(1, 1);
+        long groupUid = GroupUid.of(
+                "sim", 1, GroupConfig.founding(1, 1, SimGroups.FOUNDERS).foundingMembership());
+        Transport stranger = stranger(sim);
+        request(stranger, leader, new HostRequest.Propose(1, 1, groupUid + 1, 1_000, new byte[1]));
+        request(stranger, leader % 3 + 1, new HostRequest.Propose(2, 1, groupUid, 1_000, new byte[1]));
+        sim.cluster.runFor(1_000);
+        assertThat(sim.count(leader, 1)).as("applied").isEqualTo(0L);
+        request(stranger, leader, new HostRequest.Propose(3, 1, groupUid, 1_000, new byte[1]));
+        sim.cluster.runFor(1_000);
+        assertThat(sim.count(leader, 1)).as("of the leader's own incarnation").isEqualTo(1L);
+    }
+
+    @Test
+    void aTransferThatAnotherHostAsksForMakesOneHop() throws TransportException {
+        SimGroups sim = besideAnother(83);
+        long leader = sim.leaderOf(1, 1);
+        long follower = leader % 3 + 1;
+        long groupUid = GroupUid.of(
+                "sim", 1, GroupConfig.founding(1, 1, SimGroups.FOUNDERS).foundingMembership());
+        Transport stranger = stranger(sim);
+        request(stranger, follower, new HostRequest.Transfer(1, 1, groupUid, 1_000, follower));
+        sim.cluster.runFor(1_000);
+        assertThat(sim.leaderOf(1, 1)).as("asked of a follower").isEqualTo(leader);
+        request(stranger, leader, new HostRequest.Transfer(2, 1, groupUid, 1_000, follower));
+        sim.cluster.runFor(1_000);
+        assertThat(sim.leaderOf(1, 1)).as("asked of the leader").isEqualTo(follower);
+    }
+
+    private static void request(Transport from, long to, HostRequest request) {
+        FrameWriter writer = new FrameWriter();
+        writer.begin(FrameType.REQUEST);
+        writer.add(request);
+        send(from, to, writer);
+    }
+
+    private static SimGroups besideAnother(long seed) {
+        SimGroups sim = new SimGroups(new Stage(4, seed, EngineConfig.DEFAULT.withApplyWithStep(true)), 1);
+        sim.startAll();
+        sim.awaitReady();
+        return sim;
+    }
+
+    /** Host h4, which holds nothing, with connections to the others. */
+    private static Transport stranger(SimGroups sim) throws TransportException {
+        Transport transport = sim.cluster.endOf("h4");
+        transport.start(new RecordingListener("sim", "h4"));
+        awaitConnected(sim, transport);
+        return transport;
+    }
+
+    private static void awaitConnected(SimGroups sim, Transport transport) {
+        assertThat(sim.cluster.runUntil(
+                        () -> transport.connections().values().stream().allMatch(Transport.ConnectionInfo::connected),
+                        2_000))
+                .isTrue();
+        sim.cluster.runFor(500);
+    }
+
+    private static void send(Transport from, long to, Message message) {
+        FrameWriter writer = new FrameWriter();
+        writer.begin(FrameType.CONTROL);
+        writer.add(message);
+        send(from, to, writer);
+    }
+
+    private static void send(Transport from, long to, FrameWriter writer) {
+        FrameParts parts = new FrameParts();
+        writer.finish(parts);
+        assertThat(from.send("h" + to, parts)).isTrue();
+    }
+}

@@ -1,0 +1,73 @@
+package io.flotilla.fleet.elections;
+
+import static io.flotilla.engine.runtime.InternalLimits.PRODUCTION;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.config.EngineConfig;
+import io.flotilla.engine.runtime.InternalLimits;
+import io.flotilla.fleet.ManyGroups;
+import java.util.Arrays;
+import org.junit.jupiter.api.Test;
+
+/** The step worker of h3 pauses for 1.2 s. Once it runs again, no group has a reason for an election. */
+class WakeAfterLapseTest {
+    private static final int SLOTS = 4;
+    private static final int MANY_AWAKE = 16;
+
+    /** Returns groups that were awake and idle when h3 paused. */
+    private static ManyGroups afterPause(String... olderHosts) {
+        ManyGroups groups = new ManyGroups(
+                600,
+                EngineConfig.DEFAULT.withMaxElections(SLOTS),
+                new InternalLimits(
+                        PRODUCTION.maxMessageBytes(),
+                        PRODUCTION.maxSessions(),
+                        SLOTS,
+                        PRODUCTION.groupsInProgress(),
+                        MANY_AWAKE,
+                        PRODUCTION.logBlocks(),
+                        PRODUCTION.maxLogBytes(),
+                        PRODUCTION.laggingLogBytes(),
+                        true),
+                olderHosts);
+        groups.assertAllAcceptWrites();
+        groups.stage.runFor(500);
+        groups.stage.setDelays(20);
+        groups.stage.hang("h3", "step-0");
+        groups.stage.runFor(1_200);
+        groups.stage.hang("h3");
+        groups.stage.runFor(300);
+        return groups;
+    }
+
+    /** The leader on h3 saw no lapse, so it sends no heartbeats unless its followers ask for them. */
+    @Test
+    void followerThatAnAppendWakesKeepsItsLeader() {
+        ManyGroups groups = afterPause();
+        long campaigns = groups.counter("campaigns");
+
+        groups.assertAllAcceptWrites();
+        groups.stage.runFor(8_000);
+
+        assertThat(groups.counter("campaigns")).isEqualTo(campaigns);
+    }
+
+    /** The members on h2 need heartbeats until they have accepted an offer to sleep. */
+    @Test
+    void leaderKeepsSendingHeartbeatsToAMemberOnAnOlderRelease() {
+        ManyGroups groups = afterPause("h2");
+        long[] ledByH1 = groups.ids()
+                .filter(group -> groups.stage.host("h1").leader(group).replicaId() == 1)
+                .toArray();
+
+        for (int i = 0; i < 40; i++) {
+            groups.stage.runFor(100);
+            long withoutLeader = Arrays.stream(ledByH1)
+                    .filter(group -> !groups.stage.host("h2").leader(group).isKnown())
+                    .count();
+            assertThat(withoutLeader)
+                    .as("members on h2 that have lost their leader on h1")
+                    .isZero();
+        }
+    }
+}

@@ -1,0 +1,93 @@
+package io.flotilla.fleet.load;
+
+import static io.flotilla.engine.runtime.InternalLimits.PRODUCTION;
+import static io.flotilla.fleet.Fleet.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.NodeHost;
+import io.flotilla.engine.runtime.InternalLimits;
+import io.flotilla.fleet.ManyGroups;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The log entries of all groups share one limit, whatever keeps them in memory. */
+class LogMemoryTest {
+    private static final int GROUPS = 200;
+    private static final byte[] COMMAND = new byte[10_000];
+    private static final long LIMIT_BYTES = 200_000;
+    /** A tenth of what the groups write. */
+    private static final long SLACK_BYTES = (long) GROUPS * COMMAND.length / 10;
+
+    private final ManyGroups groups = new ManyGroups(
+            GROUPS,
+            new InternalLimits(
+                    PRODUCTION.maxMessageBytes(),
+                    PRODUCTION.maxSessions(),
+                    PRODUCTION.pacedRounds(),
+                    PRODUCTION.groupsInProgress(),
+                    PRODUCTION.manyAwake(),
+                    PRODUCTION.logBlocks(),
+                    LIMIT_BYTES,
+                    PRODUCTION.laggingLogBytes(),
+                    true));
+
+    private long mostBytes;
+
+    @BeforeEach
+    void moveLeadersOffTheThirdHost() {
+        groups.until(groups.stage.host("h3").drain(TIMEOUT)::isDone, 11_000);
+    }
+
+    private void measure() {
+        for (NodeHost host : groups.stage.hosts().values()) {
+            mostBytes = Math.max(mostBytes, host.info().underWay().getOrDefault("log_memory_bytes", 0L));
+        }
+    }
+
+    private void writeToEachGroup() {
+        groups.ids().forEach(group -> {
+            CompletableFuture<?> write = groups.leaderOf(group).propose(group, COMMAND, TIMEOUT);
+            assertThat(groups.stage.runUntil(write::isDone, 11_000)).isTrue();
+            write.join();
+        });
+        for (int i = 0; i < 20; i++) {
+            groups.stage.runFor(50);
+            measure();
+        }
+    }
+
+    private void awaitCatchUp() {
+        List<Long> lastIndexes = groups.stage.host("h1").info().groups().stream()
+                .map(info -> info.lastIndex())
+                .toList();
+        groups.until(
+                () -> {
+                    measure();
+                    return groups.stage.host("h3").info().groups().stream()
+                            .allMatch(info -> info.appliedIndex() >= lastIndexes.get((int) info.groupId() - 1));
+                },
+                60_000);
+    }
+
+    @Test
+    void leadersCacheLittleForAFollowerThatIsCutOff() {
+        groups.stage.partition(List.of("h3"), List.of("h1", "h2"));
+        writeToEachGroup();
+        groups.stage.heal();
+        awaitCatchUp();
+
+        assertThat(mostBytes).isBetween((long) COMMAND.length, LIMIT_BYTES + SLACK_BYTES);
+    }
+
+    @Test
+    void followerWithAStalledDiskTakesFewEntriesAndCatchesUpLater() {
+        groups.stage.hangStore("h3", true);
+        writeToEachGroup();
+        groups.stage.hangStore("h3", false);
+        awaitCatchUp();
+
+        assertThat(mostBytes).isBetween(LIMIT_BYTES, LIMIT_BYTES + SLACK_BYTES);
+    }
+}

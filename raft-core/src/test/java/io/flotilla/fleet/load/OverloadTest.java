@@ -1,0 +1,209 @@
+package io.flotilla.fleet.load;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.ProposalResult;
+import io.flotilla.config.EngineConfig;
+import io.flotilla.fleet.SimGroups;
+import io.flotilla.statemachine.Command;
+import io.flotilla.statemachine.Result;
+import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.testkit.CounterMachine;
+import io.flotilla.testkit.NoSnapshots;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Several times more than a group can do, from callers who ask again until they give up. It must not be kept busy for ever with what they have
+ * given up: when there are no more of them than it can serve, it serves them all.
+ */
+class OverloadTest {
+    private static final int STEP_MS = 10;
+    private static final long MEMORY_BYTES = 8 << 20;
+
+    /** Somebody who wants one command done: waits half a second for it, asks another host a little later, and gives up after the fourth time. */
+    private static final class Caller {
+        private static final Duration PATIENCE = Duration.ofMillis(500);
+        private static final int PAUSE_STEPS = 10;
+        private static final int ATTEMPTS = 4;
+
+        private final SimGroups sim;
+        private final byte[] command;
+        private long host;
+        private int attempts;
+        private int pause;
+        private CompletableFuture<ProposalResult> asked;
+
+        Caller(SimGroups sim, byte[] command, long host) {
+            this.sim = sim;
+            this.command = command;
+            this.host = host;
+            this.asked = ask();
+        }
+
+        private CompletableFuture<ProposalResult> ask() {
+            attempts++;
+            pause = PAUSE_STEPS;
+            return sim.host(host).propose(1, command, PATIENCE);
+        }
+
+        boolean isServed() {
+            return asked.isDone() && !asked.isCompletedExceptionally();
+        }
+
+        /** Asks again when it is time; true if that was the last time. */
+        boolean givesUp() {
+            if (!asked.isCompletedExceptionally() || --pause > 0) {
+                return false;
+            }
+            if (attempts < ATTEMPTS) {
+                host = host % 3 + 1;
+                asked = ask();
+                return false;
+            }
+            return true;
+        }
+    }
+
+    /** Callers who come all the time, and how they fared. */
+    private static final class Crowd {
+        private final SimGroups sim;
+        private final byte[] command;
+        private final List<Caller> callers = new ArrayList<>();
+        private final long largeSteps;
+        private long steps;
+        private int served;
+        private int servedAtOnce;
+        private int gaveUp;
+        private long lastGaveUpStep;
+
+        /** For {@code largeSeconds} 500 come a second, then 20. */
+        Crowd(SimGroups sim, int commandBytes, int largeSeconds) {
+            this.sim = sim;
+            this.command = new byte[commandBytes];
+            this.largeSteps = largeSeconds * 1_000L / STEP_MS;
+        }
+
+        /** Time passes; how they fared is counted anew. */
+        void run(int seconds) {
+            served = 0;
+            servedAtOnce = 0;
+            gaveUp = 0;
+            long end = steps + seconds * 1_000L / STEP_MS;
+            while (steps < end) {
+                step();
+            }
+            sim.cluster
+                    .hosts()
+                    .values()
+                    .forEach(host -> assertThat(host.info().underWay().getOrDefault("memory_lent_bytes", 0L))
+                            .isLessThanOrEqualTo(MEMORY_BYTES));
+        }
+
+        void step() {
+            int fresh = steps < largeSteps ? 5 : steps % 5 == 0 ? 1 : 0;
+            for (int i = 0; i < fresh; i++) {
+                callers.add(new Caller(sim, command, (steps + i) % 3 + 1));
+            }
+            steps++;
+            callers.removeIf(this::leaves);
+            sim.cluster.runFor(STEP_MS);
+        }
+
+        private boolean leaves(Caller caller) {
+            if (caller.isServed()) {
+                served++;
+                servedAtOnce += caller.attempts == 1 ? 1 : 0;
+                return true;
+            }
+            boolean givesUp = caller.givesUp();
+            if (givesUp) {
+                gaveUp++;
+                lastGaveUpStep = steps;
+            }
+            return givesUp;
+        }
+
+        void assertAllAreServedAtOnce() {
+            run(10);
+            assertThat(servedAtOnce).isEqualTo(served).isGreaterThan(190);
+            assertThat(gaveUp).isZero();
+            sim.cluster.runFor(4_000);
+            sim.cluster
+                    .hosts()
+                    .values()
+                    .forEach(host -> assertThat(host.info().underWay()).isEmpty());
+        }
+    }
+
+    private static EngineConfig engine(boolean applyWithStep) {
+        int window = 1 << 20;
+        return new EngineConfig(1, 2, 2, true, applyWithStep, 100, window, 256, 1 << 20, 10_000, MEMORY_BYTES);
+    }
+
+    /** 50 ms from host to host: of commands of 100 KB the leader's three blocks at a time are 60 a second. */
+    private static void stretch(SimGroups sim) {
+        sim.cluster.setDelays(50);
+    }
+
+    @Test
+    @Tag("long")
+    void groupRecoversFromOverloadAndAPartition() {
+        SimGroups sim = new SimGroups(83, 1, engine(true));
+        sim.startAll();
+        sim.awaitReady();
+        stretch(sim);
+        Crowd crowd = new Crowd(sim, 100_000, 16);
+        crowd.run(3);
+        String leader = "h" + sim.leaderOf(1, 1);
+        List<String> others = new ArrayList<>(sim.cluster.hosts().keySet());
+        others.remove(leader);
+        sim.cluster.partition(List.of(leader), others);
+        crowd.run(10);
+        sim.cluster.heal();
+        stretch(sim);
+
+        crowd.run(3);
+
+        assertThat(crowd.served).as("of 180 that it can do in this time").isGreaterThan(120);
+        crowd.run(3);
+        crowd.assertAllAreServedAtOnce();
+    }
+
+    /** What is in the log must be applied, whoever has given it up: only what is not appended can be left undone. */
+    @Test
+    void groupRecoversFromAnOverloadedStateMachine() {
+        List<Crowd> crowds = new ArrayList<>();
+        SimGroups sim = new SimGroups(84, 1, engine(false));
+        sim.cluster.setOlderLiveness("h1", true); // so that it does not hand over to a faster replica
+        sim.startHost(1, StateMachineFactory.inMemory((group, replica) -> new NoSnapshots.InMemory() {
+            @Override
+            public Result update(Command command) {
+                crowds.forEach(Crowd::step); // that takes its time: 100 commands a second
+                return Result.of(command.index());
+            }
+
+            @Override
+            public Object lookup(Object query) {
+                return 0L;
+            }
+        }));
+        sim.startHost(2, CounterMachine.factory());
+        sim.startHost(3, CounterMachine.factory());
+        sim.awaitReady();
+        if (sim.leaderOf(1, 1) != 1) {
+            sim.await(sim.host(1).transferLeadership(1, 1, SimGroups.TIMEOUT));
+        }
+        Crowd crowd = new Crowd(sim, 1_000, 10);
+        crowds.add(crowd);
+        crowd.run(20);
+        assertThat(crowd.lastGaveUpStep * STEP_MS / 1_000)
+                .as("second in which the last one gave up, of an overload of 10 s")
+                .isBetween(9L, 20L);
+        crowd.assertAllAreServedAtOnce();
+    }
+}

@@ -1,0 +1,135 @@
+package io.flotilla.fleet.load;
+
+import static io.flotilla.fleet.Fleet.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.NodeHost;
+import io.flotilla.ReplicaRole;
+import io.flotilla.config.EngineConfig;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.sim.Stage;
+import io.flotilla.statemachine.Command;
+import io.flotilla.statemachine.Result;
+import io.flotilla.statemachine.SnapshotFile;
+import io.flotilla.statemachine.SnapshotFiles;
+import io.flotilla.statemachine.StateMachine;
+import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StopSignal;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.lang.ref.WeakReference;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Entries and results that no gauge counts must be garbage. */
+class RetainedMemoryTest {
+    private static final int COMMANDS = 100;
+
+    private record Scripted(Function<Command, Result> script) implements StateMachine {
+        @Override
+        public Result update(Command command) {
+            return script.apply(command);
+        }
+
+        @Override
+        public Object lookup(Object query) {
+            return query;
+        }
+
+        @Override
+        public void saveSnapshot(OutputStream out, SnapshotFiles files, StopSignal stop) {}
+
+        @Override
+        public void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) {}
+    }
+
+    private final Stage stage = new Stage(1, 7, EngineConfig.DEFAULT.withWorkers(1, 1));
+    private final NodeHost host = stage.start("h1");
+    private final List<WeakReference<byte @Nullable []>> arrays = new ArrayList<>();
+    private long liveResults;
+
+    private void start(Function<Command, Result> script) {
+        host.startReplica(
+                GroupConfig.founding(1, 1, Map.of(1L, "h1")),
+                StateMachineFactory.inMemory((group, replica) -> new Scripted(script)));
+        stage.runFor(4_000);
+    }
+
+    private Result largeResult() {
+        byte[] data = new byte[1_000_000];
+        arrays.add(new WeakReference<>(data));
+        return new Result(0, data);
+    }
+
+    private long countLiveArrays() {
+        System.gc();
+        return arrays.stream().filter(array -> array.get() != null).count();
+    }
+
+    private void awaitQuarantine() {
+        stage.runFor(5_000);
+        assertThat(host.info(1).replicaRole()).isEqualTo(ReplicaRole.QUARANTINED);
+    }
+
+    @Test
+    void resultsOfTimedOutProposalsAreDroppedWithinABatch() {
+        start(command -> {
+            if (arrays.size() == COMMANDS - 1) {
+                liveResults = countLiveArrays();
+            }
+            return largeResult();
+        });
+        stage.hang("h1", "apply-0");
+        List<CompletableFuture<?>> calls = new ArrayList<>();
+        for (int i = 0; i < COMMANDS; i++) {
+            calls.add(host.propose(1, new byte[1], Duration.ofSeconds(60)));
+            stage.runFor(5);
+        }
+        stage.runFor(65_000);
+
+        stage.hang("h1");
+        stage.runFor(1_000);
+
+        assertThat(calls.get(COMMANDS - 1)).isCompletedExceptionally();
+        assertThat(arrays).hasSize(COMMANDS);
+        assertThat(liveResults).isBetween(1L, 4L);
+    }
+
+    @Test
+    void quarantinedReplicaFreesItsEntries() {
+        start(command -> {
+            assertThat(command.buffer().byteArray()).hasSizeGreaterThan(500_000);
+            arrays.add(new WeakReference<>(command.buffer().byteArray()));
+            throw new IllegalStateException("a bug");
+        });
+
+        var unused = host.propose(1, new byte[500_000], TIMEOUT);
+        awaitQuarantine();
+
+        assertThat(arrays).hasSize(1);
+        assertThat(countLiveArrays()).isZero();
+    }
+
+    @Test
+    void quarantinedReplicaFreesTheResultsOfItsLastBatch() {
+        start(command -> {
+            if (arrays.size() == 10) {
+                throw new IllegalStateException("a bug");
+            }
+            return largeResult();
+        });
+
+        for (int i = 0; i <= 10; i++) {
+            var unused = host.propose(1, new byte[1], TIMEOUT);
+        }
+        awaitQuarantine();
+
+        assertThat(countLiveArrays()).isZero();
+    }
+}

@@ -1,0 +1,140 @@
+package io.flotilla.fleet.machines;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.NodeHost;
+import io.flotilla.ProposalResult;
+import io.flotilla.fleet.SimGroups;
+import io.flotilla.statemachine.Command;
+import io.flotilla.statemachine.Result;
+import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.testkit.CounterMachine;
+import io.flotilla.testkit.NoSnapshots;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Machines whose updates take half a minute, in which everything else goes on. */
+class BusyMachineTest {
+    private static final int BUSY_SECONDS = 30;
+
+    /** Counts commands; an update of a command that begins with 'b' lasts as long as {@code busy} runs. */
+    private static final class Busy implements NoSnapshots.InMemory {
+        private final Runnable busy;
+        private long count;
+
+        Busy(Runnable busy) {
+            this.busy = busy;
+        }
+
+        @Override
+        public Result update(Command command) {
+            if (command.buffer().getByte(command.offset()) == 'b') {
+                busy.run();
+            }
+            return Result.of(++count);
+        }
+
+        @Override
+        public Object lookup(Object query) {
+            return count;
+        }
+    }
+
+    /** Starts all, with machines on host 1 that are busy for as long as {@code busy} runs, and makes host 1 the leader of all groups. */
+    private static SimGroups led(long seed, int groups, Consumer<SimGroups> busy) {
+        SimGroups sim = new SimGroups(seed, groups, false);
+        sim.startHost(1, StateMachineFactory.inMemory((group, replica) -> new Busy(() -> busy.accept(sim))));
+        sim.startHost(2, CounterMachine.factory());
+        sim.startHost(3, CounterMachine.factory());
+        sim.awaitReady();
+        for (long group = 1; group <= groups; group++) {
+            if (sim.leaderOf(group, 1) != 1) {
+                sim.await(sim.host(1).transferLeadership(group, 1, SimGroups.TIMEOUT));
+            }
+        }
+        return sim;
+    }
+
+    /** Who leads, and in which term, as every host sees it; and how often anybody stood for election. */
+    private static Map<String, Object> leaders(SimGroups sim, int groups) {
+        Map<String, Object> all = new TreeMap<>();
+        sim.cluster.hosts().forEach((name, host) -> {
+            for (long group = 1; group <= groups; group++) {
+                all.put(name + " of " + group, host.leader(group));
+            }
+            all.put(name + " campaigns", campaigns(host));
+        });
+        return all;
+    }
+
+    private static long campaigns(NodeHost host) {
+        return host.info().counters().getOrDefault("campaigns", 0L);
+    }
+
+    @Test
+    void busyLeaderHandsOverAndItsHostKeepsItsOtherGroups() {
+        int groups = 4;
+        List<CompletableFuture<ProposalResult>> served = new ArrayList<>();
+        List<CompletableFuture<ProposalResult>> committed = new ArrayList<>();
+        List<Object> counts = new ArrayList<>();
+        SimGroups sim = led(81, groups, now -> {
+            for (int second = 0; second < BUSY_SECONDS; second++) {
+                committed.add(now.propose(2, 1, "committed meanwhile"));
+                for (long group = 2; group <= groups; group++) {
+                    served.add(now.propose(1, group, "another group"));
+                }
+                now.cluster.runFor(1_000);
+                counts.add(now.count(2, 1));
+            }
+        });
+        sim.cluster.runFor(1_000);
+        Map<String, Object> before = leaders(sim, groups);
+
+        Throwable late = sim.failure(sim.propose(1, 1, "busy"));
+
+        assertThat(late).isInstanceOf(FlotillaException.DeadlineExceeded.class);
+        assertThat(sim.host(1).leader(1).hostId()).isIn("h2", "h3");
+        before.keySet().removeIf(key -> key.endsWith(" of 1") || key.endsWith(" campaigns"));
+        assertThat(leaders(sim, groups)).containsAllEntriesOf(before);
+        assertThat(served)
+                .hasSize(BUSY_SECONDS * (groups - 1))
+                .allMatch(one -> one.isDone() && !one.isCompletedExceptionally());
+        assertThat(committed).hasSize(BUSY_SECONDS);
+        assertThat(counts).as("applied by a follower, a second each").last().isEqualTo(BUSY_SECONDS + 1L);
+        assertThat(sim.await(sim.propose(1, 1, "after")).value()).isEqualTo(BUSY_SECONDS + 2);
+        sim.cluster.runFor(2_000);
+        assertThat(sim.host(1).info(1).status()).isEqualTo("ok");
+    }
+
+    /** More machines than there are threads for user code, and threads that may take their places. */
+    @Test
+    @Tag("long")
+    void hostWhoseStateMachinesAreAllBusyHandsOverEachGroupOnce() {
+        int groups = 12;
+        SimGroups sim = led(82, groups, now -> now.cluster.runFor(BUSY_SECONDS * 1_000));
+        sim.cluster.runFor(1_000);
+        long[] terms = LongStream.rangeClosed(1, groups)
+                .map(group -> sim.host(2).leader(group).term())
+                .toArray();
+        List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
+        for (long group = 1; group <= groups; group++) {
+            all.add(sim.propose(1, group, "busy"));
+        }
+
+        all.forEach(one -> assertThat(sim.cluster.runUntil(one::isDone, 10_000)).isTrue());
+
+        for (int group = 1; group <= groups; group++) {
+            assertThat(sim.host(2).leader(group).hostId()).isIn("h2", "h3");
+            assertThat(sim.host(2).leader(group).term()).isEqualTo(terms[group - 1] + 1);
+            assertThat(sim.await(sim.propose(2, group, "after")).value()).isEqualTo(2);
+        }
+    }
+}

@@ -1,0 +1,102 @@
+package io.flotilla.fleet.placement;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.config.LeaderBalancing;
+import io.flotilla.fleet.Fleet;
+import io.flotilla.placement.PlacementConfig;
+import io.flotilla.statemachine.StateMachineKind;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Six groups on h1 to h3 under a light load, with the balancer or with placement. */
+class DistantHostTest {
+    private static final int GROUPS = 6;
+    private Set<String> preferredForFirstGroup = Set.of();
+    private final Fleet fleet = new Fleet(
+            StateMachineKind.IN_MEMORY,
+            (host, config) -> config.placement(true)
+                    .leaderBalancing(LeaderBalancing.DEFAULT.withPreferredHosts(
+                            group -> group == 1 ? preferredForFirstGroup : Set.of())));
+
+    @ParameterizedTest(name = "placement: {0}")
+    @ValueSource(booleans = {false, true})
+    void distantHostKeepsOnlyItsPreferredGroupUntilItRecovers(boolean placement) {
+        preferredForFirstGroup = Set.of("h3");
+        start(placement);
+        setDistance(40);
+        write(20);
+        assertThat(ledBy("h3")).containsExactly(1L);
+        assertThat(fleet.host(3).status()).contains("this host is slow");
+        assertThat(fleet.host(3).health().ready()).isTrue();
+
+        long terms = terms();
+        for (int i = 0; i < 3; i++) {
+            setDistance(0);
+            write(8);
+            setDistance(40);
+            write(8);
+        }
+        assertThat(terms()).as("terms while the link is unsteady").isEqualTo(terms);
+
+        setDistance(0);
+        fleet.stage.runFor(40_000);
+        assertThat(ledBy("h3")).hasSize(2);
+        assertThat(fleet.host(3).status()).doesNotContain("slow");
+    }
+
+    @Test
+    void nothingMovesWhenAllHostsAreSlow() {
+        start(false);
+        long terms = terms();
+        fleet.stage.setDelays(100);
+        write(30);
+        assertThat(terms()).isEqualTo(terms);
+        assertThat(fleet.stage.hosts().values()).noneMatch(host -> host.status().contains("slow"));
+    }
+
+    private void start(boolean placement) {
+        LongStream.rangeClosed(1, GROUPS).forEach(group -> fleet.create(group, 3));
+        if (placement) {
+            Map<String, PlacementConfig.Host> hosts = new TreeMap<>();
+            List.of("h1", "h2", "h3").forEach(host -> hosts.put(host, new PlacementConfig.Host("", "", false)));
+            hosts.keySet().forEach(host -> fleet.stage.host(host).placement().bootstrap(List.copyOf(hosts.keySet())));
+            fleet.await(fleet.host(1).placement().update(PlacementConfig.of(1, GROUPS, 3, hosts), Fleet.TIMEOUT));
+        }
+        write(10);
+        assertThat(ledBy("h3")).hasSize(2);
+    }
+
+    private void setDistance(int oneWayMs) {
+        for (String other : List.of("h1", "h2")) {
+            fleet.stage.setDelay("h3", other, oneWayMs);
+            fleet.stage.setDelay(other, "h3", oneWayMs);
+        }
+    }
+
+    private void write(int seconds) {
+        for (int i = 0; i < 4 * seconds; i++) {
+            var unused = fleet.host(1).propose(1 + i % GROUPS, Fleet.COMMAND, Fleet.TIMEOUT);
+            fleet.stage.runFor(250);
+        }
+    }
+
+    private List<Long> ledBy(String host) {
+        return LongStream.rangeClosed(1, GROUPS)
+                .filter(group -> fleet.host(1).leader(group).hostId().equals(host))
+                .boxed()
+                .toList();
+    }
+
+    private long terms() {
+        return LongStream.rangeClosed(1, GROUPS)
+                .map(group -> fleet.host(1).leader(group).term())
+                .sum();
+    }
+}

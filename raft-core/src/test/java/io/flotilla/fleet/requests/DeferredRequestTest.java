@@ -1,0 +1,100 @@
+package io.flotilla.fleet.requests;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.NodeHost;
+import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
+import io.flotilla.config.EngineConfig;
+import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.SoloHost;
+import io.flotilla.testkit.CounterMachine;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Test;
+
+/** Who asks before there is a leader waits for one, and nothing is done twice. */
+class DeferredRequestTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    @Test
+    void proposalsAndReadsWaitUntilTheGroupHasALeader() {
+        SimGroups sim = new SimGroups(31, 1, true);
+        sim.startHost(1, CounterMachine.factory());
+        List<CompletableFuture<ProposalResult>> early = new ArrayList<>();
+        for (int i = 0; i < 5; i++) {
+            early.add(sim.propose(1, 1, "early " + i));
+        }
+        CompletableFuture<?> transfer = sim.host(1).transferLeadership(1, 2, TIMEOUT);
+        sim.cluster.runFor(1_000);
+        assertThat(early).noneMatch(CompletableFuture::isDone);
+        assertThat(transfer).isNotDone();
+        sim.startHost(2, CounterMachine.factory());
+        sim.startHost(3, CounterMachine.factory());
+        long last = 0;
+        for (CompletableFuture<ProposalResult> each : early) {
+            ProposalResult result = sim.await(each);
+            assertThat(result.index()).as("in the order in which they came").isGreaterThan(last);
+            last = result.index();
+        }
+        sim.await(transfer);
+        assertThat(sim.await(sim.host(1).read(1, "count", TIMEOUT))).isEqualTo(5L);
+    }
+
+    @Test
+    void requestsOnOtherHostsSurviveALeaderCrash() {
+        SimGroups sim = SimGroups.ready(32, 1);
+        long leader = sim.leaderOf(1, 1);
+        long other = leader % 3 + 1;
+        sim.cluster.crash("h" + leader);
+        sim.cluster.runUntil(() -> !sim.host(other).leader(1).isKnown(), 5_000);
+        CompletableFuture<?> read = sim.host(other).read(1, "count", TIMEOUT);
+        assertThat(sim.await(sim.propose(other, 1, "late")).value()).isEqualTo(1);
+        assertThat(sim.await(read)).isIn(0L, 1L);
+    }
+
+    @Test
+    void requestWithoutWaitingFailsAtOnce() {
+        SimGroups sim = new SimGroups(33, 1, true);
+        NodeHost host = sim.startHost(1, CounterMachine.factory());
+        for (Routing routing : List.of(Routing.FORWARD_OR_FAIL, Routing.LOCAL_ONLY)) {
+            CompletableFuture<ProposalResult> refused =
+                    host.propose(1, new UnsafeBuffer(new byte[1]), 0, 1, TIMEOUT, routing);
+            sim.cluster.runFor(50);
+            assertThat(refused).isDone();
+            assertThat(sim.failure(refused)).isInstanceOf(FlotillaException.NoLeader.class);
+        }
+    }
+
+    @Test
+    void deferredRequestFailsWithNoLeaderAtItsDeadline() {
+        SimGroups sim = new SimGroups(34, 1, true);
+        NodeHost host = sim.startHost(1, CounterMachine.factory());
+        CompletableFuture<?> read = host.read(1, "count", Duration.ofMillis(300));
+        sim.cluster.runFor(250);
+        assertThat(read).isNotDone();
+        sim.cluster.runFor(100);
+        assertThat(read).isDone();
+        assertThat(sim.failure(read)).isInstanceOf(FlotillaException.NoLeader.class);
+    }
+
+    @Test
+    void aProgramCanWaitForTheEndOfItsHost() throws Exception {
+        SoloHost solo = new SoloHost(EngineConfig.DEFAULT, null);
+        CompletableFuture<Void> waits = CompletableFuture.runAsync(() -> {
+            try {
+                solo.host.awaitClosed();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
+        assertThat(waits).isNotDone();
+        solo.close();
+        assertThat(waits).succeedsWithin(SoloHost.TIMEOUT);
+        solo.host.awaitClosed();
+    }
+}

@@ -1,0 +1,143 @@
+package io.flotilla.fleet.snapshots;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.NodeHost;
+import io.flotilla.fleet.CatchUpFixture;
+import io.flotilla.statemachine.StateMachineKind;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Members that lack what all logs have forgotten take a snapshot of another host, and go on from there. */
+class CatchUpTest {
+    @ParameterizedTest
+    @EnumSource
+    void aNewMemberBeginsWithASnapshot(StateMachineKind kind) {
+        CatchUpFixture late = new CatchUpFixture(kind, 10).started();
+        late.forget();
+        late.propose(1, 1);
+        late.fourthJoins();
+        late.await(() -> late.info(1).membership().voters().containsKey(4L));
+        late.awaitCaughtUp(4);
+        assertThat(late.info(4).firstIndex()).isGreaterThan(10);
+        restart(late, 4);
+        late.awaitCaughtUp(4);
+        assertThat(late.info(4).membership()).isEqualTo(late.info(1).membership());
+        late.propose(4, 1);
+    }
+
+    private static void restart(CatchUpFixture late, long host) {
+        late.stage.crash("h" + host);
+        late.machine(host).crash();
+        late.stage.start("h" + host).startReplica(1, late.machine(host).factory());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void returningInitialMemberInstallsASnapshot(StateMachineKind kind) {
+        CatchUpFixture late = new CatchUpFixture(kind, 10).started();
+        late.forget();
+        late.leaveThirdBehind();
+        late.thirdReturns();
+        late.awaitCaughtUp(3);
+        assertThat(late.info(3).firstIndex()).isGreaterThan(20);
+        assertThat(late.stage.snapshots("h3").names()).hasSize(1);
+        late.await(() -> !late.host(3).status().contains("snapshot"));
+        late.propose(3, 1);
+        restart(late, 3);
+        late.awaitCaughtUp(3);
+    }
+
+    /** No log has the change any more, and no other follows. */
+    @Test
+    void membersThatCameMeanwhileAreInTheSnapshotAndThereAfterARestart() {
+        CatchUpFixture late = new CatchUpFixture(StateMachineKind.IN_MEMORY, 10).started();
+        late.leaveThirdBehind();
+        late.fourthJoins();
+        late.await(() -> late.info(1).membership().voters().containsKey(4L)
+                && !late.info(1).membership().isChanging());
+        late.propose(1, 1);
+        late.sim.await(late.host(1).snapshot(1, CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(2).snapshot(1, CatchUpFixture.TIMEOUT));
+        late.thirdReturns();
+        late.awaitCaughtUp(3);
+        assertThat(late.info(3).firstIndex()).isGreaterThan(25);
+        restart(late, 3);
+        late.awaitCaughtUp(3);
+        assertThat(late.info(3).membership()).isEqualTo(late.info(1).membership());
+    }
+
+    @Test
+    void whileItsMachineRecoversAReplicaVotesAndTakesEntriesAndNothingElse() {
+        CatchUpFixture late = new CatchUpFixture(StateMachineKind.IN_MEMORY, 10).started();
+        long leader = late.leaveThirdBehind();
+        NodeHost third = late.thirdReturns();
+        late.stage.hang("h3", "recovery-0", "recovery-1");
+        late.await(
+                () -> third.info(1).role().equals("installing") && third.info(1).firstIndex() > 20);
+        assertThat(third.status()).contains("installing a snapshot up to index");
+        assertThat(late.sim.failure(third.read(1, "count", Duration.ofSeconds(1))))
+                .isInstanceOf(FlotillaException.NoLeader.class);
+        late.stage.crash("h" + leader);
+        late.await(() -> late.info(3 - leader).role().equals("leader"));
+        late.propose(3 - leader, 5);
+        assertThat(late.sim.failure(late.host(3 - leader).transferLeadership(1, 3, CatchUpFixture.TIMEOUT)))
+                .isInstanceOf(FlotillaException.class);
+        assertThat(late.sim.failure(third.snapshot(1, CatchUpFixture.TIMEOUT))).isInstanceOf(FlotillaException.class);
+        assertThat(third.info(1).lastIndex()).isEqualTo(late.info(3 - leader).lastIndex());
+        late.stage.hang("h3");
+        late.awaitCaughtUp(3);
+    }
+
+    /** Updates wait until the state is captured, or the snapshot would hold more than it says. */
+    @ParameterizedTest
+    @EnumSource
+    void entriesCommittedWhileACaptureWaitsAreNotInTheSnapshot(StateMachineKind kind) {
+        CatchUpFixture late = new CatchUpFixture(kind, 10).started();
+        late.await(() -> late.leader() != 0);
+        long leader = late.leader();
+        long saver = leader % 3 + 1;
+        late.awaitCaughtUp(saver);
+        late.stage.hang("h" + saver, "snapshot-0", "snapshot-1");
+        var saved = late.host(saver).snapshot(1, CatchUpFixture.TIMEOUT);
+        late.stage.runFor(10);
+        late.propose(leader, 5);
+        late.stage.runFor(500);
+        assertThat(late.info(saver).commitIndex()).isEqualTo(late.info(leader).commitIndex());
+        late.stage.hang("h" + saver);
+        assertThat(late.sim.await(saved).index()).isLessThan(late.info(leader).commitIndex());
+        restart(late, saver);
+        late.awaitCaughtUp(saver);
+    }
+
+    /** Ongaro 2014, Figure 5.3, step 6: what the log holds already stays, since others may count on it. */
+    @Test
+    void aLogThatHasGrownPastTheSnapshotMeanwhileStays() {
+        CatchUpFixture late = new CatchUpFixture(StateMachineKind.IN_MEMORY, CatchUpFixture.LARGE).started();
+        late.stage.crash("h3");
+        late.machine(3).crash();
+        late.await(() -> late.leader() != 0);
+        long forgetful = late.leader();
+        long other = 3 - forgetful;
+        late.write(44);
+        late.sim.await(late.host(forgetful).snapshot(1, CatchUpFixture.TIMEOUT));
+        late.await(() -> late.info(forgetful).firstIndex() > 5);
+        NodeHost third = late.thirdReturns();
+        late.stage.hang("h3", "transfer-0", "transfer-1", "transfer-2");
+        late.await(() -> third.status().contains("fetching a snapshot"));
+        late.sim.await(late.host(forgetful).transferLeadership(1, other, CatchUpFixture.TIMEOUT));
+        late.awaitCaughtUp(3);
+        late.propose(other, 5);
+        late.stage.hang("h3");
+        late.stage.runFor(5_000);
+        assertThat(third.info(1).firstIndex()).isEqualTo(1);
+        assertThat(late.machine(3).recoveries()).isZero();
+        late.stage.crash("h" + other);
+        late.await(() -> late.leader() != 0);
+        late.awaitCaughtUp(3);
+        late.awaitCaughtUp(forgetful);
+    }
+}
