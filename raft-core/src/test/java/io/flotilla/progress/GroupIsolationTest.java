@@ -1,0 +1,85 @@
+package io.flotilla.progress;
+
+import static io.flotilla.progress.Deployment.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.config.EngineConfig;
+import java.time.Duration;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Group 1 is healthy, and must keep working next to dead, slow or hung groups. */
+class GroupIsolationTest {
+    private static final Duration SHORT = Duration.ofSeconds(8);
+
+    @ParameterizedTest(name = "{0} processors")
+    @ValueSource(ints = {16, 32})
+    void hungLookupsOfOneGroupLeaveReadThreads(int processors) {
+        try (CostlyHosts hosts = new CostlyHosts(Deployment.FAST, EngineConfig.forProcessors(processors), false)) {
+            hosts.create(1, "h1");
+            hosts.create(2, "h1");
+            hosts.callMs.put(2L, CostlyHosts.HOUR_MS);
+            hosts.writes.atRate(20, number -> {
+                var unused = hosts.host(1).read(2, "count", SHORT);
+            });
+            hosts.stage.runFor(15_000);
+            assertThat(hosts.await(hosts.host(1).read(1, "count", SHORT))).isEqualTo(0L);
+        }
+    }
+
+    @ParameterizedTest(name = "{0} dead groups")
+    @ValueSource(ints = {30, 300})
+    void steadyLoadOnDeadGroupsLeavesMemory(int dead) {
+        try (CostlyHosts hosts =
+                new CostlyHosts(Deployment.FAST, EngineConfig.DEFAULT.withMaxBytesInMemory(4 << 20), false)) {
+            hosts.create(1, "h1", "h2");
+            IntStream.range(0, dead).forEach(number -> hosts.create(2L + number, "h1", "h3"));
+            hosts.stage.crash("h3");
+            hosts.stage.runFor(3_000);
+            byte[] command = new byte[16 << 10];
+            hosts.writes.atRate(500, number -> {
+                var unused = hosts.host(1).propose(2 + number % dead, command, SHORT);
+            });
+            hosts.stage.runFor(5_000);
+            for (int i = 0; i < 100; i++) {
+                var unused = hosts.writes.send(hosts.host(1), 1, command.length);
+                hosts.stage.runFor(97);
+            }
+            assertThat(hosts.writes.failed()).isZero();
+        }
+    }
+
+    @ParameterizedTest(name = "{0} loaded groups")
+    @ValueSource(ints = {2, 20})
+    void firstBatchesOfABulkLoadDoNotStallANeighbour(int loaded) {
+        try (CostlyHosts hosts = new CostlyHosts()) {
+            IntStream.rangeClosed(1, loaded + 1).forEach(group -> hosts.create(group, "h1"));
+            hosts.load(1, 20);
+            for (long group = 2; group <= loaded + 1; group++) {
+                hosts.callMs.put(group, 10L);
+                for (int i = 0; i < 1000; i++) {
+                    var unused = hosts.host(1).propose(group, CostlyHosts.COMMAND, TIMEOUT);
+                }
+            }
+            hosts.stage.runFor(20_000);
+            assertThat(hosts.writes.longestGapMs()).isLessThan(Scenarios.ELECTION_MS);
+        }
+    }
+
+    @Test
+    void rejoinDoesNotWaitForTheCleanupOfOtherGroups() {
+        try (CostlyHosts hosts = new CostlyHosts()) {
+            hosts.create(1, "h1", "h2", "h3");
+            for (long group = 2; group <= 3; group++) {
+                hosts.create(group, "h3");
+                hosts.cleanupMs.put(group, CostlyHosts.HOUR_MS);
+                hosts.await(hosts.host(3).groups().destroy(group, TIMEOUT));
+            }
+            hosts.await(hosts.host(1).removeMember(1, "h3", TIMEOUT));
+            hosts.stage.runFor(2_000);
+            hosts.await(hosts.host(1).addMember(1, "h3", "", TIMEOUT));
+        }
+    }
+}
