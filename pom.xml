@@ -135,6 +135,7 @@
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-site-plugin</artifactId><version>3.21.0</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-shade-plugin</artifactId><version>3.6.2</version></plugin>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId><version>3.6.1</version></plugin>
         <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.6.4</version></plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version>
@@ -296,6 +297,7 @@
         <version>3.11.0</version>
         <configuration>
           <java>
+            <includes><include>src/main/java/**/*.java</include><include>src/test/java/**/*.java</include><include>testkit/src/main/java/**/*.java</include></includes>
             <excludes><exclude>src/generated/**</exclude></excludes>
             <palantirJavaFormat><version>2.103.0</version></palantirJavaFormat>
             <removeUnusedImports/>

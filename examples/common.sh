@@ -32,7 +32,7 @@ use_example() {
   classpath="$module/target/classes:$module/target/lib/*"
   local stamp=$module/target/.built
   if [ -f "$stamp" ] && [ -z "$(cd "$root" && find pom.xml "${sources[@]}" \
-      \( -path '*/src/main/*' -o -path '*/io/flotilla/history/*.java' -o -name pom.xml \) -newer "$stamp" -print -quit)" ]; then
+      \( -path '*/src/main/*' -o -name pom.xml \) -newer "$stamp" -print -quit)" ]; then
     return 0
   fi
   echo "building $description (without tests and checks; mvn -B verify runs them)" >&2

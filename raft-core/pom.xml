@@ -23,6 +23,16 @@
   <build>
     <plugins>
       <plugin>
+        <!-- The tests compile the test kit's sources, because a dependency on it would form a cycle. -->
+        <groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals><goal>add-test-source</goal></goals>
+            <configuration><sources><source>testkit/src/main/java</source></sources></configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
@@ -53,7 +63,7 @@
   </build>
   <profiles>
     <profile>
-      <!-- The chaos example runs the history checker, which is among the test sources. -->
+      <!-- The chaos example runs the history checker, which is part of the test kit. -->
       <id>launch-chaos</id>
       <activation><property><name>flotilla.launch</name><value>chaos</value></property></activation>
       <build>

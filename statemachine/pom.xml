@@ -15,6 +15,16 @@
   <build>
     <plugins>
       <plugin>
+        <!-- The tests compile the test kit's sources, because a dependency on it would form a cycle. -->
+        <groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals><goal>add-test-source</goal></goals>
+            <configuration><sources><source>testkit/src/main/java</source></sources></configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>

@@ -10,8 +10,8 @@
 
   <properties>
     <flotilla.module>io.flotilla.testkit</flotilla.module>
-    <!-- Otherwise a second build would start from the previous shaded jar and keep its classes. -->
-    <maven.jar.forceCreation>true</maven.jar.forceCreation>
+    <!-- raft-core and statemachine have checked these sources with their tests. -->
+    <flotilla.errorprone/>
   </properties>
 
   <dependencies>
@@ -20,42 +20,17 @@
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>compile</scope></dependency>
     <!-- The simulator silences the engine's log through Logback. -->
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId></dependency>
-    <!-- The sources stay with the tests of these modules, which use them: moving them here would form a cycle. -->
-    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId><type>test-jar</type><scope>compile</scope><optional>true</optional></dependency>
-    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-statemachine</artifactId><type>test-jar</type><scope>compile</scope><optional>true</optional></dependency>
   </dependencies>
 
   <build>
     <plugins>
       <plugin>
-        <artifactId>maven-shade-plugin</artifactId>
+        <!-- The contract tests for state machines. -->
+        <groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId>
         <executions>
           <execution>
-            <goals><goal>shade</goal></goals>
-            <configuration>
-              <createDependencyReducedPom>false</createDependencyReducedPom>
-              <artifactSet><includes><include>io.flotilla:*:test-jar:tests</include></includes></artifactSet>
-              <filters>
-                <filter>
-                  <artifact>io.flotilla:*:test-jar:tests</artifact>
-                  <includes>
-                    <include>io/flotilla/sim/**/*.class</include>
-                    <include>io/flotilla/codec/MessageScan*.class</include>
-                    <include>io/flotilla/history/**/*.class</include>
-                    <include>io/flotilla/testkit/**/*.class</include>
-                    <include>io/flotilla/statemachine/testkit/**/*.class</include>
-                  </includes>
-                  <excludes>
-                    <exclude>**/*Test.class</exclude>
-                    <exclude>**/*Test$*.class</exclude>
-                    <exclude>**/*Properties.class</exclude>
-                    <exclude>**/*Properties$*.class</exclude>
-                    <exclude>**/SimulationCampaign*.class</exclude>
-                    <exclude>io/flotilla/sim/example/**</exclude>
-                  </excludes>
-                </filter>
-              </filters>
-            </configuration>
+            <goals><goal>add-source</goal></goals>
+            <configuration><sources><source>../../statemachine/testkit/src/main/java</source></sources></configuration>
           </execution>
         </executions>
       </plugin>

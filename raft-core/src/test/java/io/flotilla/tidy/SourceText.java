@@ -28,7 +28,7 @@ record SourceText(String path, String text) {
     }
 
     boolean isTestCode() {
-        return path.contains("/src/test/");
+        return path.contains("/src/test/") || path.contains("/testkit/src/");
     }
 
     List<String> lines() {
