@@ -10,15 +10,12 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Stores snapshots in a directory, which is created on first use. A file is written under a temporary name, synced and
@@ -85,7 +82,7 @@ public final class FileSnapshotStorage implements SnapshotStorage {
     public NewFile create(String name) throws IOException {
         if (!Files.isDirectory(directory)) {
             Files.createDirectories(directory);
-            syncDirectory(directory.toAbsolutePath().getParent());
+            DurableFiles.syncDirectory(directory.toAbsolutePath().getParent());
         }
         return new Writing(directory.resolve(name));
     }
@@ -98,16 +95,6 @@ public final class FileSnapshotStorage implements SnapshotStorage {
     @Override
     public void delete(String name) throws IOException {
         Files.deleteIfExists(directory.resolve(name));
-    }
-
-    /** Syncs a directory. Does nothing for null, the parent of the root. */
-    private static void syncDirectory(@Nullable Path names) throws IOException {
-        if (names != null) {
-            // This channel ignores interrupts. Later calls rely on the sync and do not repeat it.
-            try (AsynchronousFileChannel entries = AsynchronousFileChannel.open(names, StandardOpenOption.READ)) {
-                entries.force(true);
-            }
-        }
     }
 
     private static final class Writing extends NewFile {
@@ -154,8 +141,7 @@ public final class FileSnapshotStorage implements SnapshotStorage {
         public void commit() throws IOException {
             channel.force(true);
             channel.close();
-            Files.move(unfinished, finished, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-            syncDirectory(finished.getParent());
+            DurableFiles.replace(unfinished, finished);
         }
 
         @Override

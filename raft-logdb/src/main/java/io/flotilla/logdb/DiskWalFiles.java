@@ -1,6 +1,7 @@
 package io.flotilla.logdb;
 
 import io.flotilla.logdb.wal.WalFiles;
+import io.flotilla.snapshot.DurableFiles;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -70,9 +71,7 @@ final class DiskWalFiles implements WalFiles {
                 writeZeros(unfinished);
                 Files.move(unfinished, path(file), StandardCopyOption.ATOMIC_MOVE);
             }
-            try (FileChannel names = FileChannel.open(directory, StandardOpenOption.READ)) {
-                names.force(true);
-            }
+            DurableFiles.syncDirectory(directory);
         } catch (IOException e) {
             deleteAll(); // frees the space of the partial files
             throw e;

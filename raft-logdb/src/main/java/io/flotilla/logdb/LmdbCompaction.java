@@ -1,11 +1,9 @@
 package io.flotilla.logdb;
 
+import io.flotilla.snapshot.DurableFiles;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
@@ -54,10 +52,7 @@ public final class LmdbCompaction {
                 target.sync(true);
             }
             Files.setOwner(copy, Files.getOwner(file)); // an administrator may run this for the service's user
-            Files.move(copy, file, StandardCopyOption.ATOMIC_MOVE);
-            try (FileChannel names = FileChannel.open(directory, StandardOpenOption.READ)) {
-                names.force(true);
-            }
+            DurableFiles.replace(copy, file);
         } catch (LmdbException e) {
             throw new IOException(file + " cannot be compacted: " + e.getMessage() + "; check the free disk space", e);
         } finally {

@@ -74,10 +74,7 @@ public final class LmdbLogDb {
 
     private static JournalLogDb openLayers(
             Path directory, long mapBytes, Compactor.Effort effort, WalStore.Limits limits) throws LogDbException {
-        if (System.getProperty("os.name", "").startsWith("Mac")) {
-            LOG.warn("on macOS the log store is for development only: the bundled LMDB may not use F_FULLFSYNC,"
-                    + " so a power failure can lose acknowledged writes");
-        }
+        checkPlatform(System.getProperty("os.name", ""));
         StoreDirectory opened = StoreDirectory.open(directory);
         OrderedStore store = null;
         WalFiles files = new DiskWalFiles(opened.path(), limits.fileBytes());
@@ -95,6 +92,20 @@ public final class LmdbLogDb {
                 throw known;
             }
             throw new LogDbException(Reason.UNUSABLE, directory + ": cannot be opened: " + e, e);
+        }
+    }
+
+    static void checkPlatform(String osName) throws LogDbException {
+        if (osName.startsWith("Windows")) {
+            throw new LogDbException(
+                    Reason.UNUSABLE,
+                    "the log store does not run on " + osName
+                            + ", where LMDB would allocate its whole 1 TiB map on disk;"
+                            + " use WSL2, with the data directory on its Linux file system");
+        }
+        if (osName.startsWith("Mac")) {
+            LOG.warn("on macOS the log store is for development only: the bundled LMDB may not use F_FULLFSYNC,"
+                    + " so a power failure can lose acknowledged writes");
         }
     }
 

@@ -1,14 +1,13 @@
 package io.flotilla.logdb;
 
+import io.flotilla.snapshot.DurableFiles;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import org.agrona.DirectBuffer;
 import org.lmdbjava.DirectBufferProxy;
 import org.lmdbjava.Env;
@@ -62,8 +61,8 @@ public final class NewEnvironment {
         Path here = directory.toAbsolutePath();
         FileStore disk = Files.getFileStore(here);
         while (here != null && Files.getFileStore(here).equals(disk)) {
-            try (FileChannel names = FileChannel.open(here, StandardOpenOption.READ)) {
-                names.force(true);
+            try {
+                DurableFiles.syncDirectory(here);
             } catch (AccessDeniedException e) {
                 // No sync is needed: the directory is another user's and so not new, or the OS syncs it itself.
                 return;

@@ -9,8 +9,10 @@ import io.flotilla.spi.TransportException;
 import io.flotilla.spi.TransportFactory;
 import io.flotilla.testkit.RecordingListener;
 import io.flotilla.testkit.TestFrames;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
+import java.net.ServerSocket;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -72,6 +74,7 @@ class SeveralAddressesTest {
 
     /** Starts {@code b} and {@code wrong}. @return their port */
     private String startBoth(NettyTransportConfig ofB, NettyTransportConfig ofWrong) throws TransportException {
+        assumeTrue(hasSecondLoopbackAddress(), "127.0.0.2 is missing, as on macOS");
         Transport b = start(ofB, "b", "127.0.0.1:0", new RecordingListener(DEPLOYMENT, "b"));
         String port = b.localAddress().substring(b.localAddress().lastIndexOf(':'));
         start(ofWrong, "wrong", "127.0.0.2" + port, atWrong);
@@ -80,6 +83,14 @@ class SeveralAddressesTest {
 
     private String startBoth() throws TransportException {
         return startBoth(NettyTransportConfig.loopback(), NettyTransportConfig.loopback());
+    }
+
+    private static boolean hasSecondLoopbackAddress() {
+        try (ServerSocket socket = new ServerSocket(0, 1, WRONG)) {
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     private static boolean isUp(Transport from) {
