@@ -114,6 +114,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
     public void beat(boolean storeStalled) {
         parts.context.applyPool().replaceBlockedThreads(parts.timers.nowNs());
         parts.context.readPool().replaceBlockedThreads(parts.timers.nowNs());
+        parts.context.cleanupThreads().replaceBlockedThreads(parts.timers.nowNs());
         parts.hibernation.onHeartbeatInterval(storeStalled);
         parts.hibernation.retryUnstartedMembers(parts.context.transport());
     }

@@ -392,4 +392,10 @@ final class WorkerServices implements ReplicaServices {
     public long laggingLogBytes() {
         return context.limits().laggingLogBytes();
     }
+
+    @Override
+    public boolean hasShutDown(String hostId) {
+        long silenceNs = context.links().timings().electionTimeoutNs() / 3;
+        return context.links().isSilent(hostId, silenceNs, timers.nowNs()) && isDraining(hostId);
+    }
 }

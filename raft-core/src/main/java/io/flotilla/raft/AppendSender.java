@@ -141,7 +141,7 @@ final class AppendSender {
         cacheBlocksFrom(progress.next(), messageLimit(progress));
         List<EntryBlock> blocks = sendableBlocks(progress, cut);
         boolean lags = blocks.get(blocks.size() - 1).lastIndex() < log.commit();
-        if (raft.credit.tryAcquire(progress.id(), wireBytes(blocks), lags)) {
+        if (raft.peers.tryAcquire(progress.id(), wireBytes(blocks), lags)) {
             replicate(progress, blocks, cutBytes);
         } else {
             progress.onCreditRefused();
@@ -185,7 +185,7 @@ final class AppendSender {
     private void replicate(Progress progress, List<EntryBlock> blocks, int bytes) {
         if (!blocks.isEmpty()) {
             if (progress.isResending()) {
-                raft.credit.onResent(progress.id(), wireBytes(blocks));
+                raft.peers.onResent(progress.id(), wireBytes(blocks));
             }
             raft.outbox().send(newReplicate(progress, progress.next(), blocks));
             progress.onEntriesSent(blocks.get(blocks.size() - 1).lastIndex(), bytes);
@@ -230,7 +230,7 @@ final class AppendSender {
     }
 
     private int messageLimit(Progress progress) {
-        return Math.min(raft.config().maxMessageBytes(), raft.credit.messageBytes(progress.id()));
+        return Math.min(raft.config().maxMessageBytes(), raft.peers.messageBytes(progress.id()));
     }
 
     /** The size of a message with these blocks on the wire. */

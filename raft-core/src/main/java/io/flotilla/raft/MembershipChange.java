@@ -210,7 +210,11 @@ final class MembershipChange {
         handedOver = true;
         handedOverNs = raft.nowNs();
         if (!successors.isEmpty()) {
-            raft.beginTransfer(successors.get(0));
+            // Even a draining host is better than waiting for an election.
+            raft.beginTransfer(successors.stream()
+                    .filter(raft.peers::acceptsLeadership)
+                    .findFirst()
+                    .orElse(successors.get(0)));
         }
         return !successors.isEmpty();
     }

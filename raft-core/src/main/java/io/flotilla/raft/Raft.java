@@ -39,8 +39,7 @@ final class Raft {
     private final RaftConfig config;
     private final RaftObserver observer;
 
-    /** The flow control of the links to the other members. */
-    SendCredit credit = SendCredit.UNLIMITED;
+    PeerView peers = PeerView.UNLIMITED;
 
     /** How far this replica's state machine is behind; see {@link Serving}. */
     long applyLagNs;

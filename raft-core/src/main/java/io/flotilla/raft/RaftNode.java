@@ -67,8 +67,8 @@ public final class RaftNode {
     }
 
     /** Makes this replica ask for credit before it sends entries. Without this call, links have no limit. */
-    public void limitSending(SendCredit credit) {
-        raft.credit = credit;
+    public void setPeers(PeerView peers) {
+        raft.peers = peers;
     }
 
     /** Whether the removal of a replica is known to be committed. */

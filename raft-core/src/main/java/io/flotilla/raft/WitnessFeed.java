@@ -44,6 +44,7 @@ final class WitnessFeed {
             Progress progress = replication.progress(replicas.idAt(i));
             if (progress != null
                     && isStayingVoter(raft, progress.id())
+                    && !raft.peers.hasShutDown(progress.id())
                     && progress.isInSyncSince(
                             nowNs - raft.config().electionTimeoutNs(),
                             raft.log().lastIndex())) {

@@ -9,7 +9,7 @@ package io.flotilla.replica;
 final class ApplyBatchSize {
     static final int MAX_ENTRIES = 16_384;
 
-    private static final int FIRST_ENTRIES = 256;
+    private static final int FIRST_ENTRIES = 8;
     private static final long SLICE_NS = 20_000_000L;
     private static final int FIXED_COST_FACTOR = 4;
     private static final int MAX_GROWTH = 8;

@@ -46,7 +46,7 @@ final class ApplyLag {
         heardNs = nowNs;
     }
 
-    /** Returns the lag, or 0 if it is within the limit. {@code applyTo} is the last entry that is committed and stored. */
+    /** Returns the lag. {@code applyTo} is the last entry that is committed and stored. */
     long update(long appliedIndex, long applyTo, long nowNs) {
         if (!knowsCommit) {
             return Message.LagReport.UNKNOWN;
@@ -60,8 +60,11 @@ final class ApplyLag {
             roundIndex = dueIndex;
             roundStartNs = nowNs;
         }
-        long lagNs = Math.max(lastRoundNs, roundAgeNs(nowNs));
-        return lagNs > limitNs ? lagNs : 0;
+        return Math.max(lastRoundNs, roundAgeNs(nowNs));
+    }
+
+    boolean isWithinLimit(long lagNs) {
+        return lagNs <= limitNs;
     }
 
     long roundIndex() {

@@ -31,7 +31,13 @@ final class LagMonitor {
     private final ApplyLag lag;
     private final boolean witness;
     private ServingState state = ServingState.CATCHING_UP;
+
+    /** The exact lag. Members are compared with their leader's. */
+    private long measuredNs;
+
+    /** As {@link #measuredNs}, but 0 within the limit, where a member reports nothing. */
     private long lagNs;
+
     private long laggingSinceNs;
     private long leaderLagNs;
     private long askAtNs;
@@ -86,12 +92,12 @@ final class LagMonitor {
         if (report.wantsReply()) {
             send(report.from(), false);
         }
-        if (leads() && report.lagNs() == 0 && report.index() >= lag.roundIndex()) {
+        if (leads() && report.lagNs() <= lag.roundAgeNs(services.nowNs()) / 2 && report.index() >= lag.roundIndex()) {
+            // The member has applied the entries that this leader waits for, so they are not slow on every replica.
             handOverIfDue(report.from(), protocolNowNs);
         }
     }
 
-    /** The member has applied the entries that this leader waits for, so they are not slow on every replica. */
     private void handOverIfDue(long member, long protocolNowNs) {
         long nowNs = services.nowNs();
         long electionNs = replica.electionTimeoutNs();
@@ -139,16 +145,17 @@ final class LagMonitor {
         if (!lag.knowsCommit() && leads()) {
             onLeaderCommit(raft.term(), raft.commitIndex());
         }
-        long measuredNs = lag.update(replica.appliedIndex(), raft.applyTo(), services.nowNs());
+        long appliesInNs = lag.update(replica.appliedIndex(), raft.applyTo(), services.nowNs());
         stuck = stuck && replica.handle().isStuck();
-        long nextNs = stuck || replica.isInstalling() ? LagReport.UNKNOWN : measuredNs;
+        measuredNs = stuck || replica.isInstalling() ? LagReport.UNKNOWN : appliesInNs;
+        raft.serving().setLag(measuredNs);
+        long nextNs = lag.isWithinLimit(measuredNs) ? 0 : measuredNs;
         if (nextNs != lagNs) {
             if (lagNs == 0) {
                 laggingSinceNs = services.nowNs();
                 leaderLagNs = 0;
             }
             lagNs = nextNs;
-            raft.serving().setLag(lagNs);
         }
     }
 
@@ -161,7 +168,8 @@ final class LagMonitor {
         boolean keepsUp = raft.serving().keepsUp(lagNs, leads() ? lagNs : leaderLagNs);
         if (state != ServingState.CATCHING_UP) {
             state = keepsUp ? ServingState.SERVING : lastedNs < LASTING_NS ? ServingState.LAGGING : ServingState.BEHIND;
-        } else if (keepsUp && (witness || raft.hasCommittedInTerm())) {
+        } else if (keepsUp
+                && (witness || (raft.leaderId() != 0 && raft.termAt(replica.appliedIndex()) == raft.term()))) {
             state = ServingState.SERVING;
         }
         if (state != before) {
@@ -175,9 +183,11 @@ final class LagMonitor {
         }
         reportedLag = false;
         for (long member : raft.membership().members().keySet()) {
-            if (raft.serving().hasReportedLag(member) && !services.exchangesLagWith(replica.hostOf(member))) {
-                // The member restarted with an older release, which never reports that it has recovered.
+            if ((stuck || raft.serving().hasReportedLag(member))
+                    && !services.exchangesLagWith(replica.hostOf(member))) {
+                // An older release reports nothing, so only its log counts. It may have replaced a newer one.
                 raft.serving().setLag(member, 0);
+                handOverIfDue(member, protocolNowNs);
             }
             reportedLag |= raft.serving().hasReportedLag(member);
             if (member != replica.key().replicaId()
@@ -209,7 +219,7 @@ final class LagMonitor {
                             to,
                             raft.term(),
                             leads() ? raft.commitIndex() : replica.appliedIndex(),
-                            lagNs,
+                            leads() ? measuredNs : lagNs,
                             wantsReply));
         }
     }

@@ -37,6 +37,9 @@ public final class ProposalLimit implements MemoryLimit {
     private volatile boolean waiting;
 
     private long waitingSinceNs;
+
+    /** Whether that wait has been too long. Only progress clears it, even if the group holds no memory meanwhile. */
+    private boolean stalled;
     /** The borrowed bytes that count against the share of stalled groups. */
     private long stalledBytes;
 
@@ -84,6 +87,7 @@ public final class ProposalLimit implements MemoryLimit {
         if (waiting) {
             synchronized (this) {
                 waiting = false;
+                stalled = false;
                 setStalledBytes(0);
             }
         }
@@ -96,7 +100,7 @@ public final class ProposalLimit implements MemoryLimit {
 
     /** Finds out whether the group is stalled, and if so, whether {@code moreBytes} exceed the share of such groups. */
     private boolean exceedsStalledShare(long moreBytes) {
-        if (host == null || borrowedBytes() == 0 || !host.isUnderPressure()) {
+        if (host == null || (borrowedBytes() == 0 && !stalled) || !host.isUnderPressure()) {
             return false;
         }
         long nowNs = host.nowNs();
@@ -107,15 +111,16 @@ public final class ProposalLimit implements MemoryLimit {
         if (nowNs - waitingSinceNs < RequestMemory.STALLED_AFTER_NS) {
             return false;
         }
+        stalled = true;
         setStalledBytes(borrowedBytes());
-        return !host.fitsStalledShare(moreBytes);
+        return !host.fitsStalledShare(moreBytes, borrowedBytes() == 0);
     }
 
     private void onBorrowedChanged() {
-        if (borrowedBytes() == 0) {
-            onProgress(); // the next request finds out whether the group has recovered
-        } else if (stalledBytes > 0) {
+        if (stalled) {
             setStalledBytes(borrowedBytes());
+        } else if (borrowedBytes() == 0) {
+            waiting = false;
         }
     }
 

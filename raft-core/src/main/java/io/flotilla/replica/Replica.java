@@ -80,7 +80,7 @@ public final class Replica extends Scheduled {
         this.raft = raft;
         this.services = services;
         this.hosts = MemberHosts.of(raft.membership());
-        raft.limitSending(new MemberCredit(this, services));
+        raft.setPeers(new MemberPeers(this, services));
         this.batcher = batcher;
         this.lastReadId = firstReadId;
         this.feed = new ApplyFeed(this, raft, handle.machine(), services);

@@ -28,7 +28,7 @@ public interface ReplicaServices {
     /** Queues a message for the host that holds {@code message.to()}. */
     void send(String hostId, Message message);
 
-    /** See {@link io.flotilla.raft.SendCredit#tryAcquire}. */
+    /** See {@link io.flotilla.raft.PeerView#tryAcquire}. */
     boolean tryAcquireCredit(Replica leader, long member, int bytes, boolean lags);
 
     /** The size at which a message to that host should end. */
@@ -185,6 +185,9 @@ public interface ReplicaServices {
 
     /** Whether that host is another one, and has sent nothing for several seconds. */
     boolean isHostDown(String hostId);
+
+    /** Whether the host was draining a moment ago, and has been silent for a third of an election timeout. */
+    boolean hasShutDown(String hostId);
 
     /** The fixed cost of a snapshot transfer, in bytes of log. */
     long laggingLogBytes();

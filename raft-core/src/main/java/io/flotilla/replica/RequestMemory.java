@@ -66,9 +66,12 @@ public final class RequestMemory {
         return budget.reservedBytes() > budget.limitBytes() / 4;
     }
 
-    /** Whether the stalled groups would stay within their share with {@code bytes} more. */
-    boolean fitsStalledShare(long bytes) {
-        return stalledBytes.get() + bytes <= budget.limitBytes() / 2;
+    /**
+     * Whether the stalled groups would stay within their share with {@code bytes} more. A group's only request may exceed the
+     * share by an eighth of the budget, because it finds out whether the group has recovered.
+     */
+    boolean fitsStalledShare(long bytes, boolean onlyRequest) {
+        return stalledBytes.get() + bytes <= budget.limitBytes() / 2 + (onlyRequest ? budget.limitBytes() / 8 : 0);
     }
 
     void addStalledBytes(long bytes) {

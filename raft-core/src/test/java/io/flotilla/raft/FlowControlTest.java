@@ -205,9 +205,9 @@ class FlowControlTest {
         ProtocolNode leader = Solo.leader(3, 1);
         leader.step(Solo.ack(2, 1, 1));
         leader.takeSent();
-        leader.raft().limitSending((member, bytes, lags) -> false);
+        leader.raft().setPeers((member, bytes, lags) -> false);
         Solo.propose(leader);
-        leader.raft().limitSending(SendCredit.UNLIMITED);
+        leader.raft().setPeers(PeerView.UNLIMITED);
         for (int i = 0; i < 4; i++) {
             round(leader);
         }

@@ -35,7 +35,7 @@ final class StalledRequests {
             return;
         }
         checkedNs = nowNs;
-        // A group's last request goes last, because a group that holds no memory no longer counts as stalled.
+        // A group's last request goes last, because it finds out whether the group has recovered.
         LongHashSet seen = new LongHashSet();
         shedIf(request -> !seen.add(request.groupId()));
         shedIf(request -> true);

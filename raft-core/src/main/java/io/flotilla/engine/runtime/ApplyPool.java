@@ -69,7 +69,7 @@ public final class ApplyPool {
         this.taskName = taskName;
         this.stuckNs = stuckNs;
         this.clock = clock;
-        threadsPerReplica = Math.max(2, count);
+        threadsPerReplica = Math.min(Math.max(2, count), Limits.MAX_REPLACED_THREADS / 2);
         workers = new ApplyWorker[count];
         for (int i = 0; i < count; i++) {
             workers[i] = new ApplyWorker(started++);

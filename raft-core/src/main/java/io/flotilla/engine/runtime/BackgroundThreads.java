@@ -63,6 +63,11 @@ public final class BackgroundThreads {
         pool.checkForStuckTasks(nowNs);
     }
 
+    /** As {@link ApplyPool#replaceBlockedThreads}. */
+    public void replaceBlockedThreads(long nowNs) {
+        pool.replaceBlockedThreads(nowNs);
+    }
+
     /** Describes each stuck task. */
     public List<String> describeStuckTasks() {
         return pool.describeStuckTasks();

@@ -1,6 +1,7 @@
 package io.flotilla.host.replicas;
 
 import io.flotilla.ReplicaResolver;
+import io.flotilla.config.Limits;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.runtime.BackgroundThreads;
@@ -20,6 +21,9 @@ import org.slf4j.LoggerFactory;
  */
 final class StateCleanup {
     private static final Logger LOG = LoggerFactory.getLogger(StateCleanup.class);
+
+    /** Blocked threads are replaced. Half of the replacements are kept for {@link #expedite}. */
+    private static final int MAX_SUBMITTED = BackgroundThreads.THREADS + Limits.MAX_REPLACED_THREADS / 2;
 
     private final @Nullable ReplicaResolver resolver;
     private final Engine engine;
@@ -59,7 +63,7 @@ final class StateCleanup {
     }
 
     private synchronized void submitWaiting() {
-        if (running < BackgroundThreads.THREADS && !waiting.isEmpty()) {
+        if (running < MAX_SUBMITTED && !waiting.isEmpty()) {
             trySubmit(waiting.values().iterator().next());
         }
     }

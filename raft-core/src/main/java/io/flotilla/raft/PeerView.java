@@ -1,9 +1,9 @@
 package io.flotilla.raft;
 
-/** Tells a leader how much the links to its members can take. It affects only when entries are sent. */
-public interface SendCredit {
+/** What a leader's host knows about the hosts of its members. It affects only when entries are sent, and who leads next. */
+public interface PeerView {
     /** Links without a limit. */
-    SendCredit UNLIMITED = (member, bytes, lags) -> true;
+    PeerView UNLIMITED = (member, bytes, lags) -> true;
 
     /**
      * Takes credit for one message. After false, the leader sends the member no entries until it gets {@link
@@ -20,4 +20,14 @@ public interface SendCredit {
 
     /** Called for a message with entries that this leader has sent the member before. */
     default void onResent(long member, int bytes) {}
+
+    /** False if the member's host is draining, or its log store is blocked. */
+    default boolean acceptsLeadership(long member) {
+        return true;
+    }
+
+    /** Whether the member's host has drained and then gone silent, so that waiting for it is pointless. */
+    default boolean hasShutDown(long member) {
+        return false;
+    }
 }
