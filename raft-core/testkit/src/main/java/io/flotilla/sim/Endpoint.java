@@ -350,7 +350,10 @@ final class Endpoint implements Transport {
             return;
         }
         long connection = lane.connection;
-        world.after(noticeNs, () -> {
+        // A clean close sends a FIN, so only a crash or a cut link leaves the connection half open.
+        boolean announced = gone.closedCleanly
+                && !network.between(lane.target, host.index()).isCut(world.nowNs());
+        world.after(announced ? 0 : noticeNs, () -> {
             if (lane.connection == connection) {
                 lose(lane.target, "closed by the other side");
             }
