@@ -118,7 +118,7 @@ public final class HostAssembly {
             this.hostCalls = new HostCallRouter(engine, requests);
             this.inactiveMembers = new InactiveMembers(engine, replicas, catalog, lifecycle, calls, hostCalls);
             hostCalls.register(
-                    BootstrapService.NAME, new BootstrapService(engine, catalog, lifecycle, resolver)::serve);
+                    BootstrapService.SERVICE, new BootstrapService(engine, catalog, lifecycle, resolver)::serve);
             BootstrapGuard guard = new BootstrapGuard(engine, transport, requests, lifecycle, hostCalls);
             hostCalls.register(BootstrapGuard.SERVICE, guard::serve);
             GroupCreator creator = new GroupCreator(engine, requests, lifecycle, calls, hostCalls, guard);

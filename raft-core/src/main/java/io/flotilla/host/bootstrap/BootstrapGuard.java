@@ -2,11 +2,13 @@ package io.flotilla.host.bootstrap;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.flotilla.HostCalls;
 import io.flotilla.Outcome;
 import io.flotilla.engine.Engine;
 import io.flotilla.host.calls.Deadline;
+import io.flotilla.host.calls.HostCallRouter;
+import io.flotilla.host.calls.HostService;
 import io.flotilla.host.calls.RequestIntake;
+import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.placement.Placement;
@@ -31,19 +33,31 @@ import org.jspecify.annotations.Nullable;
  * <p>A request is a group id. The answer is a {@link Report}: one byte for each flag, then one host id per line.
  */
 public record BootstrapGuard(
-        Engine engine, Transport transport, RequestIntake requests, ReplicaLifecycle lifecycle, HostCalls hostCalls) {
-    public static final String SERVICE = "flotilla.groups.history";
+        Engine engine,
+        Transport transport,
+        RequestIntake requests,
+        ReplicaLifecycle lifecycle,
+        HostCallRouter hostCalls) {
+    public static final HostService<Long, Report> SERVICE = new HostService<>(
+            "flotilla.groups.history", ServiceCodec.LONG, new ServiceCodec<>(Report::encode, Report::decode));
 
     /**
      * @param knowsGroup whether the host has a replica or a tombstone of the group
      * @param pinnedBy the peers that have never seen an earlier store of the host
      */
-    private record Report(boolean registryEnabled, boolean knowsGroup, List<String> pinnedBy) {
+    public record Report(boolean registryEnabled, boolean knowsGroup, List<String> pinnedBy) {
         static final Report EMPTY = new Report(false, false, List.of());
 
-        static Report decode(byte[] bytes) {
-            String hosts = new String(bytes, 2, bytes.length - 2, UTF_8);
-            return new Report(bytes[0] != 0, bytes[1] != 0, hosts.lines().toList());
+        byte[] encode() {
+            byte[] flags = {(byte) (registryEnabled ? 1 : 0), (byte) (knowsGroup ? 1 : 0)};
+            return ServiceCodec.concat(flags, String.join("\n", pinnedBy).getBytes(UTF_8));
+        }
+
+        static Report decode(ByteBuffer in) {
+            return new Report(
+                    in.get() != 0,
+                    in.get() != 0,
+                    UTF_8.decode(in).toString().lines().toList());
         }
     }
 
@@ -57,18 +71,11 @@ public record BootstrapGuard(
         }
     }
 
-    public CompletableFuture<byte[]> serve(byte[] request) {
-        byte[] hosts = String.join("\n", engine.incarnations().hostsPinningCurrentStore())
-                .getBytes(UTF_8);
-        return CompletableFuture.completedFuture(ByteBuffer.allocate(2 + hosts.length)
-                .put((byte) (lifecycle.isRegistryEnabled() ? 1 : 0))
-                .put((byte)
-                        (lifecycle.hasReplicaOrTombstone(
-                                        ByteBuffer.wrap(request).getLong())
-                                ? 1
-                                : 0))
-                .put(hosts)
-                .array());
+    public CompletableFuture<Report> serve(long groupId) {
+        return CompletableFuture.completedFuture(new Report(
+                lifecycle.isRegistryEnabled(),
+                lifecycle.hasReplicaOrTombstone(groupId),
+                List.copyOf(engine.incarnations().hostsPinningCurrentStore())));
     }
 
     /** Whether any host reports within the timeout that the registry is on. The future does not fail. */
@@ -139,13 +146,11 @@ public record BootstrapGuard(
         if (engine.incarnations().lacksFeature(hostId, GroupFeatures.REGISTRY)) {
             return CompletableFuture.completedFuture(Report.EMPTY); // an older release answers only leader lookups
         }
-        byte[] request = ByteBuffer.allocate(Long.BYTES).putLong(groupId).array();
-        return hostCalls
-                .call(
-                        hostId,
-                        SERVICE,
-                        request,
-                        deadline.atMost(Duration.ofNanos(requests.timings().responseTimeoutNs())))
-                .thenApply(Report::decode);
+
+        return hostCalls.call(
+                hostId,
+                SERVICE,
+                groupId,
+                deadline.atMost(Duration.ofNanos(requests.timings().responseTimeoutNs())));
     }
 }

@@ -7,12 +7,13 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.Engine;
 import io.flotilla.host.calls.Deadline;
 import io.flotilla.host.calls.GroupCalls;
+import io.flotilla.host.calls.HostService;
+import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.model.Membership;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -27,7 +28,10 @@ import org.jspecify.annotations.Nullable;
  * Otherwise it only asks for the replica's {@link Status}. The answer is the code of that status, in one byte.
  */
 public final class BootstrapService {
-    public static final String NAME = "flotilla.groups.bootstrap";
+    public static final HostService<Call, Status> SERVICE = new HostService<>(
+            "flotilla.groups.bootstrap",
+            new ServiceCodec<>(Call::encode, Call::decode),
+            ServiceCodec.oneOf(List.of(Status.NONE, Status.PRESENT, Status.LOST, Status.DESTROYED, Status.CONFLICT)));
 
     /** What a host has of a group. */
     public enum Status {
@@ -40,9 +44,22 @@ public final class BootstrapService {
         CONFLICT
     }
 
-    /** The statuses in the order of their codes on the wire. */
-    static final List<Status> CODES =
-            List.of(Status.NONE, Status.PRESENT, Status.LOST, Status.DESTROYED, Status.CONFLICT);
+    /** @param members null to ask only for the status */
+    public record Call(
+            long groupId, long groupUid, @Nullable Membership members) {
+        byte[] encode() {
+            return ServiceCodec.concat(
+                    ServiceCodec.longs(groupId, groupUid),
+                    members == null ? new byte[0] : MembershipCodec.encode(members));
+        }
+
+        static Call decode(ByteBuffer in) {
+            return new Call(
+                    in.getLong(),
+                    in.getLong(),
+                    in.hasRemaining() ? MembershipCodec.decode(ServiceCodec.remaining(in)) : null);
+        }
+    }
 
     private final Engine engine;
     private final ReplicaCatalog catalog;
@@ -59,37 +76,22 @@ public final class BootstrapService {
         this.resolver = resolver;
     }
 
-    static byte[] request(long groupId, long groupUid, @Nullable Membership members) {
-        byte[] encoded = members == null ? new byte[0] : MembershipCodec.encode(members);
-        return ByteBuffer.allocate(2 * Long.BYTES + encoded.length)
-                .putLong(groupId)
-                .putLong(groupUid)
-                .put(encoded)
-                .array();
-    }
-
-    public CompletableFuture<byte[]> serve(byte[] request) {
-        ByteBuffer in = ByteBuffer.wrap(request);
-        long groupId = in.getLong();
-        long groupUid = in.getLong();
-        Status status = status(groupId, groupUid);
-        if (status != Status.NONE || !in.hasRemaining()) {
-            return CompletableFuture.completedFuture(encode(status));
+    public CompletableFuture<Status> serve(Call call) {
+        long groupId = call.groupId;
+        Membership members = call.members;
+        Status status = status(groupId, call.groupUid);
+        if (status != Status.NONE || members == null) {
+            return CompletableFuture.completedFuture(status);
         }
-        Membership members = MembershipCodec.decode(Arrays.copyOfRange(request, in.position(), request.length));
         long replicaId = GroupCalls.voterOn(members, engine.identity().hostId());
         long store = Objects.requireNonNull(members.members().get(replicaId), "not a member")
                 .storeIncarnation();
         if (store != 0 && !engine.incarnations().isOwn(store)) {
-            return CompletableFuture.completedFuture(encode(Status.LOST));
+            return CompletableFuture.completedFuture(Status.LOST);
         }
         return queueStart(GroupConfig.founding(groupId, replicaId, members.voters()), members)
                 .thenCompose(started -> engine.workers().awaitWrites(groupId))
-                .thenApply(durable -> encode(status(groupId, groupUid)));
-    }
-
-    private static byte[] encode(Status status) {
-        return new byte[] {(byte) CODES.indexOf(status)};
+                .thenApply(durable -> status(groupId, call.groupUid));
     }
 
     private Status status(long groupId, long groupUid) {

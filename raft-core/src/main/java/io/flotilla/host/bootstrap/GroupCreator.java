@@ -1,7 +1,6 @@
 package io.flotilla.host.bootstrap;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.HostCalls;
 import io.flotilla.Outcome;
 import io.flotilla.codec.GroupUid;
 import io.flotilla.config.GroupConfig;
@@ -9,6 +8,7 @@ import io.flotilla.engine.Engine;
 import io.flotilla.host.bootstrap.BootstrapService.Status;
 import io.flotilla.host.calls.Deadline;
 import io.flotilla.host.calls.GroupCalls;
+import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.host.replicas.ReplicaStarter;
@@ -34,7 +34,7 @@ public record GroupCreator(
         RequestIntake requests,
         ReplicaLifecycle lifecycle,
         GroupCalls calls,
-        HostCalls hostCalls,
+        HostCallRouter hostCalls,
         BootstrapGuard guard) {
     /** One host's answer. If the request failed, {@code status} is null and {@code failure} gives the reason. */
     public record Answer(String hostId, @Nullable Status status, String failure) {}
@@ -145,7 +145,7 @@ public record GroupCreator(
 
     /** Asks hosts what they have of a group. The future does not fail. */
     public CompletableFuture<Answers> probe(long groupId, long groupUid, Collection<String> hosts, Deadline deadline) {
-        return send(hosts, BootstrapService.request(groupId, groupUid, null), deadline);
+        return send(hosts, new BootstrapService.Call(groupId, groupUid, null), deadline);
     }
 
     /**
@@ -153,7 +153,7 @@ public record GroupCreator(
      * vote requests would otherwise arrive too early and be dropped.
      */
     public CompletableFuture<Answers> start(long groupId, Membership members, Deadline deadline) {
-        byte[] request = BootstrapService.request(groupId, uidOf(groupId, members), members);
+        var request = new BootstrapService.Call(groupId, uidOf(groupId, members), members);
         List<String> others = new ArrayList<>(members.voters().values());
         String candidate = others.remove(Math.floorMod(groupId, others.size()));
         return send(others, request, deadline)
@@ -171,11 +171,12 @@ public record GroupCreator(
         return calls.findLeader(groupId, deadline.step()).thenApply(leader -> null);
     }
 
-    private CompletableFuture<Answers> send(Collection<String> hosts, byte[] request, Deadline deadline) {
+    private CompletableFuture<Answers> send(
+            Collection<String> hosts, BootstrapService.Call request, Deadline deadline) {
         List<CompletableFuture<Answer>> answers = hosts.stream()
                 .map(hostId -> hostCalls
-                        .call(hostId, BootstrapService.NAME, request, deadline.step())
-                        .thenApply(bytes -> new Answer(hostId, BootstrapService.CODES.get(bytes[0]), ""))
+                        .call(hostId, BootstrapService.SERVICE, request, deadline.step())
+                        .thenApply(status -> new Answer(hostId, status, ""))
                         .exceptionally(cause -> new Answer(
                                 hostId,
                                 null,

@@ -5,6 +5,8 @@ import io.flotilla.Outcome;
 import io.flotilla.engine.Engine;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.HostCallRouter;
+import io.flotilla.host.calls.HostService;
+import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.host.replicas.ReplicaRegistry;
@@ -17,7 +19,6 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.Futures;
 import io.flotilla.request.Request;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
@@ -41,7 +42,8 @@ public final class InactiveMembers {
      * The service that tells whether a replica is inactive. Request: a group id and a replica id. Answer: one byte, 1
      * if that replica is inactive.
      */
-    private static final String SERVICE = "flotilla.member.inactive";
+    private static final HostService<ReplicaKey, Boolean> SERVICE =
+            new HostService<>("flotilla.member.inactive", ServiceCodec.REPLICA, ServiceCodec.BOOLEAN);
 
     private static final long FINISH_NS = 60_000_000_000L;
     /** How long placement waits for a member to become active. */
@@ -72,11 +74,7 @@ public final class InactiveMembers {
         this.calls = calls;
         this.hostCalls = hostCalls;
         this.catalog = catalog;
-        hostCalls.register(SERVICE, request -> {
-            ByteBuffer ids = ByteBuffer.wrap(request);
-            boolean inactive = isInactive(new ReplicaKey(ids.getLong(), ids.getLong()));
-            return CompletableFuture.completedFuture(new byte[] {(byte) (inactive ? 1 : 0)});
-        });
+        hostCalls.register(SERVICE, key -> CompletableFuture.completedFuture(isInactive(key)));
     }
 
     /** Sets the role of a host. An inactive initial member on that host is replaced by a new replica. */
@@ -134,17 +132,12 @@ public final class InactiveMembers {
      * runs an older release.
      */
     private CompletableFuture<Boolean> askIfInactive(String hostId, ReplicaKey key, long deadlineNs) {
-        byte[] request = ByteBuffer.allocate(2 * Long.BYTES)
-                .putLong(key.groupId())
-                .putLong(key.replicaId())
-                .array();
+
         Duration timeout = timeUntil(engine.clock().nanoTime()
                 + Math.min(
                         engine.links().timings().responseTimeoutNs(),
                         deadlineNs - engine.clock().nanoTime()));
-        return hostCalls
-                .call(hostId, SERVICE, request, timeout)
-                .handle((answer, failure) -> failure == null && answer.length == 1 && answer[0] == 1);
+        return hostCalls.call(hostId, SERVICE, key, timeout).exceptionally(failure -> false);
     }
 
     /**

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +38,25 @@ public final class HostCallRouter implements HostCalls {
             throw new FlotillaException.InvalidRequest(
                     "the service name \"" + name + "\" is taken or does not match " + NAME);
         }
+    }
+
+    /** Serves an internal call. The handler runs on an engine thread, and must not block. */
+    public <Q, R> void register(HostService<Q, R> service, Function<Q, CompletableFuture<R>> handler) {
+        register(service.name(), bytes -> {
+            Q request = service.requests().decode(service.name(), bytes);
+            return handler.apply(request)
+                    .thenApply(service.responses().apply(request).encoder());
+        });
+    }
+
+    /** Makes an internal call. Fails with {@code Unsupported} if that host's release lacks the service. */
+    public <Q, R> CompletableFuture<R> call(String hostId, HostService<Q, R> service, Q request, Duration timeout) {
+        if (engine.incarnations().lacksFeature(hostId, service.feature())) {
+            return CompletableFuture.failedFuture(new FlotillaException.Unsupported(
+                    "host " + hostId + " runs a release without " + service.name() + "; upgrade it first"));
+        }
+        return call(hostId, service.name(), service.requests().encoder().apply(request), timeout)
+                .thenApply(bytes -> service.responses().apply(request).decode(service.name(), bytes));
     }
 
     @Override

@@ -2,13 +2,15 @@ package io.flotilla.host.consistency;
 
 import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
-import io.flotilla.HostCalls;
 import io.flotilla.Outcome;
 import io.flotilla.StateHash;
 import io.flotilla.engine.Engine;
 import io.flotilla.host.calls.GroupCalls;
+import io.flotilla.host.calls.HostCallRouter;
+import io.flotilla.host.calls.HostService;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.host.calls.RetriedRequest;
+import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.host.calls.SessionProposal;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.Member;
@@ -34,28 +36,46 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConsistencyChecks {
     /** The service that registers a check on a replica's host. Request: group id, token and timeout in nanoseconds. */
-    private static final String EXPECT = "flotilla.check.expect";
+    private static final HostService<Check, byte[]> EXPECT = new HostService<>(
+            "flotilla.check.expect",
+            new ServiceCodec<>(
+                    check -> ServiceCodec.longs(check.groupId, check.token, check.timeoutNs),
+                    in -> new Check(in.getLong(), in.getLong(), in.getLong())),
+            ServiceCodec.BYTES);
     /** The service that returns a replica's hash. Request: token. Answer: log index, then the hash. */
-    private static final String COLLECT = "flotilla.check.collect";
+    private static final HostService<Long, Hash> COLLECT = new HostService<>(
+            "flotilla.check.collect", ServiceCodec.LONG, new ServiceCodec<>(Hash::encode, Hash::decode));
 
     private static final long EXPECT_NS = 2_000_000_000L;
     private static final int MAX_PROBES = 1024;
     private static final int MAX_HASH_BYTES = 64;
 
+    private record Check(long groupId, long token, long timeoutNs) {}
+
+    private record Hash(long index, String hex) {
+        byte[] encode() {
+            return ServiceCodec.concat(ServiceCodec.longs(index), HexFormat.of().parseHex(hex));
+        }
+
+        static Hash decode(ByteBuffer in) {
+            return new Hash(in.getLong(), HexFormat.of().formatHex(ServiceCodec.remaining(in)));
+        }
+    }
+
     private final Engine engine;
     private final RequestIntake requests;
     private final GroupCalls calls;
-    private final HostCalls hosts;
+    private final HostCallRouter hosts;
     /** The checks in progress on this host, by token. Guarded by {@code this}. */
     private final Map<Long, Probe> probes = new TreeMap<>();
 
-    public ConsistencyChecks(Engine engine, RequestIntake requests, GroupCalls calls, HostCalls hosts) {
+    public ConsistencyChecks(Engine engine, RequestIntake requests, GroupCalls calls, HostCallRouter hosts) {
         this.engine = engine;
         this.requests = requests;
         this.calls = calls;
         this.hosts = hosts;
-        hosts.register(EXPECT, request -> registerCheck(ByteBuffer.wrap(request)));
-        hosts.register(COLLECT, request -> collect(ByteBuffer.wrap(request).getLong()));
+        hosts.register(EXPECT, this::registerCheck);
+        hosts.register(COLLECT, this::collect);
     }
 
     public CompletableFuture<ConsistencyReport> check(long groupId, Duration timeout) {
@@ -69,45 +89,43 @@ public final class ConsistencyChecks {
     private CompletableFuture<ConsistencyReport> check(long groupId, Membership membership, long deadlineNs) {
         long token = calls.nextToken();
         long leftNs = timeUntil(deadlineNs).toNanos();
-        byte[] expect = ByteBuffer.allocate(3 * Long.BYTES)
-                .putLong(groupId)
-                .putLong(token)
-                .putLong(leftNs)
-                .array();
-        byte[] collect = ByteBuffer.allocate(Long.BYTES).putLong(token).array();
-        SortedMap<String, CompletableFuture<byte[]>> answers = new TreeMap<>();
+        Check expect = new Check(groupId, token, leftNs);
+        SortedMap<String, CompletableFuture<byte[]>> registered = new TreeMap<>();
+        SortedMap<String, CompletableFuture<Hash>> answers = new TreeMap<>();
         membership.members().values().stream()
                 .filter(member -> !member.witness())
                 .map(Member::hostId)
                 .distinct()
-                .forEach(host -> answers.put(
+                .forEach(host -> registered.put(
                         host, hosts.call(host, EXPECT, expect, Duration.ofNanos(Math.min(EXPECT_NS, leftNs / 2)))));
-        return Futures.allSettled(answers.values())
+        return Futures.allSettled(registered.values())
                 .thenCompose(all -> new SessionProposal(
                                 requests, groupId, Markers.entry(token), RetriedRequest.Effect.READ_ONLY)
                         .start(timeUntil(deadlineNs).toNanos()))
                 .thenCompose(marked -> {
-                    answers.replaceAll((host, expected) -> expected.thenCompose(nothing -> SilenceWatch.watch(
-                            engine, requests, host, hosts.call(host, COLLECT, collect, timeUntil(deadlineNs)))));
+                    registered.forEach((host, expected) -> answers.put(
+                            host,
+                            expected.thenCompose(nothing -> SilenceWatch.watch(
+                                    engine, requests, host, hosts.call(host, COLLECT, token, timeUntil(deadlineNs))))));
                     return Futures.allSettled(answers.values());
                 })
                 .thenApply(all -> report(groupId, answers));
     }
 
-    private static ConsistencyReport report(long groupId, Map<String, CompletableFuture<byte[]>> answers) {
+    private static ConsistencyReport report(long groupId, Map<String, CompletableFuture<Hash>> answers) {
         // A retry can append the marker twice, and a replica may have skipped the first copy by installing a snapshot.
         long index = answers.values().stream()
                 .filter(answer -> !answer.isCompletedExceptionally())
-                .mapToLong(answer -> ByteBuffer.wrap(answer.join()).getLong())
+                .mapToLong(answer -> answer.join().index)
                 .min()
                 .orElse(0);
         SortedMap<String, String> hashes = new TreeMap<>();
         SortedMap<String, String> failures = new TreeMap<>();
         answers.forEach((host, answer) -> {
             try {
-                byte[] bytes = answer.join();
-                if (ByteBuffer.wrap(bytes).getLong() == index) {
-                    hashes.put(host, HexFormat.of().formatHex(bytes, Long.BYTES, bytes.length));
+                Hash hash = answer.join();
+                if (hash.index == index) {
+                    hashes.put(host, hash.hex);
                 } else {
                     failures.put(host, "it was hashed at another index; check again");
                 }
@@ -122,9 +140,9 @@ public final class ConsistencyChecks {
         return Duration.ofNanos(deadlineNs - requests.nowNs());
     }
 
-    private synchronized CompletableFuture<byte[]> registerCheck(ByteBuffer request) {
-        ReplicaHandle handle = requests.requireFullReplica(request.getLong());
-        long token = request.getLong();
+    private synchronized CompletableFuture<byte[]> registerCheck(Check check) {
+        ReplicaHandle handle = requests.requireFullReplica(check.groupId);
+        long token = check.token;
         if (!handle.status().isActive()) {
             throw new FlotillaException.Unavailable(
                     Outcome.NOT_APPLIED, "the replica is not active: " + handle.statusText(), null);
@@ -133,13 +151,13 @@ public final class ConsistencyChecks {
         if (probes.size() >= MAX_PROBES) {
             throw new FlotillaException.Busy(MAX_PROBES + " consistency checks are already running");
         }
-        Probe probe = new Probe(handle, requests.nowNs() + Request.timeoutNs(Duration.ofNanos(request.getLong())));
+        Probe probe = new Probe(handle, requests.nowNs() + Request.timeoutNs(Duration.ofNanos(check.timeoutNs)));
         probes.put(token, probe);
         handle.machine().atMarker(token, probe);
         return CompletableFuture.completedFuture(new byte[0]);
     }
 
-    private synchronized CompletableFuture<byte[]> collect(long token) {
+    private synchronized CompletableFuture<Hash> collect(long token) {
         Probe probe = probes.remove(token);
         if (probe == null) {
             throw new FlotillaException.Unavailable(
@@ -161,7 +179,7 @@ public final class ConsistencyChecks {
          */
         private final CompletableFuture<@Nullable Void> reached = new CompletableFuture<>();
 
-        private final CompletableFuture<byte[]> answer = new CompletableFuture<>();
+        private final CompletableFuture<Hash> answer = new CompletableFuture<>();
         /**
          * Whether no thread could accept the hash task. The task then runs as cancelled, only to release its view of
          * the state.
@@ -206,7 +224,7 @@ public final class ConsistencyChecks {
                 if (state instanceof StateHash view) {
                     return () -> compute(index, view);
                 }
-                answer.complete(encode(index, state));
+                answer.complete(toHash(index, state));
             } catch (Throwable e) { // user code may throw anything
                 answer.completeExceptionally(new FlotillaException.LookupFailed(e));
             }
@@ -220,7 +238,7 @@ public final class ConsistencyChecks {
                 if (isExpired()) {
                     answer.completeExceptionally(cancelledError());
                 } else {
-                    answer.complete(encode(index, hash));
+                    answer.complete(toHash(index, hash));
                 }
             } catch (Throwable e) { // user code may throw anything
                 answer.completeExceptionally(isExpired() ? cancelledError() : new FlotillaException.LookupFailed(e));
@@ -238,14 +256,11 @@ public final class ConsistencyChecks {
         }
     }
 
-    private static byte[] encode(long index, @Nullable Object result) {
+    private static Hash toHash(long index, @Nullable Object result) {
         if (!(result instanceof byte[] hash) || hash.length == 0 || hash.length > MAX_HASH_BYTES) {
             throw new IllegalStateException(
                     "it must answer StateHash.QUERY with a StateHash or 1 to " + MAX_HASH_BYTES + " bytes");
         }
-        return ByteBuffer.allocate(Long.BYTES + hash.length)
-                .putLong(index)
-                .put(hash)
-                .array();
+        return new Hash(index, HexFormat.of().formatHex(hash));
     }
 }

@@ -14,12 +14,12 @@ import java.util.concurrent.TimeUnit;
  * Probes the target host during a call that has a long timeout, and fails the call as soon as that host stops
  * answering. A step worker answers the probe, because the apply threads may all be busy. Probes run one after another.
  */
-final class SilenceWatch {
+final class SilenceWatch<T> {
     private static final long PAUSE_NS = 500_000_000L;
 
     private final RequestIntake requests;
     private final String hostId;
-    private final CompletableFuture<byte[]> answer = new CompletableFuture<>();
+    private final CompletableFuture<T> answer = new CompletableFuture<>();
 
     private SilenceWatch(RequestIntake requests, String hostId) {
         this.requests = requests;
@@ -27,12 +27,12 @@ final class SilenceWatch {
     }
 
     /** Returns a future with the result of {@code call}. The future fails early if the host stops answering probes. */
-    static CompletableFuture<byte[]> watch(
-            Engine engine, RequestIntake requests, String hostId, CompletableFuture<byte[]> call) {
+    static <T> CompletableFuture<T> watch(
+            Engine engine, RequestIntake requests, String hostId, CompletableFuture<T> call) {
         if (engine.incarnations().isOwn(hostId)) {
             return call;
         }
-        SilenceWatch watch = new SilenceWatch(requests, hostId);
+        SilenceWatch<T> watch = new SilenceWatch<>(requests, hostId);
         watch.probeLater();
         return Futures.relay(call, watch.answer);
     }

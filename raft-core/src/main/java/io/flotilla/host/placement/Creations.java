@@ -5,10 +5,11 @@ import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.host.bootstrap.BootstrapService.Status;
 import io.flotilla.host.bootstrap.GroupCreator;
 import io.flotilla.host.calls.Deadline;
+import io.flotilla.host.calls.HostService;
+import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.model.Membership;
 import io.flotilla.request.Futures;
 import io.flotilla.spi.Transport;
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +24,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class Creations {
     /** The service that makes one attempt to create a group. The request is a group id, and the answer its record. */
-    static final String SERVICE = "flotilla.registry.create";
+    static final HostService<Long, RegistryRecord> SERVICE = new HostService<>(
+            "flotilla.registry.create",
+            ServiceCodec.LONG,
+            new ServiceCodec<>(
+                    record -> RegistryRecord.encode(List.of(record)),
+                    in -> RegistryRecord.decode(in).get(0)));
 
     private static final int MAX_RUNNING = 512;
     private static final int MAX_WAITING = 65_536;
@@ -50,10 +56,9 @@ final class Creations {
         chooser = latest;
     }
 
-    CompletableFuture<byte[]> serve(byte[] request) {
-        long groupId = ByteBuffer.wrap(request).getLong();
+    CompletableFuture<RegistryRecord> serve(long groupId) {
         GroupCreator.requireApplicationGroup(groupId);
-        return attempt(groupId).thenApply(record -> RegistryRecord.encode(List.of(record)));
+        return attempt(groupId);
     }
 
     /** Queues an attempt to create the group, or returns the attempt in progress. */

@@ -15,7 +15,6 @@ import io.flotilla.request.EngineThreads;
 import io.flotilla.request.Futures;
 import io.flotilla.spi.EngineAgent;
 import io.flotilla.spi.WriteBatch;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -66,9 +65,13 @@ public final class HostPlacement implements Placement {
         host.groups()
                 .startAll(group -> group == METADATA_GROUP ? MetadataMachine.FACTORY : null)
                 .forEach((group, failure) -> LOG.error("the metadata replica cannot be started", failure));
-        host.hostCalls().register(Survey.SERVICE, request -> report(ByteBuffer.wrap(request)));
+        host.hostCalls().register(Survey.SERVICE, this::report);
         host.hostCalls().register(ReplicaSizes.SERVICE, request -> ReplicaSizes.serve(host.replicas(), request));
-        host.hostCalls().register(Survey.DELETED_SERVICE, request -> reportDeleted(ByteBuffer.wrap(request)));
+        host.hostCalls()
+                .register(
+                        Survey.DELETED_SERVICE,
+                        keys -> CompletableFuture.completedFuture(
+                                keys.stream().map(this::absenceOf).toList()));
         Creations creations = new Creations(host, registry);
         HostRegistration registration = new HostRegistration(host, this, registry);
         host.hostCalls().register(Creations.SERVICE, creations::serve);
@@ -87,27 +90,24 @@ public final class HostPlacement implements Placement {
                 : CompletableFuture.completedFuture(new RegistryState());
     }
 
-    private CompletableFuture<byte[]> reportDeleted(ByteBuffer request) {
-        byte[] flags = new byte[request.remaining() / (2 * Long.BYTES)];
-        for (int i = 0; i < flags.length; i++) {
-            ReplicaKey key = new ReplicaKey(request.getLong(), request.getLong());
-            flags[i] = (byte)
-                    (host.groups().isDeleted(key) ? 1 : host.inactiveMembers().isOverdue(key) ? 2 : 0);
+    private Survey.Absence absenceOf(ReplicaKey key) {
+        if (host.groups().isDeleted(key)) {
+            return Survey.Absence.DELETED;
         }
-        return CompletableFuture.completedFuture(flags);
+        return host.inactiveMembers().isOverdue(key) ? Survey.Absence.OVERDUE : Survey.Absence.TEMPORARY;
     }
 
-    private CompletableFuture<byte[]> report(ByteBuffer request) {
+    private CompletableFuture<byte[]> report(Survey.Poll poll) {
         String failure = host.engine().failure();
         if (failure != null) {
             throw ReplicaStarter.hostDisabledError(self, failure);
         }
-        long version = request.getLong();
+        long version = poll.version();
         if (version != 0) {
             polledNs = host.engine().clock().nanoTime();
             outdated = version != version();
         }
-        return CompletableFuture.completedFuture(HostReport.encodePage(host, request.getLong()));
+        return CompletableFuture.completedFuture(HostReport.encodePage(host, poll.firstGroup()));
     }
 
     @Override

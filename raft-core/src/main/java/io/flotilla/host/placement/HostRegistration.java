@@ -5,8 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.flotilla.GroupState;
 import io.flotilla.ProposalResult;
 import io.flotilla.host.calls.Deadline;
+import io.flotilla.host.calls.HostService;
+import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.placement.Placement;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -16,11 +17,17 @@ record HostRegistration(PlacementContext host, HostPlacement placement, Registry
      * The service that lists a host's groups. The request is the first group id. The answer is the host's store incarnation
      * and a page of records.
      */
-    static final String SERVICE = "flotilla.registry.existing";
+    static final HostService<Long, Page> SERVICE = new HostService<>(
+            "flotilla.registry.existing",
+            ServiceCodec.LONG,
+            new ServiceCodec<>(
+                    page -> ServiceCodec.concat(ServiceCodec.longs(page.store), RegistryRecord.encode(page.records)),
+                    in -> new Page(in.getLong(), RegistryRecord.decode(in))));
+
+    record Page(long store, List<RegistryRecord> records) {}
 
     /** Answers only when this host can no longer bootstrap a group by itself, even after a restart. */
-    CompletableFuture<byte[]> serve(byte[] request) {
-        long firstGroup = ByteBuffer.wrap(request).getLong();
+    CompletableFuture<Page> serve(long firstGroup) {
         return placement
                 .read(host.requests().attemptTimeout())
                 .thenCompose(config -> {
@@ -33,8 +40,9 @@ record HostRegistration(PlacementContext host, HostPlacement placement, Registry
                 .thenApplyAsync(ended -> page(firstGroup), host.engine()::runOnPool);
     }
 
-    private byte[] page(long firstGroup) {
-        byte[] records = RegistryRecord.encode(
+    private Page page(long firstGroup) {
+        return new Page(
+                host.engine().identity().storeIncarnation(),
                 host.catalog().groupUids().subMap(firstGroup, Placement.METADATA_GROUP).entrySet().stream()
                         .limit(RegistryRecord.PAGE)
                         .map(group -> new RegistryRecord(
@@ -45,21 +53,15 @@ record HostRegistration(PlacementContext host, HostPlacement placement, Registry
                                         : GroupState.ACTIVE,
                                 null))
                         .toList());
-        return ByteBuffer.allocate(Long.BYTES + records.length)
-                .putLong(host.engine().identity().storeIncarnation())
-                .put(records)
-                .array();
     }
 
     /** Fetches and records the groups of a host from that group id on, and then registers the host. */
     CompletableFuture<ProposalResult> register(String hostId, long firstGroup) {
-        byte[] request = ByteBuffer.allocate(Long.BYTES).putLong(firstGroup).array();
+
         return host.hostCalls()
-                .call(hostId, SERVICE, request, host.requests().attemptTimeout())
+                .call(hostId, SERVICE, firstGroup, host.requests().attemptTimeout())
                 .thenCompose(answer -> {
-                    ByteBuffer in = ByteBuffer.wrap(answer);
-                    long store = in.getLong();
-                    List<RegistryRecord> page = RegistryRecord.decode(in);
+                    List<RegistryRecord> page = answer.records;
                     return registry.propose(
                                     RegistryState.ADD_EXISTING,
                                     0,
@@ -68,7 +70,7 @@ record HostRegistration(PlacementContext host, HostPlacement placement, Registry
                             .thenCompose(added -> page.size() < RegistryRecord.PAGE
                                     ? registry.propose(
                                             RegistryState.REGISTER_HOST,
-                                            store,
+                                            answer.store,
                                             hostId.getBytes(UTF_8),
                                             host.requests().attemptTimeout())
                                     : register(hostId, page.get(page.size() - 1).groupId() + 1));

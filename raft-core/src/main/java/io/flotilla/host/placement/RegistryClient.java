@@ -10,7 +10,6 @@ import io.flotilla.host.calls.Deadline;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.request.Futures;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -42,21 +41,21 @@ record RegistryClient(PlacementContext host, Placement placement, RegistryReques
     }
 
     private CompletableFuture<RegistryRecord> askMetadataLeader(long groupId, Deadline deadline) {
-        byte[] request = ByteBuffer.allocate(Long.BYTES).putLong(groupId).array();
+
         return host.calls()
                 .findLeader(Placement.METADATA_GROUP, deadline.step())
                 .thenCompose(leader -> host.hostCalls()
                         .call(
                                 leader.hostId(),
                                 Creations.SERVICE,
-                                request,
+                                groupId,
                                 deadline.atMost(host.requests().attemptTimeout().multipliedBy(3))))
                 .handle((answer, cause) -> {
                     if (cause != null) {
                         throw Deadline.notYet(String.valueOf(
                                 Futures.toFlotillaException(cause).getMessage()));
                     }
-                    return RegistryRecord.decode(ByteBuffer.wrap(answer)).get(0);
+                    return answer;
                 });
     }
 

@@ -1,10 +1,11 @@
 package io.flotilla.host.placement;
 
+import io.flotilla.host.calls.HostService;
+import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.host.replicas.ReplicaRegistry;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.Futures;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -15,20 +16,20 @@ import java.util.concurrent.ConcurrentSkipListMap;
 /** Asks the leaders of groups how many bytes a new member would have to receive. */
 final class ReplicaSizes {
     /** The request holds group ids, and the answer a size for each, negative if it is unknown. All are big-endian i64. */
-    static final String SERVICE = "flotilla.placement.sizes";
+    static final HostService<List<Long>, List<Long>> SERVICE =
+            new HostService<>("flotilla.placement.sizes", ServiceCodec.LONG.repeated(), ServiceCodec.LONG.repeated());
 
     private static final int MAX_GROUPS_PER_HOST = 4096;
 
     private ReplicaSizes() {}
 
-    static CompletableFuture<byte[]> serve(ReplicaRegistry replicas, byte[] request) {
-        ByteBuffer groups = ByteBuffer.wrap(request);
-        ByteBuffer sizes = ByteBuffer.allocate(request.length);
-        while (groups.remaining() >= Long.BYTES) {
-            ReplicaHandle handle = replicas.get(groups.getLong());
-            sizes.putLong(handle == null ? -1 : handle.estimatedBytes());
-        }
-        return CompletableFuture.completedFuture(sizes.array());
+    static CompletableFuture<List<Long>> serve(ReplicaRegistry replicas, List<Long> groupIds) {
+        return CompletableFuture.completedFuture(groupIds.stream()
+                .map(id -> {
+                    ReplicaHandle handle = replicas.get(id);
+                    return handle == null ? -1 : handle.estimatedBytes();
+                })
+                .toList());
     }
 
     /** The sizes by group id. Never fails: it omits the groups whose leader is silent or runs an older release. */
@@ -42,12 +43,11 @@ final class ReplicaSizes {
         List<CompletableFuture<?>> answers = new ArrayList<>();
         byLeader.forEach((leader, all) -> {
             List<Long> ids = all.subList(0, Math.min(MAX_GROUPS_PER_HOST, all.size()));
-            ByteBuffer request = ByteBuffer.allocate(Long.BYTES * ids.size());
-            ids.forEach(request::putLong);
+
             answers.add(host.hostCalls()
-                    .call(leader, SERVICE, request.array(), host.requests().attemptTimeout())
-                    .thenApply(ByteBuffer::wrap)
-                    .thenAccept(answer -> ids.forEach(id -> sizes.put(id, answer.getLong()))));
+                    .call(leader, SERVICE, ids, host.requests().attemptTimeout())
+                    .thenApply(List::iterator)
+                    .thenAccept(answer -> ids.forEach(id -> sizes.put(id, answer.next()))));
         });
         return Futures.allSettled(answers).thenApply(done -> {
             sizes.values().removeIf(size -> size < 0);

@@ -1,12 +1,13 @@
 package io.flotilla.host.placement;
 
-import io.flotilla.HostCalls;
 import io.flotilla.ReplicaRole;
+import io.flotilla.host.calls.HostCallRouter;
+import io.flotilla.host.calls.HostService;
+import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.request.Futures;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -28,21 +29,38 @@ final class Survey {
      * The service that returns one page of a {@link HostReport}. The request holds the caller's configuration version
      * and the group id at which the page starts.
      */
-    static final String SERVICE = "flotilla.placement.report";
+    static final HostService<Poll, byte[]> SERVICE = new HostService<>(
+            "flotilla.placement.report",
+            new ServiceCodec<>(
+                    poll -> ServiceCodec.longs(poll.version, poll.firstGroup),
+                    in -> new Poll(in.getLong(), in.getLong())),
+            ServiceCodec.BYTES);
 
     /**
      * The service that tells whether replicas were deleted. The request holds pairs of a group id and a replica id.
      * The answer has one byte per pair: 1 if the host has deleted that replica, 2 if the replica has been inactive for
      * too long, otherwise 0.
      */
-    static final String DELETED_SERVICE = "flotilla.placement.deleted";
+    static final HostService<List<ReplicaKey>, List<Absence>> DELETED_SERVICE = new HostService<>(
+            "flotilla.placement.deleted",
+            ServiceCodec.REPLICA.repeated(),
+            ServiceCodec.oneOf(List.of(Absence.TEMPORARY, Absence.DELETED, Absence.OVERDUE))
+                    .repeated());
+
+    record Poll(long version, long firstGroup) {}
+
+    enum Absence {
+        TEMPORARY,
+        DELETED,
+        OVERDUE
+    }
 
     private static final int MAX_MISSING = 16_384;
     private static final Comparator<HostReport.Row> AUTHORITY = Comparator.<HostReport.Row>comparingLong(
                     row -> row.state() == ReplicaRole.LEADER ? row.term() : 0)
             .thenComparingLong(HostReport.Row::membershipIndex);
 
-    private final HostCalls calls;
+    private final HostCallRouter calls;
     private final Executor executor;
     private final Predicate<String> isSlow;
     private final long version;
@@ -60,7 +78,7 @@ final class Survey {
             Comparator.comparingLong(ReplicaKey::groupId).thenComparingLong(ReplicaKey::replicaId));
 
     /** Decoding and merging run on {@code executor}, because they take long with many groups. */
-    Survey(HostCalls calls, Executor executor, Predicate<String> isSlow, long version, Duration timeout) {
+    Survey(HostCallRouter calls, Executor executor, Predicate<String> isSlow, long version, Duration timeout) {
         this.isSlow = isSlow;
         this.calls = calls;
         this.executor = executor;
@@ -103,10 +121,7 @@ final class Survey {
 
     private CompletableFuture<HostReport> fetch(
             String host, long announcedVersion, HostReport report, long firstGroup) {
-        byte[] request = ByteBuffer.allocate(2 * Long.BYTES)
-                .putLong(announcedVersion)
-                .putLong(firstGroup)
-                .array();
+        Poll request = new Poll(announcedVersion, firstGroup);
         return calls.call(host, SERVICE, request, timeout)
                 .thenComposeAsync(
                         page -> report.addPage(page)
@@ -139,13 +154,12 @@ final class Survey {
     }
 
     private CompletableFuture<?> findDeleted(String host, List<ReplicaKey> keys) {
-        ByteBuffer request = ByteBuffer.allocate(2 * Long.BYTES * keys.size());
-        keys.forEach(key -> request.putLong(key.groupId()).putLong(key.replicaId()));
-        return calls.call(host, DELETED_SERVICE, request.array(), timeout).thenAccept(flags -> {
+
+        return calls.call(host, DELETED_SERVICE, keys, timeout).thenAccept(absences -> {
             for (int i = 0; i < keys.size(); i++) {
-                if (flags[i] == 1) {
+                if (absences.get(i) == Absence.DELETED) {
                     deleted.add(keys.get(i));
-                } else if (flags[i] == 2) {
+                } else if (absences.get(i) == Absence.OVERDUE) {
                     overdue.add(keys.get(i));
                 }
             }

@@ -2,13 +2,13 @@ package io.flotilla.host.subscription;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Groups;
-import io.flotilla.HostCalls;
 import io.flotilla.LogEntry;
 import io.flotilla.Outcome;
 import io.flotilla.codec.LogFetch;
 import io.flotilla.engine.Engine;
 import io.flotilla.host.HostReads;
 import io.flotilla.host.calls.GroupCalls;
+import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.host.replicas.ReplicaRegistry;
 import io.flotilla.request.Futures;
@@ -16,7 +16,6 @@ import io.flotilla.request.ReadRequest;
 import io.flotilla.request.Request;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.spi.LogDb;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -46,7 +45,7 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
             ReplicaRegistry replicas,
             RequestIntake requests,
             GroupCalls calls,
-            HostCalls hostCalls,
+            HostCallRouter hostCalls,
             Groups groups,
             LogDb store) {
         FetchLoop loop = new FetchLoop(engine);
@@ -61,7 +60,7 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
                 new LogServer(loop, requests, store),
                 new FetchBudget(),
                 new SubscriberThreads(engine));
-        hostCalls.register(LogFetch.SERVICE, this::serveFetch);
+        hostCalls.register(LogFetcher.SERVICE, this::serveFetch);
         hostCalls.register(RemoteNextIndex.SERVICE, this::serveNextIndex);
     }
 
@@ -90,8 +89,7 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
         }
     }
 
-    private CompletableFuture<byte[]> serveFetch(byte[] bytes) {
-        LogFetch request = LogFetch.decode(bytes);
+    private CompletableFuture<LogFetch.Batch> serveFetch(LogFetch request) {
         if (host.loop().isStopped()) {
             throw closedError();
         }
@@ -101,8 +99,7 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
         }
         return CompletableFuture.completedFuture(request)
                 .thenComposeAsync(host.server()::fetch, host.loop()::execute)
-                .whenComplete((batch, cause) -> remoteFetches.release())
-                .thenApply(LogFetch.Batch::encode);
+                .whenComplete((batch, cause) -> remoteFetches.release());
     }
 
     @Override
@@ -119,15 +116,12 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
                 applied -> (Long) Objects.requireNonNull(applied) + 1);
     }
 
-    private CompletableFuture<byte[]> serveNextIndex(byte[] request) {
-        ByteBuffer in = ByteBuffer.wrap(request);
-        long groupId = in.getLong();
+    private CompletableFuture<Long> serveNextIndex(RemoteNextIndex.Call call) {
+        long groupId = call.groupId();
         if (!host.requests().hasData(groupId)) {
             throw new FlotillaException.NoLeader(groupId);
         }
-        return localNextIndex(groupId, Duration.ofNanos(in.getLong()))
-                .thenApply(
-                        index -> ByteBuffer.allocate(Long.BYTES).putLong(index).array());
+        return localNextIndex(groupId, Duration.ofNanos(call.timeoutNs()));
     }
 
     /** Fails all subscriptions. Waits up to {@code timeoutMs} for a log read, and as long for the subscribers. */

@@ -4,7 +4,10 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
 import io.flotilla.LogEntry;
 import io.flotilla.Outcome;
+import io.flotilla.codec.Handshake;
 import io.flotilla.codec.LogFetch;
+import io.flotilla.host.calls.HostService;
+import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
@@ -27,6 +30,13 @@ import org.slf4j.LoggerFactory;
  * and tries the new members. It then gives up, or starts another round after a pause.
  */
 final class LogFetcher {
+    static final HostService<LogFetch, LogFetch.Batch> SERVICE = new HostService<>(
+            LogFetch.SERVICE,
+            Handshake.SUBSCRIPTIONS,
+            new ServiceCodec<>(LogFetch::encode, in -> LogFetch.decode(ServiceCodec.remaining(in))),
+            request ->
+                    new ServiceCodec<>(LogFetch.Batch::encode, in -> request.decodeBatch(ServiceCodec.remaining(in))));
+
     private static final Logger LOG = LoggerFactory.getLogger(LogFetcher.class);
     private static final int LONG_POLL_MS = 5_000;
 
@@ -146,12 +156,8 @@ final class LogFetcher {
             localFetch = host.server().fetch(request);
             return localFetch;
         }
-        return host.call(
-                        source,
-                        LogFetch.SERVICE,
-                        request.encode(),
-                        host.requests().attemptTimeout().plusMillis(waitMs))
-                .thenApply(request::decodeBatch);
+        return host.hostCalls()
+                .call(source, SERVICE, request, host.requests().attemptTimeout().plusMillis(waitMs));
     }
 
     private void onBatch(String source, LogFetch.Batch batch, int waitMs) {

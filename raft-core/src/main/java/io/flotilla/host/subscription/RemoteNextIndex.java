@@ -1,15 +1,25 @@
 package io.flotilla.host.subscription;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.codec.Handshake;
+import io.flotilla.host.calls.HostService;
 import io.flotilla.host.calls.RetryLoop;
+import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.request.Futures;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 
 /** Asks a group's leader for the next index, and retries across leader changes. */
 final class RemoteNextIndex extends RetryLoop<Long> {
     /** Request: i64 group id, i64 timeout in nanoseconds. Response: i64 index. Big endian. */
-    static final String SERVICE = "flotilla.log.next-index";
+    static final HostService<Call, Long> SERVICE = new HostService<>(
+            "flotilla.log.next-index",
+            Handshake.SUBSCRIPTIONS,
+            new ServiceCodec<>(
+                    call -> ServiceCodec.longs(call.groupId, call.timeoutNs),
+                    in -> new Call(in.getLong(), in.getLong())),
+            call -> ServiceCodec.LONG);
+
+    record Call(long groupId, long timeoutNs) {}
 
     private final SubscriptionContext host;
 
@@ -33,12 +43,8 @@ final class RemoteNextIndex extends RetryLoop<Long> {
     }
 
     private void ask(String leader, long timeoutNs) {
-        byte[] request = ByteBuffer.allocate(2 * Long.BYTES)
-                .putLong(groupId)
-                .putLong(timeoutNs)
-                .array();
-        var unused = host.call(leader, SERVICE, request, Duration.ofNanos(timeoutNs))
-                .thenApply(response -> ByteBuffer.wrap(response).getLong())
+        var unused = host.hostCalls()
+                .call(leader, SERVICE, new Call(groupId, timeoutNs), Duration.ofNanos(timeoutNs))
                 .whenComplete(this::onDone);
     }
 
