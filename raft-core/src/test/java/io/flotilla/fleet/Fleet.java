@@ -31,6 +31,8 @@ import org.jspecify.annotations.Nullable;
 public final class Fleet {
     public static final Duration TIMEOUT = Duration.ofSeconds(10);
     public static final Duration SHORT = Duration.ofMillis(300);
+
+    @SuppressWarnings("MutablePublicArray") // hosts copy each command
     public static final byte[] COMMAND = {1, 2, 3};
 
     public final Stage stage = new Stage(5, 11, EngineConfig.forProcessors(16));
