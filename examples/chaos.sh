@@ -17,7 +17,7 @@
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
-use_example chaos "chaos" kv demo infrastructure
+use_example chaos "chaos" kv demo
 [ "${1:-}" != build ] || exit 0
 if [ "${1:-}" = check-history ]; then
   shift

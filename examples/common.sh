@@ -26,7 +26,7 @@ show_progress() {
 use_example() {
   local name=$1 description=$2
   shift 2
-  local each sources=(statemachine raft-core raft-logdb raft-transport "examples/$name")
+  local each sources=(statemachine raft-core raft-logdb raft-transport examples/infrastructure "examples/$name")
   for each; do sources+=("examples/$each"); done
   module=$root/examples/$name
   classpath="$module/target/classes:$module/target/lib/*"

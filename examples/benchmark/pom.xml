@@ -18,6 +18,8 @@
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-ondisk</artifactId><version>${project.version}</version></dependency>
     <!-- The small benchmarks: protocol step and save path. -->
     <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId></dependency>
+    <!-- Writes and reads the results. -->
+    <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
   </dependencies>
 
   <build>

@@ -11,6 +11,7 @@
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-kv</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></dependency>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-infrastructure</artifactId><version>${project.version}</version></dependency>
   </dependencies>
   <build>
     <plugins>

@@ -7,6 +7,11 @@
   <artifactId>flotilla-example-ledger</artifactId>
   <name>Flotilla example: ledger</name>
 
+  <dependencies>
+    <!-- Only the demo needs it, to start its processes. -->
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-infrastructure</artifactId><version>${project.version}</version></dependency>
+  </dependencies>
+
   <build>
     <plugins>
       <!-- Copies the jars for the class path of ledger.sh. -->

@@ -6,6 +6,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
+import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
@@ -21,8 +22,6 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -87,10 +86,8 @@ class ReleasedLibraryDataTest {
     }
 
     private static Map<String, String> freeAddresses() throws IOException {
-        try (ServerSocket a = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                ServerSocket b = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return Map.of("a", "127.0.0.1:" + a.getLocalPort(), "b", "127.0.0.1:" + b.getLocalPort());
-        }
+        List<Integer> ports = Ports.free(2);
+        return Map.of("a", "127.0.0.1:" + ports.get(0), "b", "127.0.0.1:" + ports.get(1));
     }
 
     private static final class Sum implements StateMachine {

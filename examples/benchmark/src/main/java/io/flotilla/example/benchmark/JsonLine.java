@@ -1,5 +1,7 @@
 package io.flotilla.example.benchmark;
 
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -8,57 +10,29 @@ import org.jspecify.annotations.Nullable;
 final class JsonLine {
     private static final double PRECISE_BELOW = 100;
     private static final double THOUSANDTHS = 1000;
+    private static final Gson GSON =
+            new GsonBuilder().serializeNulls().disableHtmlEscaping().create();
 
     private final Map<String, @Nullable Object> values = new LinkedHashMap<>();
 
     /** Puts a number, a boolean, a text or null. Numbers that are not finite become null. */
     JsonLine put(String key, @Nullable Object value) {
-        values.put(key, value);
+        values.put(key, value instanceof Double number ? round(number) : value);
         return this;
     }
 
     @Override
     public String toString() {
-        StringBuilder line = new StringBuilder("{");
-        values.forEach((key, value) -> {
-            line.append(line.length() > 1 ? "," : "");
-            appendText(line, key);
-            line.append(':');
-            appendValue(line, value);
-        });
-        return line.append('}').toString();
+        return GSON.toJson(values);
     }
 
-    private static void appendValue(StringBuilder line, @Nullable Object value) {
-        if (value instanceof Double number) {
-            appendNumber(line, number);
-        } else if (value == null || value instanceof Number || value instanceof Boolean) {
-            line.append(value);
-        } else {
-            appendText(line, value.toString());
+    private static @Nullable Number round(double number) {
+        if (!Double.isFinite(number)) {
+            return null;
         }
-    }
-
-    private static void appendNumber(StringBuilder line, double number) {
-        if (Double.isNaN(number) || Double.isInfinite(number)) {
-            line.append("null");
-        } else if (Math.abs(number) >= PRECISE_BELOW) {
-            line.append(Math.round(number));
-        } else {
-            line.append(Math.round(number * THOUSANDTHS) / THOUSANDTHS);
+        if (Math.abs(number) >= PRECISE_BELOW) {
+            return Math.round(number);
         }
-    }
-
-    private static void appendText(StringBuilder line, String text) {
-        line.append('"');
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            if (c == '"' || c == '\\') {
-                line.append('\\').append(c);
-            } else {
-                line.append(c < ' ' ? ' ' : c);
-            }
-        }
-        line.append('"');
+        return Math.round(number * THOUSANDTHS) / THOUSANDTHS;
     }
 }

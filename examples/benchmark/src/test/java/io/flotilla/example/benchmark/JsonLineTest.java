@@ -17,7 +17,7 @@ final class JsonLineTest {
                 .put("truth", true)
                 .toString();
         assertThat(line)
-                .isEqualTo("{\"text\":\"a \\\"b\\\" \\\\  \",\"whole\":12,\"small\":0.123,\"large\":1235,"
+                .isEqualTo("{\"text\":\"a \\\"b\\\" \\\\ \\n\",\"whole\":12,\"small\":0.123,\"large\":1235,"
                         + "\"none\":null,\"null\":null,\"truth\":true}");
     }
 

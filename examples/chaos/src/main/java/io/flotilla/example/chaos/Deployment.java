@@ -2,6 +2,7 @@ package io.flotilla.example.chaos;
 
 import io.flotilla.example.infrastructure.Infrastructure;
 import io.flotilla.example.infrastructure.Link;
+import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.demo.NodeProcess;
 import io.flotilla.example.kv.demo.RunDirectory;
 import java.io.IOException;
@@ -50,7 +51,7 @@ public final class Deployment {
         this.infrastructure = infrastructure;
         this.replicas = replicas;
         this.directory = directory;
-        List<Integer> ports = RunDirectory.freePorts(2 * size + size * size);
+        List<Integer> ports = Ports.free(2 * size + size * size);
         links = new Link[size][size];
         disk = new SmallDisk(directory.resolve("small-disk"));
         try {

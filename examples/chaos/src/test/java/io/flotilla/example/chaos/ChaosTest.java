@@ -3,6 +3,7 @@ package io.flotilla.example.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.flotilla.example.infrastructure.ChildJvm;
 import io.flotilla.history.CheckHistory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -49,14 +50,9 @@ class ChaosTest {
 
     /** The command of examples/check-history, as a process. */
     private static int checkHistory(Path file) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        CheckHistory.class.getName(),
-                        file.toString())
-                .inheritIO()
-                .start();
+        List<String> command = ChildJvm.command(CheckHistory.class);
+        command.add(file.toString());
+        Process process = new ProcessBuilder(command).inheritIO().start();
         assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
         return process.exitValue();
     }

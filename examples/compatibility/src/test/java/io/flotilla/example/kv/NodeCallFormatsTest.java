@@ -7,6 +7,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.flotilla.NodeHost;
+import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.api.Json;
 import io.flotilla.example.kv.api.NodeReport;
 import io.flotilla.example.kv.store.Change;
@@ -37,7 +38,7 @@ class NodeCallFormatsTest {
     private final NodeHost host;
 
     NodeCallFormatsTest(@TempDir Path directory) throws Exception {
-        String members = "--members=n1=127.0.0.1:" + ReleasedNodes.freePorts().get(0);
+        String members = "--members=n1=127.0.0.1:" + Ports.free(1).get(0);
         nodes = new ReleasedNodes(
                 List.of(List.of("--host.id=n1", members, "--data.dir=" + directory, "--http.port=0", "--groups=1")));
         host = hostOf(nodes.node(0));

@@ -6,13 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
 import io.flotilla.compatibility.ReleasedArchive;
+import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.cli.Cli;
 import io.flotilla.example.kv.config.KvConfigReader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
@@ -79,7 +78,7 @@ final class ReleasedNodes implements AutoCloseable {
                 directory.resolve("backup.fkvb").toString(),
                 "--deployment=copy",
                 "--host.id=n5",
-                "--members=n5=127.0.0.1:" + freePorts().get(0),
+                "--members=n5=127.0.0.1:" + Ports.free(1).get(0),
                 dataDir);
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(output, true, UTF_8);
@@ -92,7 +91,7 @@ final class ReleasedNodes implements AutoCloseable {
 
     private static List<List<String>> onFreePorts(Path directory) throws IOException {
         List<String> members = new ArrayList<>();
-        for (int port : freePorts()) {
+        for (int port : Ports.free(NODES)) {
             members.add("n" + (members.size() + 1) + "=127.0.0.1:" + port);
         }
         List<List<String>> flags = new ArrayList<>();
@@ -156,20 +155,6 @@ final class ReleasedNodes implements AutoCloseable {
     @Override
     public void close() {
         nodes.parallelStream().forEach(KvNode::close);
-    }
-
-    static List<Integer> freePorts() throws IOException {
-        List<ServerSocket> sockets = new ArrayList<>();
-        try {
-            for (int i = 0; i < NODES; i++) {
-                sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-            }
-            return sockets.stream().map(ServerSocket::getLocalPort).toList();
-        } finally {
-            for (ServerSocket socket : sockets) {
-                socket.close();
-            }
-        }
     }
 
     private static String sha256(int number) {

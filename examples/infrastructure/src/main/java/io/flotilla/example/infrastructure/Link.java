@@ -31,6 +31,7 @@ public final class Link implements AutoCloseable {
     private volatile boolean cut;
     private volatile long delayNs;
     private volatile boolean reset;
+    private volatile boolean refusing;
     private volatile boolean closed;
 
     /**
@@ -46,6 +47,11 @@ public final class Link implements AutoCloseable {
         this.target = target;
         server = new ServerSocket(port, 64, InetAddress.getLoopbackAddress());
         start("accept", this::accept);
+    }
+
+    /** Listens on a free port, and adds no delay. */
+    public static Link to(int target) throws IOException {
+        return new Link("to " + target, 0, target, 0, List.of());
     }
 
     /** The link's name, such as {@code n1->n2}. */
@@ -77,8 +83,15 @@ public final class Link implements AutoCloseable {
         reset = true;
     }
 
+    /** Closes all connections, and every new one until {@link #heal}. */
+    public void refuse() {
+        refusing = true;
+        open.forEach(Link::close);
+    }
+
     /** Clears all faults. */
     public void heal() {
+        refusing = false;
         reset = false;
         delayNs = 0;
         cut = false;
@@ -108,6 +121,9 @@ public final class Link implements AutoCloseable {
         open.add(far);
         try {
             awaitNotCut();
+            if (refusing) {
+                throw new IOException("the link refuses connections");
+            }
             near.setTcpNoDelay(true);
             far.setTcpNoDelay(true);
             far.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), target), CONNECT_TIMEOUT_MS);

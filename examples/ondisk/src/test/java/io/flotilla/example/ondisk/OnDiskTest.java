@@ -4,11 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.ondisk.node.DiskNode;
 import io.flotilla.example.ondisk.node.ThreeNodes;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -182,9 +181,7 @@ class OnDiskTest {
     }
 
     private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
+        return Ports.free(1).get(0);
     }
 
     private void awaitOk(OnDisk node, String change) {

@@ -1,5 +1,6 @@
 package io.flotilla.example.kv.demo;
 
+import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.api.Json;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,7 +26,7 @@ final class Cluster {
     /** Chooses free loopback ports. It starts no node. */
     Cluster(Path directory, int groups, boolean thrift) throws IOException {
         this.directory = directory;
-        List<Integer> ports = RunDirectory.freePorts((thrift ? 3 : 2) * NODES);
+        List<Integer> ports = Ports.free((thrift ? 3 : 2) * NODES);
         thriftPorts = ports.subList(2 * NODES, ports.size());
         List<String> members = new ArrayList<>();
         for (int i = 0; i < NODES; i++) {

@@ -1,5 +1,6 @@
 package io.flotilla.example.kv.demo;
 
+import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.api.Json;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -77,7 +78,7 @@ public final class Grow {
         for (NodeProcess node : cluster.nodes()) {
             node.awaitReady(STEP_SECONDS);
         }
-        List<Integer> ports = RunDirectory.freePorts(2);
+        List<Integer> ports = Ports.free(2);
         NodeProcess fourth =
                 joining("n4", ports.get(0), ports.get(1), cluster.nodes().get(0));
         Load load = new Load(new GeneratedRecords(MAX_RECORDS, SEED), List.copyOf(all), GROUPS, CLIENTS);

@@ -1,12 +1,11 @@
 package io.flotilla.example.kv.demo;
 
+import io.flotilla.example.infrastructure.ChildJvm;
 import io.flotilla.example.kv.KvNode;
 import java.io.File;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -19,13 +18,6 @@ import org.jspecify.annotations.Nullable;
 public final class NodeProcess {
     private static final long STOP_SECONDS = 15;
     private static final long POLL_NS = 50_000_000;
-
-    /**
-     * A demo node runs for about a minute, too short to repay the optimizing compiler: C1 alone gives 1.4 times the
-     * write rate. Long-running nodes do better without that flag.
-     */
-    private static final List<String> JVM_FLAGS =
-            List.of("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData");
 
     private final String id;
     private final int httpPort;
@@ -52,22 +44,11 @@ public final class NodeProcess {
         this.httpPort = httpPort;
         this.raftPort = raftPort;
         this.dataDir = directory.resolve(id);
-        this.command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        // Pass on this JVM's module access flags, which Flotilla needs.
-        for (String flag : ManagementFactory.getRuntimeMXBean().getInputArguments()) {
-            if (flag.startsWith("--add-opens")
-                    || flag.startsWith("--enable-native-access")
-                    || flag.startsWith("-Dsun.misc.unsafe.")) {
-                command.add(flag);
-            }
-        }
-        command.addAll(JVM_FLAGS);
+
         // Unpack native libraries inside the run's directory, so that they are deleted with it even after a SIGKILL.
         temporary = directory.resolve("tmp");
-        command.addAll(List.of("-Djava.io.tmpdir=" + temporary, "-cp", System.getProperty("java.class.path")));
-        command.addAll(
-                List.of(KvNode.class.getName(), "--host.id=" + id, "--data.dir=" + dataDir, "--http.port=" + httpPort));
+        command = ChildJvm.command(KvNode.class, "-Xmx512m", "-Djava.io.tmpdir=" + temporary);
+        command.addAll(List.of("--host.id=" + id, "--data.dir=" + dataDir, "--http.port=" + httpPort));
     }
 
     /**

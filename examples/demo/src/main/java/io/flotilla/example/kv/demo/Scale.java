@@ -1,6 +1,7 @@
 package io.flotilla.example.kv.demo;
 
 import com.google.gson.Gson;
+import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.api.ClusterStatus;
 import io.flotilla.example.kv.api.Json;
 import java.io.IOException;
@@ -38,7 +39,7 @@ public final class Scale {
 
     private Scale(Path parent) throws IOException {
         directory = Files.createTempDirectory(Files.createDirectories(parent), "run-");
-        List<Integer> ports = RunDirectory.freePorts(12);
+        List<Integer> ports = Ports.free(12);
         List<String> seeds =
                 ports.subList(0, 3).stream().map(port -> "127.0.0.1:" + port).toList();
         for (int i = 0; i < 6; i++) {

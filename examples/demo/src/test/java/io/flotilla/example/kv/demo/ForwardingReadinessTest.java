@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import io.flotilla.example.infrastructure.Link;
+import io.flotilla.example.infrastructure.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,15 +37,15 @@ class ForwardingReadinessTest {
     private final List<NodeProcess> nodes = new ArrayList<>();
 
     /** By the ids of both ends, such as "n4>n1". */
-    private final Map<String, TcpProxy> links = new TreeMap<>();
+    private final Map<String, Link> links = new TreeMap<>();
 
     @BeforeEach
     void startNodes() throws IOException {
-        List<Integer> ports = RunDirectory.freePorts(2 * IDS.size());
+        List<Integer> ports = Ports.free(2 * IDS.size());
         for (int from = 0; from < IDS.size(); from++) {
             StringJoiner members = new StringJoiner(",");
             for (int to = 0; to < IDS.size(); to++) {
-                TcpProxy link = new TcpProxy(ports.get(to));
+                Link link = Link.to(ports.get(to));
                 links.put(IDS.get(from) + ">" + IDS.get(to), link);
                 members.add(IDS.get(to) + "=127.0.0.1:" + (to == from ? ports.get(to) : link.port()));
             }
@@ -77,7 +79,7 @@ class ForwardingReadinessTest {
     @AfterEach
     void endAll() throws IOException {
         nodes.forEach(NodeProcess::end);
-        for (TcpProxy link : links.values()) {
+        for (Link link : links.values()) {
             link.close();
         }
     }
@@ -88,7 +90,7 @@ class ForwardingReadinessTest {
             String leader = group().get("leader").getAsString(); // a slow machine may elect another
             links.forEach((name, link) -> {
                 if (name.equals("n4>" + leader)) {
-                    link.hold();
+                    link.cut();
                 } else {
                     link.heal();
                 }
@@ -97,7 +99,7 @@ class ForwardingReadinessTest {
         });
         await().until(() -> put("n1") == 200 && readiness("n1").startsWith("200"));
 
-        links.values().forEach(TcpProxy::heal);
+        links.values().forEach(Link::heal);
         await().until(() -> put("n4") == 200 && readiness("n4").startsWith("200"));
 
         nodes.get(0).kill();

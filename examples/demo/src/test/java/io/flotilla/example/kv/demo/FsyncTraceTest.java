@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.example.infrastructure.Ports;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -49,7 +50,7 @@ class FsyncTraceTest {
     @Test
     void everyAcknowledgedWriteWasFlushedOnBothNodesBeforeItsAnswerCame() throws Exception {
         assumeStraceWorks();
-        List<Integer> ports = RunDirectory.freePorts(4);
+        List<Integer> ports = Ports.free(4);
         String members = "a=127.0.0.1:" + ports.get(0) + ",b=127.0.0.1:" + ports.get(1);
         Files.createDirectories(directory.resolve("tmp"));
         start(new NodeProcess("a", ports.get(2), ports.get(0), directory, members, 2));

@@ -3,6 +3,8 @@ package io.flotilla.example.kv.demo;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.example.infrastructure.Link;
+import io.flotilla.example.infrastructure.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +44,7 @@ class PartitionTest {
     private final List<NodeProcess> nodes = new ArrayList<>();
 
     /** The link from one node to another at {@code NODES * from + to}; a node's own place holds one that nobody uses. */
-    private final List<TcpProxy> links = new ArrayList<>();
+    private final List<Link> links = new ArrayList<>();
 
     private final Queue<String> acked = new ConcurrentLinkedQueue<>();
     private final AtomicIntegerArray ackedBy = new AtomicIntegerArray(NODES);
@@ -52,11 +54,11 @@ class PartitionTest {
 
     @BeforeEach
     void startNodes() throws IOException {
-        List<Integer> ports = RunDirectory.freePorts(2 * NODES);
+        List<Integer> ports = Ports.free(2 * NODES);
         for (int from = 0; from < NODES; from++) {
             StringBuilder members = new StringBuilder();
             for (int to = 0; to < NODES; to++) {
-                TcpProxy link = new TcpProxy(ports.get(to));
+                Link link = Link.to(ports.get(to));
                 links.add(link);
                 int port = to == from ? ports.get(to) : link.port();
                 members.append(to == 0 ? "" : ",").append("n" + to + "=127.0.0.1:" + port);
@@ -79,7 +81,7 @@ class PartitionTest {
     void endAll() throws IOException {
         stopped = true;
         nodes.forEach(NodeProcess::end);
-        for (TcpProxy link : links) {
+        for (Link link : links) {
             link.close();
         }
     }
@@ -96,7 +98,7 @@ class PartitionTest {
             heal();
             awaitProgressOn(lonely);
         }
-        link(0, 1).cut(); // one direction only
+        link(0, 1).refuse(); // one direction only
         awaitProgressOn(2);
         awaitProgressOn(0, 1);
         nodes.get(2).kill(); // and now no quorum can be had through that link
@@ -116,8 +118,8 @@ class PartitionTest {
     @Test
     void nodeThatHearsItsPeersButCannotReachThemIsNotReady() throws IOException, InterruptedException {
         startClients(); // the writes keep every group active, so the node keeps hearing its leaders
-        link(2, 0).hold();
-        link(2, 1).hold();
+        link(2, 0).cut();
+        link(2, 1).cut();
 
         try (NodeClient client = new NodeClient(nodes.get(2).httpPort())) {
             await().until(() -> client.get("/readyz", false).text().contains("does not answer this node"));
@@ -227,21 +229,21 @@ class PartitionTest {
 
     private void isolate(int node, boolean silently) throws IOException {
         for (int other = 0; other < NODES; other++) {
-            for (TcpProxy link : List.of(link(node, other), link(other, node))) {
+            for (Link link : List.of(link(node, other), link(other, node))) {
                 if (silently) {
-                    link.hold();
-                } else {
                     link.cut();
+                } else {
+                    link.refuse();
                 }
             }
         }
     }
 
     private void heal() {
-        links.forEach(TcpProxy::heal);
+        links.forEach(Link::heal);
     }
 
-    private TcpProxy link(int from, int to) {
+    private Link link(int from, int to) {
         return links.get(NODES * from + to);
     }
 

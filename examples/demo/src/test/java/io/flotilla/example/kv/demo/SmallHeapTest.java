@@ -3,6 +3,7 @@ package io.flotilla.example.kv.demo;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.api.KeyGroups;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -36,7 +37,7 @@ class SmallHeapTest {
     }
 
     private void start(int groups) throws IOException {
-        List<Integer> ports = RunDirectory.freePorts(2 * NODES);
+        List<Integer> ports = Ports.free(2 * NODES);
         String members = IntStream.range(0, NODES)
                 .mapToObj(i -> "n" + i + "=127.0.0.1:" + ports.get(i))
                 .collect(Collectors.joining(","));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.thrift.KeyValue;
 import io.flotilla.example.kv.thrift.KeyValueException;
 import io.flotilla.example.kv.thrift.Outcome;
@@ -47,7 +48,7 @@ class ThriftClusterTest {
 
     @BeforeEach
     void startNodes() throws IOException {
-        List<Integer> ports = RunDirectory.freePorts(3 * NODES);
+        List<Integer> ports = Ports.free(3 * NODES);
         List<String> members = new ArrayList<>();
         for (int i = 0; i < NODES; i++) {
             members.add("n" + i + "=127.0.0.1:" + ports.get(i));

@@ -2,12 +2,11 @@ package io.flotilla.example.ledger.demo;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.flotilla.example.infrastructure.ChildJvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -31,14 +30,7 @@ public final class HostProcess {
 
     /** Starts the process with this JVM's class path and access flags. */
     HostProcess(Class<?> mainClass, String hostId, Path directory) throws IOException {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-                .filter(flag -> flag.startsWith("--"))
-                .forEach(command::add);
-        // Five short-lived JVMs share one machine.
-        command.addAll(List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), mainClass.getName()));
+        List<String> command = ChildJvm.command(mainClass, "-Xmx256m");
         command.addAll(List.of(hostId, directory.resolve(hostId).toString()));
         this.hostId = hostId;
         this.process = new ProcessBuilder(command)

@@ -1,8 +1,7 @@
 package io.flotilla.example.ondisk.node;
 
+import io.flotilla.example.infrastructure.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,13 +53,7 @@ public final class ThreeNodes<T extends AutoCloseable> implements AutoCloseable 
 
     private static Map<Long, String> freeAddresses() throws IOException {
         Map<Long, String> addresses = new TreeMap<>();
-        try (ServerSocket first = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                ServerSocket second = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                ServerSocket third = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            addresses.put(10_000L, "127.0.0.1:" + first.getLocalPort());
-            addresses.put(10_001L, "127.0.0.1:" + second.getLocalPort());
-            addresses.put(10_002L, "127.0.0.1:" + third.getLocalPort());
-        }
+        Ports.free(3).forEach(port -> addresses.put(10_000L + addresses.size(), "127.0.0.1:" + port));
         return addresses;
     }
 }
