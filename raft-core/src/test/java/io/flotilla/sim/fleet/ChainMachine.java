@@ -1,6 +1,7 @@
 package io.flotilla.sim.fleet;
 
 import io.flotilla.StateHash;
+import io.flotilla.request.EngineThreads;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.CommandBatch;
@@ -145,6 +146,7 @@ class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainState>, 
     public void saveSnapshot(ChainState view, OutputStream out, StopSignal stop) throws IOException {
         if (cluster.saveMs > 0 && group.kind == StateMachineKind.ON_DISK) {
             cluster.reach("slow snapshot");
+            EngineThreads.unmarkCurrentThread(); // this thread also runs the application's events meanwhile
             cluster.stage.runUntil(stop::isStopped, cluster.saveMs);
         }
         out.write(view.encode());
