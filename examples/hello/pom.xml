@@ -7,4 +7,8 @@
   <artifactId>flotilla-example-hello</artifactId>
   <name>Flotilla example: hello</name>
 
+  <dependencies>
+    <!-- The simulator, for the tutorial's last step. -->
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
+  </dependencies>
 </project>

@@ -5,15 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class HelloTest {
-    private static final Path SOURCE = Path.of("src/main/java/io/flotilla/example/hello/Hello.java");
-
     @Test
     void aGreetingProposedOnOneHostIsReadOnAnother(@TempDir Path directory) throws IOException {
         Map<String, String> addresses = freeAddresses();
@@ -21,14 +18,6 @@ class HelloTest {
         assertThat(Hello.run(directory, addresses))
                 .as("the same hosts once more")
                 .isEqualTo("hello, world");
-    }
-
-    @Test
-    void theReadmeShowsHowThisVeryProgramStartsAHost() throws IOException {
-        String source = Files.readString(SOURCE);
-        String method = source.substring(source.indexOf("    static NodeHost start("), source.lastIndexOf('}'));
-        assertThat(Files.readString(Path.of("../../README.md")))
-                .contains("```java\n" + method.stripTrailing().stripIndent() + "\n```\n");
     }
 
     static Map<String, String> freeAddresses() throws IOException {

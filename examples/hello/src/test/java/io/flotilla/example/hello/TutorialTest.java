@@ -1,0 +1,97 @@
+package io.flotilla.example.hello;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The pages show the compiled code, and the tutorial shows what its programs print. */
+class TutorialTest {
+    private static final Path TUTORIAL = Path.of("../../raft-core/docs/tutorial.md");
+    private static final Pattern SNIPPET = Pattern.compile("(?s)```java\n(.*?)```");
+
+    @Test
+    void snippetsMatchTheCompiledCode() throws IOException {
+        StringBuilder sources = new StringBuilder();
+        for (String root : List.of("main", "test")) {
+            try (var files = Files.list(Path.of("src", root, "java/io/flotilla/example/tutorial"))) {
+                for (Path file : files.toList()) {
+                    sources.append(withoutIndentation(Files.readString(file)));
+                }
+            }
+        }
+        for (Path page : List.of(TUTORIAL, Path.of("../../README.md"))) {
+            assertThat(SNIPPET.matcher(Files.readString(page)).results().map(match -> match.group(1)))
+                    .as("snippets of %s", page)
+                    .isNotEmpty()
+                    .allMatch(snippet -> sources.indexOf(withoutIndentation(snippet)) >= 0, "is in the sources");
+        }
+    }
+
+    @Test
+    void oneHostServesAWriteAndARead(@TempDir Path directory) throws Exception {
+        assertPrints(directory, freePorts(), "OneHost", "total: 5");
+    }
+
+    @Test
+    void majorityRecoversFromACrashAndAppliesARetryOnce(@TempDir Path directory) throws Exception {
+        String ports = freePorts();
+        assertPrints(directory, ports, "Crash", "total on c: 5");
+        assertPrints(directory, ports, "Recover", "after the crash: 5", "after two attempts: 12");
+    }
+
+    @Test
+    void registeredGroupsSpreadOverAFourthHost(@TempDir Path directory) throws Exception {
+        assertPrints(directory, freePorts(), "Grow", "groups: 12", "total of group 12, through d: 2");
+    }
+
+    private static void assertPrints(Path directory, String ports, String program, String... lines) throws Exception {
+        Path output = directory.resolve(program + ".out");
+        Process process = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
+                        "-Djava.io.tmpdir=" + directory,
+                        "-Dports=" + ports,
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        "io.flotilla.example.tutorial." + program)
+                .directory(directory.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
+        try {
+            process.waitFor(60, TimeUnit.SECONDS);
+        } finally {
+            process.destroyForcibly().waitFor();
+        }
+        assertThat(process.exitValue()).as("%s", Files.readString(output)).isZero();
+        assertThat(Files.readAllLines(output)).containsSubsequence(lines);
+        for (String line : lines) {
+            assertThat(TUTORIAL).content().contains("`" + line + "`");
+        }
+    }
+
+    private static String withoutIndentation(String code) {
+        return code.lines().map(String::strip).collect(Collectors.joining("\n", "\n", "\n"));
+    }
+
+    private static String freePorts() throws IOException {
+        InetAddress loopback = InetAddress.getLoopbackAddress();
+        try (var a = new ServerSocket(0, 1, loopback);
+                var b = new ServerSocket(0, 1, loopback);
+                var c = new ServerSocket(0, 1, loopback);
+                var d = new ServerSocket(0, 1, loopback)) {
+            return a.getLocalPort() + "," + b.getLocalPort() + "," + c.getLocalPort() + "," + d.getLocalPort();
+        }
+    }
+}

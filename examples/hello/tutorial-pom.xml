@@ -1,0 +1,39 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- The POM of a project outside this repository; see raft-core/docs/tutorial.md. -->
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>com.example</groupId>
+  <artifactId>counter</artifactId>
+  <version>1.0</version>
+
+  <properties>
+    <flotilla.version>0.5.0</flotilla.version>
+    <maven.compiler.release>17</maven.compiler.release>
+    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+  </properties>
+
+  <dependencies>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-logdb</artifactId><version>${flotilla.version}</version></dependency>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-transport</artifactId><version>${flotilla.version}</version></dependency>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-testkit</artifactId><version>${flotilla.version}</version><scope>test</scope></dependency>
+    <!-- Any SLF4J 2 backend works. This one logs to standard error. -->
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>2.0.17</version><scope>runtime</scope></dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <!-- The default version in Maven 3.8 ignores maven.compiler.release. -->
+      <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version></plugin>
+      <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version></plugin>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <version>3.6.1</version>
+        <configuration>
+          <argLine>--add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED</argLine>
+          <!-- The simulator needs the test kit's Logback as the only backend. -->
+          <classpathDependencyExcludes>org.slf4j:slf4j-simple</classpathDependencyExcludes>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
+</project>
