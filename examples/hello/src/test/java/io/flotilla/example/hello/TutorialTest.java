@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -50,6 +51,7 @@ class TutorialTest {
     }
 
     @Test
+    @Tag("long")
     void registeredGroupsSpreadOverAFourthHost(@TempDir Path directory) throws Exception {
         assertPrints(directory, freePorts(), "Grow", "groups: 12", "total of group 12, through d: 2");
     }
