@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.MemberSpec;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -104,6 +106,20 @@ class ServingRuleTest {
         hosts.stage.crash("h2");
         hosts.stage.runFor(5_000);
         assertThat(hosts.writes.longestGapMs()).isLessThan(Scenarios.ELECTION_MS);
+    }
+
+    @Test
+    void membershipIsReadWhileTheLocalReplicaIsRemoved() {
+        hosts.stage.setDelays(40);
+        hosts.create(1, "h1", "h2", "h3");
+        List<CompletableFuture<?>> calls = new ArrayList<>();
+        calls.add(hosts.host(1).removeMember(1, "h3", TIMEOUT));
+        for (int i = 0; i < 200; i++) {
+            calls.add(hosts.host(3).membership(1, TIMEOUT));
+            hosts.stage.runFor(10);
+        }
+        hosts.stage.runFor(5_000);
+        assertThat(calls).allSatisfy(call -> assertThat(call).isCompleted());
     }
 
     private void startUnderLoad(long leaderBatchMs, long otherBatchMs) {

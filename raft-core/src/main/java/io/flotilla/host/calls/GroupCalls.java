@@ -87,10 +87,17 @@ public final class GroupCalls {
     }
 
     public CompletableFuture<MembershipEntry> membership(long groupId, Duration timeout) {
-        if (replicas.member(groupId) != null) {
-            return requests.submit(new MembershipRequest(groupId, Request.timeoutNs(timeout)));
+        ReplicaHandle local = replicas.member(groupId);
+        if (local == null) {
+            return membershipOnLeader(groupId, timeout);
         }
-        return membershipOnLeader(groupId, timeout);
+        long deadlineNs = requests.nowNs() + Request.timeoutNs(timeout);
+        CompletableFuture<MembershipEntry> result = requests.submit(
+                        new MembershipRequest(groupId, Request.timeoutNs(timeout)))
+                .exceptionallyCompose(cause -> local.isRemoved() && !local.isDestroyed()
+                        ? membershipOnLeader(groupId, Duration.ofNanos(deadlineNs - requests.nowNs()))
+                        : CompletableFuture.failedFuture(cause));
+        return Futures.relay(result, new CallerFuture<>());
     }
 
     /** Reads the membership on the leader's host, even if this host has a replica. */
