@@ -4,7 +4,11 @@ import static io.flotilla.progress.Deployment.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.config.EngineConfig;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.fleet.HostCounter;
+import io.flotilla.statemachine.StateMachineKind;
 import java.time.Duration;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -80,6 +84,84 @@ class GroupIsolationTest {
             hosts.await(hosts.host(1).removeMember(1, "h3", TIMEOUT));
             hosts.stage.runFor(2_000);
             hosts.await(hosts.host(1).addMember(1, "h3", "", TIMEOUT));
+        }
+    }
+
+    @Test
+    void hungLookupsOfASecondGroupLeaveReadThreads() {
+        try (CostlyHosts hosts = new CostlyHosts(Deployment.FAST, EngineConfig.forProcessors(16), false)) {
+            hosts.create(1, "h1");
+            for (long group : new long[] {2, 3}) {
+                hosts.create(group, "h1");
+                hosts.callMs.put(group, CostlyHosts.HOUR_MS);
+                hosts.writes.atRate(20, number -> {
+                    var unused = hosts.host(1).read(group, "count", SHORT);
+                });
+                hosts.stage.runFor(15_000);
+            }
+            assertThat(hosts.await(hosts.host(1).read(1, "count", SHORT))).isEqualTo(0L);
+        }
+    }
+
+    @ParameterizedTest(name = "called during its outage: {0}")
+    @ValueSource(booleans = {false, true})
+    void recoveredRemoteGroupServesNextToHungGroups(boolean calledDuringOutage) {
+        try (CostlyHosts hosts =
+                new CostlyHosts(Deployment.FAST, EngineConfig.DEFAULT.withMaxBytesInMemory(4 << 20), false)) {
+            hosts.create(1, "h2", "h3");
+            for (long group = 2; group <= 6; group++) {
+                hosts.create(group, "h1", "h4");
+                hosts.callMs.put(group, CostlyHosts.HOUR_MS);
+            }
+            hosts.stage.crash("h3");
+            hosts.stage.runFor(3_000);
+            byte[] command = new byte[16_000];
+            hosts.writes.atRate(100, number -> {
+                var unused = hosts.host(1).propose(2 + number % 5, command, SHORT);
+            });
+            hosts.stage.runFor(3_000);
+            if (calledDuringOutage) {
+                var unused = hosts.host(1).propose(1, command, SHORT);
+            }
+            hosts.stage.runFor(10_000);
+            hosts.start(3);
+            hosts.await(hosts.host(2).propose(1, command, SHORT));
+            for (int i = 0; i < 100; i++) {
+                var unused = hosts.writes.send(hosts.host(1), 1, command.length);
+                hosts.stage.runFor(297);
+            }
+            assertThat(hosts.writes.failed()).as("failed writes of 100").isLessThan(10);
+        }
+    }
+
+    @Test
+    void firstRequestsToManyDeadGroupsLeaveMemory() {
+        int dead = 1_500;
+        try (CostlyHosts hosts =
+                new CostlyHosts(Deployment.FAST, EngineConfig.DEFAULT.withMaxBytesInMemory(4 << 20), false)) {
+            hosts.create(1, "h1", "h2");
+            Map<Long, String> members = Map.of(1L, "h1", 2L, "h3");
+            for (long group = 2; group < 2 + dead; group++) {
+                for (int id = 1; id <= 2; id++) {
+                    hosts.host(2 * id - 1)
+                            .startReplica(
+                                    GroupConfig.founding(group, id, members),
+                                    new HostCounter(StateMachineKind.IN_MEMORY, 0).factory());
+                }
+            }
+            hosts.stage.runFor(3_000);
+            hosts.stage.crash("h3");
+            hosts.stage.runFor(3_000);
+            byte[] command = new byte[16 << 10];
+            hosts.writes.atRate(500, number -> {
+                var unused = hosts.host(1).propose(2 + number % dead, command, SHORT);
+            });
+            hosts.stage.runFor(5_000);
+            for (int i = 0; i < 100; i++) {
+                var unused = hosts.writes.send(hosts.host(1), 1, command.length);
+                hosts.stage.runFor(97);
+            }
+            assertThat(hosts.writes.failed()).isZero();
         }
     }
 }

@@ -63,6 +63,21 @@ class ServingRuleTest {
         hosts.until("h3 is ready", () -> hosts.host(3).health().ready(), 60_000);
     }
 
+    /** As above, but the leader's state machine is idle for 30 ms between two batches. */
+    @Test
+    void followerWithinTheLagLimitStaysReady() {
+        hosts.create(1, "h1", "h2", "h3");
+        List.of("h1", "h2").forEach(host -> hosts.batchMs.put(host, 110L));
+        hosts.batchMs.put("h3", 270L);
+        hosts.load(1, 7);
+        for (int i = 0; i < 600; i++) {
+            hosts.stage.runFor(100);
+            assertThat(hosts.host(3).health().ready())
+                    .as("h3 is ready after %d ms", 100 * i)
+                    .isTrue();
+        }
+    }
+
     @ParameterizedTest(name = "{0} voters")
     @ValueSource(ints = {1, 3})
     void hostIsReadyOnlyAfterReplayWhenAllVotersRestart(int voters) {
