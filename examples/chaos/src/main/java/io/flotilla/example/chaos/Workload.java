@@ -29,7 +29,7 @@ final class Workload {
      */
     private static final long BACK_OFF_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /** Timeouts of the final reads: for one contended key, and for all write-once keys together. */
+    /** Timeouts of the final reads: for one contended key, and since the last write-once key that was found. */
     private static final long LAST_READ_NS = TimeUnit.SECONDS.toNanos(5);
 
     private static final long LAST_READS_NS = TimeUnit.SECONDS.toNanos(60);
@@ -90,7 +90,11 @@ final class Workload {
         }
         long until = System.nanoTime() + LAST_READS_NS;
         for (String key : acknowledgedOnce) {
-            lost += isEverywhere(key, until) ? 0 : 1;
+            if (isEverywhere(key, until)) {
+                until = System.nanoTime() + LAST_READS_NS;
+            } else {
+                lost++;
+            }
         }
         return lost;
     }
