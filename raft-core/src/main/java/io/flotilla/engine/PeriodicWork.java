@@ -12,6 +12,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
                 || parts.snapshotSender.hasDelayedChunks()
                 || parts.outbound.hasWaiters()
                 || parts.refusedAppends.count() > 0
+                || parts.userCode.bufferedCount() > 0
                 || parts.drainer.hasWaiters()
                 || parts.hibernation.hasBacklog()
                 || parts.admission.waitingCount() > 0;

@@ -286,11 +286,6 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
-    public boolean allPeersSupportSnapshotTransfer() {
-        return context.incarnations().allPeersSupportSnapshotTransfer();
-    }
-
-    @Override
     public void onLeadership(Replica replica) {
         if (replica.failure() != null) {
             groups.policy().onGone(replica);

@@ -119,6 +119,10 @@ final class ApplyFeed {
         return syncWanted;
     }
 
+    boolean isSyncWaiting() {
+        return syncWanted;
+    }
+
     /** Adds a lookup to the next task, so that the lookup does not overlap with updates. */
     void add(LookupTask lookup) {
         lookups.add(lookup);

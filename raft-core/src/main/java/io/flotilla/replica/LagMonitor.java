@@ -39,6 +39,10 @@ final class LagMonitor {
     private long lagNs;
 
     private long laggingSinceNs;
+
+    /** When the replica last kept up with its leader. */
+    private long servedNs;
+
     private long leaderLagNs;
     private long askAtNs;
     private long handOverAtNs;
@@ -167,7 +171,10 @@ final class LagMonitor {
         ServingState before = state;
         boolean keepsUp = raft.serving().keepsUp(lagNs, leads() ? lagNs : leaderLagNs);
         if (state != ServingState.CATCHING_UP) {
-            state = keepsUp ? ServingState.SERVING : lastedNs < LASTING_NS ? ServingState.LAGGING : ServingState.BEHIND;
+            servedNs = state == ServingState.SERVING ? services.nowNs() : servedNs;
+            state = keepsUp
+                    ? ServingState.SERVING
+                    : services.nowNs() - servedNs < LASTING_NS ? ServingState.LAGGING : ServingState.BEHIND;
         } else if (keepsUp
                 && (witness || (raft.leaderId() != 0 && raft.termAt(replica.appliedIndex()) == raft.term()))) {
             state = ServingState.SERVING;

@@ -40,6 +40,9 @@ public final class ProposalLimit implements MemoryLimit {
 
     /** Whether that wait has been too long. Only progress clears it, even if the group holds no memory meanwhile. */
     private boolean stalled;
+
+    /** The bytes reserved in {@link RequestMemory#probes}. */
+    private long probeBytes;
     /** The borrowed bytes that count against the share of stalled groups. */
     private long stalledBytes;
 
@@ -95,6 +98,10 @@ public final class ProposalLimit implements MemoryLimit {
 
     @Override
     public synchronized boolean shouldShed() {
+        if (host != null && host.isNearlyFull()) {
+            waiting = true;
+            stalled = true;
+        }
         return exceedsStalledShare(0);
     }
 
@@ -108,12 +115,12 @@ public final class ProposalLimit implements MemoryLimit {
             waitingSinceNs = nowNs;
             waiting = true;
         }
-        if (nowNs - waitingSinceNs < RequestMemory.STALLED_AFTER_NS) {
+        if (!stalled && nowNs - waitingSinceNs < RequestMemory.STALLED_AFTER_NS) {
             return false;
         }
         stalled = true;
         setStalledBytes(borrowedBytes());
-        return !host.fitsStalledShare(moreBytes, borrowedBytes() == 0);
+        return !host.fitsStalledShare(moreBytes);
     }
 
     private void onBorrowedChanged() {
@@ -125,6 +132,10 @@ public final class ProposalLimit implements MemoryLimit {
     }
 
     private void setStalledBytes(long bytes) {
+        if (host != null && bytes == 0 && probeBytes > 0) {
+            host.probes().release(probeBytes);
+            probeBytes = 0;
+        }
         if (host != null && bytes != stalledBytes) {
             host.addStalledBytes(bytes - stalledBytes);
             stalledBytes = bytes;
@@ -168,13 +179,19 @@ public final class ProposalLimit implements MemoryLimit {
     private boolean tryTakePortions(long held, long count) {
         long freeAfter = (memory.limitBytes() - memory.reservedBytes()) / PORTION_BYTES - count;
         boolean lent = (held == 0 || held + count <= freeAfter)
-                && !exceedsStalledShare(count * PORTION_BYTES)
+                && (!exceedsStalledShare(count * PORTION_BYTES)
+                        || (held == 0 && tryReserveProbe(count * PORTION_BYTES)))
                 && memory.tryReserve(count * PORTION_BYTES);
         if (lent) {
             state.addAndGet(count * ONE_PORTION);
-            onBorrowedChanged();
         }
+        onBorrowedChanged();
         return lent;
+    }
+
+    private boolean tryReserveProbe(long bytes) {
+        probeBytes = host != null && host.probes().tryReserve(bytes) ? bytes : 0;
+        return probeBytes > 0;
     }
 
     private synchronized void returnSparePortions() {

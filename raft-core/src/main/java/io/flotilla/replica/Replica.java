@@ -642,6 +642,11 @@ public final class Replica extends Scheduled {
         return feed.requestSync();
     }
 
+    /** Whether a sync was requested, and waits for the end of another task. */
+    public boolean isSyncWaiting() {
+        return feed.isSyncWaiting();
+    }
+
     /** Whether the state machine is durable by itself, so that the log can be compacted up to its last sync. */
     public boolean isOnDisk() {
         return handle.machine().kind() == StateMachineKind.ON_DISK;
@@ -652,7 +657,7 @@ public final class Replica extends Scheduled {
      * snapshot, no member needs them, and they are not retained for subscribers.
      */
     public long compactableIndex() {
-        return snapshots.compactionIndex(services.allPeersSupportSnapshotTransfer());
+        return snapshots.compactionIndex();
     }
 
     // ---- scheduling -------------------------------------------------------------------------------------------------

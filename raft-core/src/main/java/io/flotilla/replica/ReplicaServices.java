@@ -130,9 +130,6 @@ public interface ReplicaServices {
     /** Fetches the snapshot that a leader offers, unless that is already in progress. */
     void fetch(Replica replica, Message.SnapshotOffer offer, String fromHost);
 
-    /** Whether all known peers can receive snapshots. Older releases catch up only from the log. */
-    boolean allPeersSupportSnapshotTransfer();
-
     /** Called when the replica's leader, term or role has changed. */
     void onLeadership(Replica replica);
 

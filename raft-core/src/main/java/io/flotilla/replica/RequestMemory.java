@@ -20,6 +20,7 @@ public final class RequestMemory {
     private static final int MIN_SWEEP_INTERVAL = 1024;
 
     private final MemoryBudget budget;
+    private final MemoryBudget probes;
     private final Clock clock;
     private final ProposalLimit hostCalls;
     private final AtomicLong stalledBytes = new AtomicLong();
@@ -29,6 +30,7 @@ public final class RequestMemory {
 
     public RequestMemory(long limitBytes, Clock clock) {
         this.budget = new MemoryBudget(limitBytes);
+        this.probes = new MemoryBudget(Math.max(1, limitBytes / 8));
         this.clock = clock;
         this.hostCalls = new ProposalLimit(MAX_REMOTE_BYTES, budget);
     }
@@ -66,12 +68,19 @@ public final class RequestMemory {
         return budget.reservedBytes() > budget.limitBytes() / 4;
     }
 
-    /**
-     * Whether the stalled groups would stay within their share with {@code bytes} more. A group's only request may exceed the
-     * share by an eighth of the budget, because it finds out whether the group has recovered.
-     */
-    boolean fitsStalledShare(long bytes, boolean onlyRequest) {
-        return stalledBytes.get() + bytes <= budget.limitBytes() / 2 + (onlyRequest ? budget.limitBytes() / 8 : 0);
+    /** Whether the stalled groups would stay within their share with {@code bytes} more. */
+    boolean fitsStalledShare(long bytes) {
+        return stalledBytes.get() + bytes <= budget.limitBytes() / 2;
+    }
+
+    /** Whether so little is free that a group without a leader counts as stalled at once. */
+    public boolean isNearlyFull() {
+        return budget.reservedBytes() > budget.limitBytes() / 4 * 3;
+    }
+
+    /** An eighth of the budget, beyond the stalled share, for the requests that find out whether a group has recovered. */
+    MemoryBudget probes() {
+        return probes;
     }
 
     void addStalledBytes(long bytes) {

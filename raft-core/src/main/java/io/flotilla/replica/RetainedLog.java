@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import io.flotilla.codec.Handshake;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.Member;
@@ -41,6 +42,7 @@ public final class RetainedLog {
     private final RaftNode raft;
     private final ReplicaServices services;
     private final AppliedLog applied;
+    private final long compactedAtStart;
 
     /** Null unless a member is being sent a snapshot, or is catching up after one. */
     private @Nullable TransferPins pins;
@@ -57,7 +59,8 @@ public final class RetainedLog {
         this.replica = replica;
         this.raft = replica.raft();
         this.services = services;
-        this.applied = new AppliedLog(raft.firstIndex() - 1);
+        this.compactedAtStart = raft.firstIndex() - 1;
+        this.applied = new AppliedLog(compactedAtStart);
         long entries = replica.appliedIndex() - (raft.firstIndex() - 1);
         LogSize stored = replica.handle().takeAppliedLogSize();
         if (entries > 0) {
@@ -114,12 +117,10 @@ public final class RetainedLog {
      * The index up to which the log can be compacted.
      *
      * @param covered the last index that a snapshot or sync covers
-     * @param snapshotsAreSent whether lagging members can be sent a snapshot; if not, the log is kept until all members
-     *     have it
      */
-    long compactionIndex(long covered, boolean snapshotsAreSent) {
+    long compactionIndex(long covered) {
         long unneeded = raft.matchedByAll();
-        if (snapshotsAreSent && unneeded < covered) {
+        if (unneeded < covered && membersAcceptSnapshots()) {
             unneeded = Math.max(Math.max(unneeded, releasedIndex), snapshotIsCheaperBefore());
         }
         return Math.min(Math.min(covered, unneeded), pinnedIndex());
@@ -129,7 +130,8 @@ public final class RetainedLog {
     private long snapshotIsCheaperBefore() {
         SnapshotRecord newest = replica.handle().snapshot();
         // An on-disk state takes no regular snapshots, and may have grown to any size since an old one.
-        if (newest == null || (replica.isOnDisk() && newest.index() < raft.matchedByAll())) {
+        if (newest == null
+                || (replica.isOnDisk() && newest.index() < Math.max(compactedAtStart, raft.matchedByAll()))) {
             return 0;
         }
         return applied.indexFollowedBy(newest.length() + services.laggingLogBytes());
@@ -154,7 +156,7 @@ public final class RetainedLog {
         long compacted = raft.firstIndex() - 1;
         applied.compactTo(compacted);
         long last = replica.snapshots().lastBudgetedIndex();
-        if (!services.allPeersSupportSnapshotTransfer()) {
+        if (!membersAcceptSnapshots()) {
             last = Math.min(last, raft.matchedByAll());
         }
         return last <= compacted ? null : new Parts(last, nowNs);
@@ -171,6 +173,16 @@ public final class RetainedLog {
         }
         // A follower does not know which member lags.
         return leads || isAnyHostDown() ? lowest : raft.matchedByAll();
+    }
+
+    /** If a member's release cannot receive snapshots, the log is kept until all members have it. */
+    private boolean membersAcceptSnapshots() {
+        for (Member member : raft.membership().members().values()) {
+            if (services.lacksFeature(member.hostId(), Handshake.MEMBERSHIP_CHANGES)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private boolean isAnyHostDown() {

@@ -70,6 +70,11 @@ public final class SnapshotOffers {
             return;
         }
         SnapshotRecord begun = services.snapshotInTransfer(replica, host);
+        held = begun == null ? held : null;
+        if (held != null && isFollowedByLog(held.index())) {
+            // Until the member fetches from this host, it may be fetching the snapshot that it was offered before.
+            snapshots.retained().pins(nowNs).onProgress(host, held.index(), nowNs);
+        }
         SnapshotRecord offered = begun != null && isFollowedByLog(begun.index()) ? begun : usableSnapshot();
         if (offered == null) {
             snapshots.requestForMember(host, nowNs);
@@ -144,6 +149,9 @@ public final class SnapshotOffers {
             // Keep the log entries that follow the peer's snapshot.
             snapshots.retained().pins(nowNs).onProgress(host, known.index(), nowNs);
             services.send(host, known);
+        } else {
+            // The log must still follow the peer's snapshot when that is saved.
+            snapshots.retained().pins(nowNs).onProgress(host, raft.firstIndex() - 1, nowNs);
         }
         if (!fits || nowNs - heldNs > FRESH_NS) {
             queryPeer(member);
@@ -174,8 +182,9 @@ public final class SnapshotOffers {
         if (raft.leaderId() == 0 || replica.handle().isWitness() || !fromHost.equals(replica.hostOf(raft.leaderId()))) {
             return;
         }
-        SnapshotRecord newest = usableSnapshot();
-        if (newest == null || newest.index() < wanted.index()) {
+        // Only the leader's log has to continue from the snapshot.
+        SnapshotRecord newest = replica.handle().snapshot();
+        if (newest == null || !snapshots.isReadable(newest) || newest.index() < wanted.index()) {
             snapshots.requestForMember();
             return;
         }

@@ -446,8 +446,8 @@ public final class Snapshots {
     }
 
     /** The index up to which the log can be compacted; 0 for none. */
-    long compactionIndex(boolean snapshotsAreSent) {
-        long index = retained.compactionIndex(coveredIndex(), snapshotsAreSent);
+    long compactionIndex() {
+        long index = retained.compactionIndex(coveredIndex());
         index = retention == null ? index : Math.min(index, retention.compactionIndex());
         return grace == null ? index : Math.min(index, grace.compactionIndex());
     }

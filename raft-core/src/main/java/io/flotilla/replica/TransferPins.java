@@ -27,6 +27,9 @@ final class TransferPins {
         boolean holds;
         long untilNs;
 
+        /** Whether the member has fetched a chunk. Until then it may be waiting for its turn. */
+        boolean begun;
+
         /** The member's lag in entries when the current period began; -1 until it has installed the snapshot. */
         long lag = -1;
 
@@ -52,12 +55,14 @@ final class TransferPins {
 
     /**
      * Called when a host is offered, or waits for, the snapshot at {@code index}. The host may be fetching an older one, so
-     * a pin that holds does not advance. Repeating an offer is no progress.
+     * a pin that holds does not advance. Repeating an offer is no progress once the transfer has begun.
      */
     void onOffered(String host, long index, long nowNs) {
         Pin pin = byHost.get(host);
         if (pin == null || (pin.holds ? index < pin.index : index != pin.index)) {
             hold(host, index, nowNs + PROGRESS_NS);
+        } else if (pin.holds && !pin.begun) {
+            pin.untilNs = nowNs + PROGRESS_NS;
         }
     }
 
@@ -70,6 +75,10 @@ final class TransferPins {
     /** Called when a host has fetched a chunk of a snapshot of {@code bytes}. */
     void onServed(String host, long index, long bytes, long nowNs) {
         hold(host, index, nowNs + PROGRESS_NS + bytes * VERIFY_NS_PER_BYTE);
+        Pin pin = byHost.get(host);
+        if (pin != null) {
+            pin.begun = true;
+        }
     }
 
     private void hold(String host, long index, long untilNs) {

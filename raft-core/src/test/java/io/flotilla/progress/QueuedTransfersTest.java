@@ -13,11 +13,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Several busy groups add h4 at once, so their transfers wait for each other, or use the snapshots of followers. */
+@Tag("long")
 class QueuedTransfersTest {
     /** The small group 1 takes the leader's only slot for 10 s. Group 2 is then being fetched from a follower. */
     @Test

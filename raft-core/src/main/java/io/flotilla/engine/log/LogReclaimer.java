@@ -37,7 +37,7 @@ public final class LogReclaimer {
     /** Growth causes a measurement only once it reaches this fraction of the target. */
     private static final int GROWTH_STEPS = 16;
 
-    /** A replica is not made to take a snapshot or sync for less than this fraction of its share of the target. */
+    /** A replica is not made to take or send a snapshot, or to sync, for less than this fraction of its share of the target. */
     private static final int MIN_SHARE = 8;
 
     /** The fixed cost of a snapshot, as bytes of state. */
@@ -197,16 +197,15 @@ public final class LogReclaimer {
 
     /** The logs that are worth freeing: those with much log and little state first. */
     private List<Candidate> candidates(List<Parts> logs, LogUsage host, Reason reason, Unit unit) {
-        double minSizePerCost = reason == Reason.HOST_DOWN
-                ? 0
-                : (double) budget.target(host, unit) / MIN_SHARE / (host.stateBytes + host.replicas * SNAPSHOT_BYTES);
+        double minSizePerCost =
+                (double) budget.target(host, unit) / MIN_SHARE / (host.stateBytes + host.replicas * SNAPSHOT_BYTES);
         List<Candidate> candidates = new ArrayList<>();
         for (Parts log : logs) {
             long size = log.size(reason, unit);
             boolean syncs = reason == Reason.NOT_COVERED && log.replica().isOnDisk();
             double sizePerCost = (double) size
                     / (SNAPSHOT_BYTES + (syncs ? 0 : log.replica().snapshots().stateBytes()));
-            if (sizePerCost > minSizePerCost) {
+            if (sizePerCost > (reason == Reason.HOST_DOWN && log.costsNothing(reason) ? 0 : minSizePerCost)) {
                 candidates.add(new Candidate(log, size, log.costsNothing(reason) ? Double.MAX_VALUE : sizePerCost));
             }
         }

@@ -17,6 +17,9 @@ final class SyncQueue {
      */
     private static final long TIMEOUT_NS = 5_000_000_000L;
 
+    /** A sync that has not started after this long gives up its turn, because an update may hang. */
+    private static final long START_TIMEOUT_NS = 100_000_000L;
+
     private final ArrayDeque<Replica> due = new ArrayDeque<>();
     private @Nullable Replica inProgress;
     private long sinceNs;
@@ -37,13 +40,16 @@ final class SyncQueue {
 
     /** Starts the next sync, unless one is in progress. */
     void startNext(ActiveReplicas groups, long nowNs) {
-        if (inProgress != null && nowNs - sinceNs < TIMEOUT_NS) {
+        if (inProgress != null && nowNs - sinceNs < (inProgress.isSyncWaiting() ? START_TIMEOUT_NS : TIMEOUT_NS)) {
             return;
         }
         inProgress = null;
         for (Replica replica = due.poll(); replica != null; replica = due.poll()) {
             replica.setListed(WorkList.SYNC, false);
-            if (groups.contains(replica) && replica.failure() == null && replica.requestSync()) {
+            if (groups.contains(replica)
+                    && replica.failure() == null
+                    && !replica.isSyncWaiting()
+                    && replica.requestSync()) {
                 inProgress = replica;
                 sinceNs = nowNs;
                 groups.touch(replica);

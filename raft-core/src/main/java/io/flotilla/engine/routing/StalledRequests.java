@@ -16,6 +16,7 @@ import org.agrona.collections.LongHashSet;
  */
 final class StalledRequests {
     private static final long INTERVAL_NS = 250_000_000L;
+    private static final long URGENT_INTERVAL_NS = 50_000_000L;
 
     private final RequestTable table;
     private final RequestMemory memory;
@@ -31,7 +32,8 @@ final class StalledRequests {
 
     /** Fails waiting requests until the stalled groups are within their share. */
     void shed(long nowNs) {
-        if (nowNs - checkedNs < INTERVAL_NS || !memory.isUnderPressure()) {
+        if (nowNs - checkedNs < (memory.isNearlyFull() ? URGENT_INTERVAL_NS : INTERVAL_NS)
+                || !memory.isUnderPressure()) {
             return;
         }
         checkedNs = nowNs;

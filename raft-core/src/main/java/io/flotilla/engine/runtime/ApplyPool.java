@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.config.Limits;
 import io.flotilla.replica.GroupWork;
 import io.flotilla.replica.LookupTask;
+import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
@@ -11,7 +12,9 @@ import io.flotilla.spi.EngineAgent;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.agrona.concurrent.ManyToManyConcurrentArrayQueue;
 import org.jspecify.annotations.Nullable;
@@ -47,10 +50,10 @@ public final class ApplyPool {
     /** The number of threads that were started to replace stuck threads. */
     private volatile int replaced;
 
-    /** The number of replaced threads that the lookups of one replica may hold before its further lookups wait. */
+    /** While any thread is blocked, the lookups of one replica may hold this many threads. Its further lookups wait. */
     private final int threadsPerReplica;
-    /** The lookups that wait until a replaced thread exits. Guarded by this pool's lock. */
-    private final ArrayDeque<Runnable> deferred = new ArrayDeque<>(0);
+    /** The lookups that wait for an earlier one of their replica. Guarded by this pool's lock. */
+    private final Map<ReplicaHandle, ArrayDeque<Runnable>> deferred = new LinkedHashMap<>();
 
     private int started;
     private volatile boolean stopped;
@@ -188,15 +191,16 @@ public final class ApplyPool {
         synchronized (this) {
             int held = 0;
             for (ApplyWorker worker : workers) {
-                if (worker.retired && worker.current instanceof LookupTask other && other.handle() == lookup.handle()) {
+                if (worker.current instanceof LookupTask other && other.handle() == lookup.handle()) {
                     held++;
                 }
             }
-            if (held < threadsPerReplica || stopped) {
+            if (held < threadsPerReplica || replaced == 0 || stopped) {
                 return false;
             }
-            if (deferred.size() < QUEUE_CAPACITY) {
-                return deferred.add(lookup);
+            ArrayDeque<Runnable> waiting = deferred.computeIfAbsent(lookup.handle(), handle -> new ArrayDeque<>());
+            if (waiting.size() < QUEUE_CAPACITY) {
+                return waiting.add(lookup);
             }
         }
         lookup.abandon(tooManyLookups());
@@ -204,13 +208,25 @@ public final class ApplyPool {
     }
 
     private synchronized List<Runnable> takeDeferred() {
-        List<Runnable> all = List.copyOf(deferred);
+        List<Runnable> all =
+                deferred.values().stream().flatMap(ArrayDeque::stream).toList();
         deferred.clear();
         return all;
     }
 
-    private void resubmitDeferred() {
-        for (Runnable lookup : takeDeferred()) {
+    private synchronized List<Runnable> takeNextDeferred(ReplicaHandle handle) {
+        ArrayDeque<Runnable> waiting = deferred.get(handle);
+        if (waiting == null) {
+            return List.of();
+        }
+        if (waiting.size() == 1) {
+            deferred.remove(handle);
+        }
+        return List.of(waiting.remove());
+    }
+
+    private void resubmit(List<Runnable> lookups) {
+        for (Runnable lookup : lookups) {
             if (!offer(lookup)) {
                 abandon(lookup, tooManyLookups());
             }
@@ -313,7 +329,7 @@ public final class ApplyPool {
             if (retired) {
                 setIdle(false);
                 removeWorker(this);
-                resubmitDeferred();
+                resubmit(takeDeferred());
                 wakeOne(); // this thread may have been woken for a task
                 stop(0);
                 return 0;
@@ -351,6 +367,9 @@ public final class ApplyPool {
                 // An interrupt flag set by user code must not reach another group's code.
                 Thread.interrupted();
                 current = null;
+                if (replaced > 0 && work instanceof LookupTask lookup) {
+                    resubmit(takeNextDeferred(lookup.handle()));
+                }
                 if (stuck != null) {
                     publishReturn(work);
                 }

@@ -30,7 +30,7 @@ public final class ConditionReporter implements EngineAgent {
     /** The announcements after the last flush. They let the estimates of all hosts settle. */
     private static final int TRAILING_PERIODS = 3;
 
-    /** The time for a commit of one group, with this host or the fastest other voter as its leader. */
+    /** The time for a commit of one group, with this host or another voter as its leader. */
     private record Estimate(long ownNs, long peersNs) {}
 
     private final Engine engine;
@@ -124,7 +124,7 @@ public final class ConditionReporter implements EngineAgent {
     /** A leader waits for its own flush, and for the fastest majority. Empty if a responsive voter is not measured. */
     private Optional<Estimate> estimate(Membership members, long nowNs) {
         List<Long> responsesNs = new ArrayList<>();
-        long fastestPeerNs = Long.MAX_VALUE;
+        List<Long> commitsNs = new ArrayList<>();
         for (String host : otherVoters(members, nowNs)) {
             HostMessage.Condition peer = loads.lastCondition(host);
             long roundTripNs = engine.links().link(host).roundTripNs();
@@ -132,14 +132,17 @@ public final class ConditionReporter implements EngineAgent {
                 return Optional.empty();
             }
             responsesNs.add(roundTripNs + peer.flushNs());
-            fastestPeerNs = peer.commitNs() > 0 ? Math.min(fastestPeerNs, peer.commitNs()) : fastestPeerNs;
+            commitsNs.add(peer.commitNs() > 0 ? peer.commitNs() : Long.MAX_VALUE);
         }
         // A witness gets an entry only after a second voter has it, so it does not speed up a commit.
         int needed = members.voters().size() / 2;
         Collections.sort(responsesNs);
+        Collections.sort(commitsNs);
+        // A peer's estimate may come from its other groups. It is fast in this group only if a majority is.
+        long peersNs = commitsNs.size() > needed ? commitsNs.get(needed) : Long.MAX_VALUE;
         return needed == 0 || responsesNs.size() < needed
                 ? Optional.empty()
-                : Optional.of(new Estimate(Math.max(flushNs, responsesNs.get(needed - 1)), fastestPeerNs));
+                : Optional.of(new Estimate(Math.max(flushNs, responsesNs.get(needed - 1)), peersNs));
     }
 
     /** The hosts of the other voters that are not silent. */

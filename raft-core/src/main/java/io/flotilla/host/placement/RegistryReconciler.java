@@ -17,6 +17,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.agrona.collections.LongHashSet;
@@ -96,23 +97,23 @@ final class RegistryReconciler {
                 .toList();
     }
 
-    /** Describes the destroyed groups that had replicas in two rounds, for example quarantined or imported ones. */
+    /** Describes the destroyed groups that had replicas in two rounds, for example stopped, quarantined or imported ones. */
     private List<String> describeUndeleted(RegistryState state, ClusterView view) {
-        Set<Long> undeleted = new TreeSet<>();
-        List<String> lines = new ArrayList<>();
-        for (ClusterView.Group group : view.groups()) {
-            if (state.get(group.groupId()).state() == GroupState.DESTROYED) {
-                undeleted.add(group.groupId());
-                if (undeletedBefore.contains(group.groupId())) {
-                    lines.add("placement cannot delete the destroyed group " + group.groupId() + " on hosts "
-                            + group.replicas().stream()
-                                    .map(ClusterView.Replica::hostId)
-                                    .toList()
-                            + "; repeat Groups.forceDestroy, or stop and delete its remaining replicas");
-                }
+        Map<Long, Set<String>> undeleted = new TreeMap<>();
+        BiConsumer<Long, String> check = (groupId, hostId) -> {
+            if (state.get(groupId).state() == GroupState.DESTROYED) {
+                undeleted.computeIfAbsent(groupId, id -> new TreeSet<>()).add(hostId);
             }
-        }
-        undeletedBefore = undeleted;
+        };
+        view.groups()
+                .forEach(group -> group.replicas().forEach(replica -> check.accept(group.groupId(), replica.hostId())));
+        view.hosts().forEach((hostId, each) -> each.stoppedGroups().forEach(groupId -> check.accept(groupId, hostId)));
+        List<String> lines = undeleted.entrySet().stream()
+                .filter(group -> undeletedBefore.contains(group.getKey()))
+                .map(group -> "placement cannot delete the destroyed group " + group.getKey() + " on hosts "
+                        + group.getValue() + "; repeat Groups.forceDestroy, or stop and delete its remaining replicas")
+                .toList();
+        undeletedBefore = undeleted.keySet();
         return lines;
     }
 
