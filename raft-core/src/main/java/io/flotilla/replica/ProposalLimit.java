@@ -97,11 +97,15 @@ public final class ProposalLimit implements MemoryLimit {
     }
 
     @Override
-    public synchronized boolean shouldShed() {
+    public synchronized void onLeaderless() {
         if (host != null && host.isNearlyFull()) {
             waiting = true;
             stalled = true;
         }
+    }
+
+    @Override
+    public synchronized boolean shouldShed() {
         return exceedsStalledShare(0);
     }
 

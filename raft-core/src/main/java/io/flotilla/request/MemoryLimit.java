@@ -11,6 +11,9 @@ public interface MemoryLimit {
     /** Called when the group has applied an entry or answered a request. */
     default void onProgress() {}
 
+    /** Called for a request whose local replica knows no leader. */
+    default void onLeaderless() {}
+
     /** Whether waiting requests should fail, because the group is stalled and such groups hold more than their share. */
     default boolean shouldShed() {
         return false;

@@ -46,15 +46,18 @@ final class StalledRequests {
     private void shedIf(Predicate<Request> eligible) {
         for (State state : List.of(State.WAITING_FOR_LEADER, State.LOOKING_UP_LEADER)) {
             for (RequestTable.Entry entry :
-                    table.takeIf(state, each -> eligible.test(each.request()) && tryRelease(each.request()))) {
+                    table.takeIf(state, each -> eligible.test(each.request()) && tryRelease(each.request(), state))) {
                 callbacks.fail(
                         entry.request(), RoutingErrors.stalled(entry.request().groupId()));
             }
         }
     }
 
-    private static boolean tryRelease(Request request) {
+    private static boolean tryRelease(Request request, State state) {
         MemoryLimit limit = request instanceof RoutedRequest<?> routed ? routed.permit() : null;
+        if (limit != null && state == State.WAITING_FOR_LEADER) {
+            limit.onLeaderless();
+        }
         if (limit == null || !limit.shouldShed()) {
             return false;
         }
