@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param threads size of each thread pool: HTTP, Thrift, apply and read
  * @param tls PEM files for mutual TLS between nodes, and with Thrift clients; null for plaintext
  * @param insecure allows plaintext on non-loopback addresses
+ * @param logBudgetBytes disk space for the applied Raft log of all groups; 0 for the automatic budget
  */
 public record KvConfig(
         String hostId,
@@ -47,7 +48,8 @@ public record KvConfig(
         @Nullable Tls tls,
         boolean insecure,
         ClusterSettings cluster,
-        ClientSettings clients) {
+        ClientSettings clients,
+        long logBudgetBytes) {
     /** The port number that disables a server. */
     public static final int NO_PORT = -1;
 
@@ -96,7 +98,8 @@ public record KvConfig(
                 tls,
                 insecure,
                 cluster,
-                clients);
+                clients,
+                logBudgetBytes);
     }
 
     /** Returns the Raft address to advertise: empty for a wildcard or a link-local address, which mean nothing elsewhere. */

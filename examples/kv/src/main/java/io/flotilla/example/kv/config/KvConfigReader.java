@@ -60,6 +60,8 @@ public final class KvConfigReader {
               request.timeout   deadline of a read or write, 100ms to 30s (default: 5s)
               watch.history.bytes   memory for recent changes, from which watches resume (default: 1/16 of the heap,
                              at most 64 MiB)
+              log.budget.bytes   disk space for the applied Raft log of all groups (default: 0, which means 1 GiB plus
+                             the known size of the states)
               threads        size of each thread pool: HTTP, Thrift, apply and read (default: 2)
               tls.ca, tls.cert, tls.key    PEM files for mutual TLS with peers and Thrift clients; all three or none
               insecure       true allows plaintext on non-loopback addresses (default: false)
@@ -94,7 +96,8 @@ public final class KvConfigReader {
             "election.timeout",
             "request.timeout",
             "key.tags",
-            "watch.history.bytes"));
+            "watch.history.bytes",
+            "log.budget.bytes"));
 
     /** The recorded settings that apply even if every start passes all flags. */
     private static final Set<String> IDENTITY =
@@ -107,6 +110,7 @@ public final class KvConfigReader {
     private static final int MAX_BODY_BYTES = 64 << 20;
     private static final int MIN_HISTORY_BYTES = 4 << 20;
     private static final int MAX_HISTORY_BYTES = 900 << 20;
+    private static final long MAX_LOG_BUDGET_BYTES = 1L << 50;
 
     private final List<String> problems = new ArrayList<>();
     private final Settings settings;
@@ -226,6 +230,7 @@ public final class KvConfigReader {
         boolean keyTags = settings.flag("key.tags");
         int threads = settings.number("threads", 1, MAX_THREADS, 2);
         int bodyBytes = settings.number("http.max.body.bytes", 1, MAX_BODY_BYTES, 3 * 1024 * 1024 + 4 * 1024);
+        long logBudgetBytes = settings.longNumber("log.budget.bytes", 0, MAX_LOG_BUDGET_BYTES, 0);
         settings.require("data.dir");
         String unnamed = join == null ? "flotilla-kv" : KvConfig.ANY_DEPLOYMENT;
         String deploymentName = deployment == null ? unnamed : checkedName("deployment", deployment);
@@ -251,7 +256,8 @@ public final class KvConfigReader {
                 tls,
                 insecure,
                 cluster,
-                clients);
+                clients,
+                logBudgetBytes);
     }
 
     private void checkPorts(@Nullable HostPort listen, String listening, int httpPort, int thriftPort) {

@@ -87,6 +87,9 @@ public final class NodeRecord {
         if (config.thriftPort() != KvConfig.NO_PORT) {
             settings.setProperty("thrift.port", Integer.toString(config.thriftPort()));
         }
+        if (config.logBudgetBytes() != 0) {
+            settings.setProperty("log.budget.bytes", Long.toString(config.logBudgetBytes()));
+        }
         if (config.keyTags()) {
             settings.setProperty("key.tags", "true");
         }

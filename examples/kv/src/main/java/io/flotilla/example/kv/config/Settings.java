@@ -125,12 +125,17 @@ public final class Settings {
 
     /** Returns an integer within {@code [low, high]}, or {@code otherwise} if it is missing or invalid. */
     int number(String name, int low, int high, int otherwise) {
+        return (int) longNumber(name, low, high, otherwise);
+    }
+
+    /** As {@link #number}, for a long. */
+    long longNumber(String name, long low, long high, long otherwise) {
         String value = get(name);
         if (value == null) {
             return otherwise;
         }
-        if (value.matches("[0-9]{1,9}")) {
-            int number = Integer.parseInt(value);
+        if (value.matches("[0-9]{1,18}")) {
+            long number = Long.parseLong(value);
             if (number >= low && number <= high) {
                 return number;
             }

@@ -74,6 +74,7 @@ public final class HostWiring {
                 .engine(EngineConfig.DEFAULT
                         .withWorkers(EngineConfig.forThisMachine().stepWorkers(), config.threads())
                         .withMaxBytesInMemory(EngineConfig.forThisMachine().maxBytesInMemory())
+                        .withLogBudgetBytes(config.logBudgetBytes())
                         .withApplyWithStep(true));
     }
 
