@@ -7,29 +7,37 @@ import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.example.kv.api.AdminService;
 import io.flotilla.example.kv.api.Json;
+import io.flotilla.example.kv.store.BackupSource;
 import io.flotilla.example.kv.store.KvPage;
 import io.flotilla.example.kv.store.KvQuery;
 import io.flotilla.example.kv.store.KvStoreException;
 import io.flotilla.example.kv.store.KvView;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** The states of groups that this node holds for backups in progress. Thread safe. */
-public final class BackupViews {
+public final class BackupViews implements AutoCloseable {
     private static final int MAX_VIEWS = 32;
     private static final Duration IDLE = Duration.ofMinutes(1);
 
-    private record Held(KvView view, AtomicLong usedNs) {}
+    /** A group that is downloaded within this time needs no copy. */
+    private static final long COPY_DELAY_MS = 500;
+
+    private record Held(BackupSource source, AtomicLong usedNs) {}
 
     private final NodeHost host;
     private final String self;
+    private final Path directory;
     private final Executor executor;
     private final Map<Long, Held> views = new ConcurrentHashMap<>();
     /**
@@ -38,9 +46,11 @@ public final class BackupViews {
      */
     private final AtomicLong ids = new AtomicLong(ThreadLocalRandom.current().nextLong(1L << 52));
 
-    public BackupViews(NodeHost host, String self, Executor executor) {
+    /** @param directory holds the temporary copies of groups */
+    public BackupViews(NodeHost host, String self, Path directory, Executor executor) {
         this.host = host;
         this.self = self;
+        this.directory = directory;
         this.executor = executor;
         host.calls()
                 .register(
@@ -91,10 +101,33 @@ public final class BackupViews {
                             }
                             KvView view = (KvView) requireNonNull(host.staleRead(group, new KvQuery.Freeze()));
                             long id = ids.incrementAndGet();
-                            views.put(id, new Held(view, new AtomicLong(System.nanoTime())));
+                            hold(id, view);
                             return Json.bytes(new AdminService.BackupView(self, id, view.appliedIndex()));
                         },
                         executor);
+    }
+
+    private void hold(long id, KvView view) {
+        try {
+            BackupSource source = new BackupSource(view, directory);
+            views.put(id, new Held(source, new AtomicLong(System.nanoTime())));
+            CompletableFuture.delayedExecutor(COPY_DELAY_MS, TimeUnit.MILLISECONDS, executor)
+                    .execute(() -> copy(source));
+        } catch (KvStoreException e) {
+            view.close();
+            throw unavailable(e);
+        }
+    }
+
+    /** Copies one page per task, so that clients' reads can share the executor. */
+    private void copy(BackupSource source) {
+        if (source.copyNextPage()) {
+            try {
+                executor.execute(() -> copy(source));
+            } catch (RejectedExecutionException stopping) {
+                source.close();
+            }
+        }
     }
 
     private byte[] readPage(long id, byte[] after) {
@@ -107,24 +140,40 @@ public final class BackupViews {
         }
         held.usedNs.set(System.nanoTime());
         try {
-            KvPage page = held.view.scan(KvQuery.Scan.of(new byte[0], after, Integer.MAX_VALUE));
+            KvPage page = held.source.read(after);
             if (!page.more()) {
                 views.remove(id);
-                held.view.close();
+                held.source.close();
             }
             return page.encode();
         } catch (KvStoreException e) {
-            throw new FlotillaException.Unavailable(Outcome.NOT_APPLIED, self + ": " + e.getMessage(), e);
+            throw unavailable(e);
         }
     }
 
-    /** Releases the views of abandoned backups. */
+    /** Releases the views of abandoned backups, and those that have grown the state file too much. */
     public void expire() {
         views.forEach((id, held) -> {
             if (System.nanoTime() - held.usedNs.get() > IDLE.toNanos()) {
                 views.remove(id);
-                held.view.close();
+                held.source.close();
+            }
+            try {
+                held.source.limitGrowth();
+            } catch (KvStoreException unreadable) {
+                held.source.close();
             }
         });
+    }
+
+    /** Ends all backups, and deletes their temporary files. */
+    @Override
+    public void close() {
+        views.values().forEach(held -> held.source.close());
+        views.clear();
+    }
+
+    private FlotillaException unavailable(KvStoreException cause) {
+        return new FlotillaException.Unavailable(Outcome.NOT_APPLIED, self + ": " + cause.getMessage(), cause);
     }
 }

@@ -105,7 +105,7 @@ public final class NodeParts implements AutoCloseable {
         ClusterChanges changes = new ClusterChanges(host, reads, clusterId, store.history(), config.groups());
         watches = new WatchHub(keyGroups, changes, store.history(), WatchLimits.forHeap(config.groups()));
         metrics.monitor(store, watches);
-        backups = new BackupViews(host, config.hostId(), readers);
+        backups = new BackupViews(host, config.hostId(), config.stateDir(), readers);
         admin = new ClusterAdmin(config, host, cluster, backups, metrics, adminPool);
         replicas = new GroupReplicas(config, host, store);
         joining = joins ? new Joining(config, host.info().storeIncarnation()) : null;
@@ -193,5 +193,6 @@ public final class NodeParts implements AutoCloseable {
         readiness.close();
         watches.close();
         List.of(housekeeping, adminPool, readers).forEach(ExecutorService::shutdownNow);
+        backups.close();
     }
 }

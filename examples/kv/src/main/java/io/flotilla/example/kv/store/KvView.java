@@ -57,6 +57,11 @@ public final class KvView implements AutoCloseable {
         return record.appliedIndex();
     }
 
+    /** Returns the current size of the state file of all groups. */
+    long storeFileBytes() throws KvStoreException {
+        return store.usage().fileBytes();
+    }
+
     /**
      * Returns the first items of a range, up to {@link KvPage#MAX_BYTES}. Returns at least one item unless the range is
      * empty.

@@ -1,0 +1,118 @@
+package io.flotilla.example.kv.store;
+
+import static java.util.Objects.requireNonNull;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.agrona.CloseHelper;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of a group that a client downloads at its own pace. An open {@link KvView} keeps LMDB from reusing any page,
+ * so the state file grows with every write. This class copies the view to a temporary file and closes it. Thread safe.
+ * Its methods may wait for the disk.
+ */
+public final class BackupSource implements AutoCloseable {
+    /** If the view cannot be copied, the backup ends once the state file has grown by this much. */
+    static final long MAX_GROWTH_BYTES = 64L << 20;
+
+    private final KvView view;
+    private final Path directory;
+    private final long initialFileBytes;
+
+    /** Null before the copy begins, and after it has failed. */
+    private @Nullable PageFile copy;
+
+    private byte[] lastCopiedKey = {};
+    private String copyFailure = "";
+    private State state = State.COPYING;
+
+    private enum State {
+        COPYING,
+        COPIED,
+        COPY_FAILED,
+        ABORTED,
+        CLOSED
+    }
+
+    /** Takes ownership of {@code view}. The temporary file goes into {@code directory}. */
+    public BackupSource(KvView view, Path directory) throws KvStoreException {
+        this.view = view;
+        this.directory = directory;
+        this.initialFileBytes = view.storeFileBytes();
+    }
+
+    /** Returns the next items after a key, or the first items if it is empty. */
+    public synchronized KvPage read(byte[] after) throws KvStoreException {
+        return switch (state) {
+            case COPYING, COPY_FAILED -> scan(after);
+            case COPIED -> readCopy(after);
+            case ABORTED ->
+                throw new KvStoreException("the backup was ended because the state file grew by more than "
+                        + MAX_GROWTH_BYTES + " bytes, and the group could not be copied: " + copyFailure
+                        + "; free disk space or pause writes, and start it again");
+            case CLOSED -> throw new KvStoreException("the backup has finished or expired; start it again");
+        };
+    }
+
+    /** Copies one page, and returns whether more remain. After a failure, reads continue from the view. */
+    public synchronized boolean copyNextPage() {
+        if (state != State.COPYING) {
+            return false;
+        }
+        try {
+            if (copy == null) {
+                copy = new PageFile(directory);
+            }
+            KvPage page = scan(lastCopiedKey);
+            copy.append(lastCopiedKey, page);
+            if (page.more()) {
+                lastCopiedKey = page.lastKey();
+                return true;
+            }
+            state = State.COPIED;
+            view.close();
+        } catch (IOException | KvStoreException e) {
+            state = State.COPY_FAILED;
+            copyFailure = e.toString();
+            deleteCopy();
+        }
+        return false;
+    }
+
+    /** Enforces {@link #MAX_GROWTH_BYTES}. Call it periodically. */
+    public synchronized void limitGrowth() throws KvStoreException {
+        if (state == State.COPY_FAILED && view.storeFileBytes() - initialFileBytes > MAX_GROWTH_BYTES) {
+            state = State.ABORTED;
+            view.close();
+        }
+    }
+
+    /** Releases the view and the copy. Idempotent. */
+    @Override
+    public synchronized void close() {
+        state = State.CLOSED;
+        view.close();
+        deleteCopy();
+    }
+
+    private KvPage scan(byte[] after) throws KvStoreException {
+        return view.scan(KvQuery.Scan.of(new byte[0], after, Integer.MAX_VALUE));
+    }
+
+    private KvPage readCopy(byte[] after) throws KvStoreException {
+        try {
+            return requireNonNull(copy).read(after);
+        } catch (IOException e) {
+            throw new KvStoreException(
+                    "the backup's temporary file in " + directory + " cannot be read: " + e
+                            + "; check the disk, and start the backup again",
+                    e);
+        }
+    }
+
+    private void deleteCopy() {
+        CloseHelper.quietClose(copy); // its contents are no longer needed
+        copy = null;
+    }
+}

@@ -1,0 +1,108 @@
+package io.flotilla.example.kv.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.statemachine.testkit.CommandList;
+import io.flotilla.statemachine.testkit.SmallDisk;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A backup reads one state, and a slow client does not make the state file grow. */
+class BackupSourceTest {
+    private static final int VALUE_BYTES = 400_000;
+    private static final int KEYS = 5;
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init") // set by JUnit before each test
+    Path directory;
+
+    @Test
+    void everyKeyIsFollowedByTheSameItemsDuringAndAfterTheCopy() throws Exception {
+        try (KvStore store = KvStore.open(directory, "test");
+                BackupSource source = fillAndCapture(store, directory)) {
+            overwrite(store);
+            do {
+                assertOriginalState(source);
+            } while (source.copyNextPage());
+            assertOriginalState(source);
+            assertThat(directory).isDirectoryNotContaining("glob:**.tmp");
+        }
+    }
+
+    @Test
+    void emptyGroupHasOneEmptyPage() throws Exception {
+        try (KvStore store = KvStore.open(directory, "test");
+                BackupSource source = new BackupSource(store.freeze(1), directory)) {
+            assertThat(source.copyNextPage()).isFalse();
+            assertThat(source.read(new byte[0])).isEqualTo(new KvPage(List.of(), false));
+        }
+    }
+
+    @Test
+    void copiedBackupLetsTheStoreReuseItsPages() throws Exception {
+        try (KvStore store = KvStore.open(directory, "test");
+                BackupSource source = fillAndCapture(store, directory)) {
+            while (source.copyNextPage()) {
+                source.limitGrowth();
+            }
+            for (int round = 0; round < 12; round++) {
+                overwrite(store);
+            }
+            assertThat(store.usage().fileBytes()).isLessThan(6L * KEYS * VALUE_BYTES);
+            assertOriginalState(source);
+        }
+    }
+
+    @Test
+    void backupWithoutSpaceForACopyWorksUntilTheFileHasGrownTooMuch() throws Exception {
+        try (SmallDisk disk = SmallDisk.mount(directory, 128);
+                KvStore store = KvStore.open(disk.path(), "test");
+                BackupSource source = fillAndCapture(store, disk.path())) {
+            assertThat(source.copyNextPage()).isFalse();
+            source.limitGrowth();
+            assertOriginalState(source);
+            for (int round = 0; round < 50; round++) {
+                overwrite(store);
+                source.limitGrowth();
+            }
+            assertThat(store.usage().fileBytes()).isLessThan(BackupSource.MAX_GROWTH_BYTES + 4L * KEYS * VALUE_BYTES);
+            assertThatThrownBy(() -> source.read(new byte[0]))
+                    .isInstanceOf(KvStoreException.class)
+                    .hasMessageContainingAll("must stay free", "start it again");
+        }
+    }
+
+    private static BackupSource fillAndCapture(KvStore store, Path directory) throws KvStoreException {
+        overwrite(store);
+        return new BackupSource(store.freeze(1), directory);
+    }
+
+    private static void overwrite(KvStore store) throws KvStoreException {
+        for (int key = 1; key <= KEYS; key++) {
+            byte[] put = KvCommand.put(new byte[] {(byte) key}, new byte[VALUE_BYTES])
+                    .encode();
+            new KvStateMachine(store, 1).update(new CommandList(store.appliedIndex(1) + 1, List.of(put)));
+        }
+        store.flush();
+    }
+
+    /** Downloads from every key on. In the original state, each key's revision is its number. */
+    private static void assertOriginalState(BackupSource source) throws KvStoreException {
+        for (int after = 0; after <= KEYS; after++) {
+            KvPage page = source.read(after == 0 ? new byte[0] : new byte[] {(byte) after});
+            List<KvPage.Item> items = new ArrayList<>(page.items());
+            while (page.more()) {
+                page = source.read(page.lastKey());
+                items.addAll(page.items());
+            }
+            assertThat(items).hasSize(KEYS - after);
+            for (int i = 0; i < items.size(); i++) {
+                assertThat(items.get(i).value()).isEqualTo(new KvValue(new byte[VALUE_BYTES], after + i + 1L));
+            }
+        }
+    }
+}
