@@ -12,6 +12,7 @@ import io.flotilla.example.kv.store.KvPage;
 import io.flotilla.example.kv.store.KvQuery;
 import io.flotilla.example.kv.store.KvStoreException;
 import io.flotilla.example.kv.store.KvView;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,7 +21,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -39,6 +41,11 @@ public final class BackupViews implements AutoCloseable {
     private final String self;
     private final Path directory;
     private final Executor executor;
+
+    /** Has one task per view. Unlike the executor for reads, it rejects none under load. */
+    private final ScheduledExecutorService copier =
+            Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("kv-backup", true));
+
     private final Map<Long, Held> views = new ConcurrentHashMap<>();
     /**
      * Generates view ids. The random start keeps an id from before a restart from matching a new view. JSON numbers are
@@ -111,22 +118,17 @@ public final class BackupViews implements AutoCloseable {
         try {
             BackupSource source = new BackupSource(view, directory);
             views.put(id, new Held(source, new AtomicLong(System.nanoTime())));
-            CompletableFuture.delayedExecutor(COPY_DELAY_MS, TimeUnit.MILLISECONDS, executor)
-                    .execute(() -> copy(source));
+            var unused = copier.schedule(() -> copy(source), COPY_DELAY_MS, TimeUnit.MILLISECONDS);
         } catch (KvStoreException e) {
             view.close();
             throw unavailable(e);
         }
     }
 
-    /** Copies one page per task, so that clients' reads can share the executor. */
+    /** Copies one page per task, so that a large group does not delay the others. */
     private void copy(BackupSource source) {
         if (source.copyNextPage()) {
-            try {
-                executor.execute(() -> copy(source));
-            } catch (RejectedExecutionException stopping) {
-                source.close();
-            }
+            copier.execute(() -> copy(source));
         }
     }
 
@@ -169,6 +171,7 @@ public final class BackupViews implements AutoCloseable {
     /** Ends all backups, and deletes their temporary files. */
     @Override
     public void close() {
+        copier.shutdownNow();
         views.values().forEach(held -> held.source.close());
         views.clear();
     }

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.locks.ReentrantLock;
 import org.agrona.CloseHelper;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,9 @@ public final class BackupSource implements AutoCloseable {
     private final KvView view;
     private final Path directory;
     private final long initialFileBytes;
+
+    /** Guards the fields below. It is fair, so that a read waits for one page of the copy at most. */
+    private final ReentrantLock lock = new ReentrantLock(true);
 
     /** Null before the copy begins, and after it has failed. */
     private @Nullable PageFile copy;
@@ -43,57 +47,77 @@ public final class BackupSource implements AutoCloseable {
     }
 
     /** Returns the next items after a key, or the first items if it is empty. */
-    public synchronized KvPage read(byte[] after) throws KvStoreException {
-        return switch (state) {
-            case COPYING, COPY_FAILED -> scan(after);
-            case COPIED -> readCopy(after);
-            case ABORTED ->
-                throw new KvStoreException("the backup was ended because the state file grew by more than "
-                        + MAX_GROWTH_BYTES + " bytes, and the group could not be copied: " + copyFailure
-                        + "; free disk space or pause writes, and start it again");
-            case CLOSED -> throw new KvStoreException("the backup has finished or expired; start it again");
-        };
+    public KvPage read(byte[] after) throws KvStoreException {
+        lock.lock();
+        try {
+            return switch (state) {
+                case COPYING, COPY_FAILED -> scan(after);
+                case COPIED -> readCopy(after);
+                case ABORTED ->
+                    throw new KvStoreException("the backup was ended because the state file grew by more than "
+                            + MAX_GROWTH_BYTES + " bytes, and the group could not be copied: " + copyFailure
+                            + "; free disk space or pause writes, and start it again");
+                case CLOSED -> throw new KvStoreException("the backup has finished or expired; start it again");
+            };
+        } finally {
+            lock.unlock();
+        }
     }
 
     /** Copies one page, and returns whether more remain. After a failure, reads continue from the view. */
-    public synchronized boolean copyNextPage() {
-        if (state != State.COPYING) {
-            return false;
-        }
+    public boolean copyNextPage() {
+        lock.lock();
         try {
-            if (copy == null) {
-                copy = new PageFile(directory);
+            if (state != State.COPYING) {
+                return false;
             }
-            KvPage page = scan(lastCopiedKey);
-            copy.append(lastCopiedKey, page);
-            if (page.more()) {
-                lastCopiedKey = page.lastKey();
-                return true;
+            try {
+                if (copy == null) {
+                    copy = new PageFile(directory);
+                }
+                KvPage page = scan(lastCopiedKey);
+                copy.append(lastCopiedKey, page);
+                if (page.more()) {
+                    lastCopiedKey = page.lastKey();
+                    return true;
+                }
+                state = State.COPIED;
+                view.close();
+            } catch (IOException | KvStoreException e) {
+                state = State.COPY_FAILED;
+                copyFailure = e.toString();
+                deleteCopy();
             }
-            state = State.COPIED;
-            view.close();
-        } catch (IOException | KvStoreException e) {
-            state = State.COPY_FAILED;
-            copyFailure = e.toString();
-            deleteCopy();
+            return false;
+        } finally {
+            lock.unlock();
         }
-        return false;
     }
 
     /** Enforces {@link #MAX_GROWTH_BYTES}. Call it periodically. */
-    public synchronized void limitGrowth() throws KvStoreException {
-        if (state == State.COPY_FAILED && view.storeFileBytes() - initialFileBytes > MAX_GROWTH_BYTES) {
-            state = State.ABORTED;
-            view.close();
+    public void limitGrowth() throws KvStoreException {
+        lock.lock();
+        try {
+            if (state == State.COPY_FAILED && view.storeFileBytes() - initialFileBytes > MAX_GROWTH_BYTES) {
+                state = State.ABORTED;
+                view.close();
+            }
+        } finally {
+            lock.unlock();
         }
     }
 
     /** Releases the view and the copy. Idempotent. */
     @Override
-    public synchronized void close() {
-        state = State.CLOSED;
-        view.close();
-        deleteCopy();
+    public void close() {
+        lock.lock();
+        try {
+            state = State.CLOSED;
+            view.close();
+            deleteCopy();
+        } finally {
+            lock.unlock();
+        }
     }
 
     private KvPage scan(byte[] after) throws KvStoreException {
