@@ -7,6 +7,8 @@ import java.nio.file.Path;
 import java.util.concurrent.locks.ReentrantLock;
 import org.agrona.CloseHelper;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The state of a group that a client downloads at its own pace. An open {@link KvView} keeps LMDB from reusing any page,
@@ -16,6 +18,11 @@ import org.jspecify.annotations.Nullable;
 public final class BackupSource implements AutoCloseable {
     /** If the view cannot be copied, the backup ends once the state file has grown by this much. */
     static final long MAX_GROWTH_BYTES = 64L << 20;
+
+    /** With less free space, a backup that takes any space ends, so that writes keep working. */
+    static final long MIN_FREE_BYTES = 128L << 20;
+
+    private static final Logger LOG = LoggerFactory.getLogger(BackupSource.class);
 
     private final KvView view;
     private final Path directory;
@@ -29,6 +36,7 @@ public final class BackupSource implements AutoCloseable {
 
     private byte[] lastCopiedKey = {};
     private String copyFailure = "";
+    private String abortReason = "";
     private State state = State.COPYING;
 
     private enum State {
@@ -54,8 +62,7 @@ public final class BackupSource implements AutoCloseable {
                 case COPYING, COPY_FAILED -> scan(after);
                 case COPIED -> readCopy(after);
                 case ABORTED ->
-                    throw new KvStoreException("the backup was ended because the state file grew by more than "
-                            + MAX_GROWTH_BYTES + " bytes, and the group could not be copied: " + copyFailure
+                    throw new KvStoreException("the backup was ended because " + abortReason
                             + "; free disk space or pause writes, and start it again");
                 case CLOSED -> throw new KvStoreException("the backup has finished or expired; start it again");
             };
@@ -83,9 +90,12 @@ public final class BackupSource implements AutoCloseable {
                 }
                 state = State.COPIED;
                 view.close();
-            } catch (IOException | KvStoreException e) {
+            } catch (IOException | KvStoreException | RuntimeException | OutOfMemoryError e) {
                 state = State.COPY_FAILED;
-                copyFailure = e.toString();
+                copyFailure = ", and the group could not be copied: " + e;
+                LOG.warn(
+                        "a backup reads the state file directly, because its group could not be copied: {}",
+                        e.toString());
                 deleteCopy();
             }
             return false;
@@ -94,13 +104,17 @@ public final class BackupSource implements AutoCloseable {
         }
     }
 
-    /** Enforces {@link #MAX_GROWTH_BYTES}. Call it periodically. */
+    /** Enforces {@link #MAX_GROWTH_BYTES} and {@link #MIN_FREE_BYTES}. Call it periodically. */
     public void limitGrowth() throws KvStoreException {
         lock.lock();
         try {
-            if (state == State.COPY_FAILED && view.storeFileBytes() - initialFileBytes > MAX_GROWTH_BYTES) {
-                state = State.ABORTED;
-                view.close();
+            long growth =
+                    state == State.COPYING || state == State.COPY_FAILED ? view.storeFileBytes() - initialFileBytes : 0;
+            long freeBytes = directory.toFile().getUsableSpace();
+            if (state == State.COPY_FAILED && growth > MAX_GROWTH_BYTES) {
+                abort("the state file grew by more than " + MAX_GROWTH_BYTES + " bytes");
+            } else if (freeBytes < MIN_FREE_BYTES && (growth > 0 || copy != null)) {
+                abort("only " + freeBytes + " bytes of the disk are free");
             }
         } finally {
             lock.unlock();
@@ -118,6 +132,14 @@ public final class BackupSource implements AutoCloseable {
         } finally {
             lock.unlock();
         }
+    }
+
+    private void abort(String reason) {
+        state = State.ABORTED;
+        abortReason = reason + copyFailure;
+        LOG.warn("a backup was ended because {}", abortReason);
+        view.close();
+        deleteCopy();
     }
 
     private KvPage scan(byte[] after) throws KvStoreException {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.statemachine.testkit.CommandList;
 import io.flotilla.statemachine.testkit.SmallDisk;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,7 +60,7 @@ class BackupSourceTest {
 
     @Test
     void backupWithoutSpaceForACopyWorksUntilTheFileHasGrownTooMuch() throws Exception {
-        try (SmallDisk disk = SmallDisk.mount(directory, 128);
+        try (SmallDisk disk = SmallDisk.mount(directory, 240);
                 KvStore store = KvStore.open(disk.path(), "test");
                 BackupSource source = fillAndCapture(store, disk.path())) {
             assertThat(source.copyNextPage()).isFalse();
@@ -73,6 +74,24 @@ class BackupSourceTest {
             assertThatThrownBy(() -> source.read(new byte[0]))
                     .isInstanceOf(KvStoreException.class)
                     .hasMessageContainingAll("must stay free", "start it again");
+        }
+    }
+
+    @Test
+    void copyIsDeletedWhenTheDiskFills() throws Exception {
+        try (SmallDisk disk = SmallDisk.mount(directory, 300);
+                KvStore store = KvStore.open(disk.path(), "test");
+                BackupSource source = fillAndCapture(store, disk.path())) {
+            while (source.copyNextPage()) {
+                source.limitGrowth();
+            }
+            for (int i = 0; i < 20; i++) {
+                Files.write(disk.path().resolve("other" + i), new byte[10 << 20]);
+            }
+            long freeBytes = disk.path().toFile().getUsableSpace();
+            source.limitGrowth();
+            assertThat(disk.path().toFile().getUsableSpace()).isGreaterThan(freeBytes);
+            assertThatThrownBy(() -> source.read(new byte[0])).hasMessageContaining("of the disk are free");
         }
     }
 
