@@ -9,8 +9,6 @@
  * add a workload, add a class in {@code io.flotilla.sim.work}, pass it in a {@link io.flotilla.sim.Setup}, and run it
  * with {@link io.flotilla.sim.Seeds}.
  *
- * <p>{@link io.flotilla.sim.fleet.FleetSimulation} covers placement and the life cycle of groups.
- *
  * <p>A test that scripts its own faults and checks uses a {@link io.flotilla.sim.Stage}.
  */
 @NullMarked

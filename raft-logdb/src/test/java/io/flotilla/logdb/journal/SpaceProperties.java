@@ -69,8 +69,8 @@ class SpaceProperties {
             long bytes = GrowingLogs.blockBytes(batch);
             long written = tally.written.sum() - before;
             assertThat(tally.deletes.sum() - deletes)
-                    .as("keys removed along with %d bytes", bytes)
-                    .isLessThanOrEqualTo(FREED_CHUNKS + bytes / BYTES_PER_FREED_CHUNK + 2L * replicas);
+                    .as("keys removed along with %d bytes, including relocated blocks", written)
+                    .isLessThanOrEqualTo(FREED_CHUNKS + written / BYTES_PER_FREED_CHUNK + 2L * replicas);
             long overhead = OVERHEAD + (long) OVERHEAD_OF_A_REPLICA * replicas;
             assertThat(written)
                     .as("bytes written for a batch of %d", bytes)
