@@ -63,21 +63,13 @@ public final class SoakBench {
 
     private boolean run() throws InterruptedException, IOException {
         Directories.makeEmpty(directory);
-        try (Cluster cluster = Cluster.open(directory, Target.REPLICAS, engine, wiring);
-                Load load = new Load(cluster, groups, PAYLOAD_BYTES, false)) {
+        try (Cluster cluster = Cluster.open(directory, Target.REPLICAS, engine, wiring)) {
             cluster.startGroups(0, groups, UnaryOperator.identity(), cluster.inMemory());
             if (!Leaders.await(cluster, groups, TIMEOUT_MS)) {
                 throw new IllegalStateException("not every group has a leader");
             }
             Leaders.spread(cluster, groups, TIMEOUT_MS);
-            load.rampUp(1, 0);
-            measureThird(cluster, load, () -> {});
-            measureThird(cluster, load, () -> {
-                transports.get(KILLED).close(); // so that its peers see a crash
-                cluster.host(KILLED).close();
-            });
-            measureThird(cluster, load, () -> cluster.reopen(KILLED, directory, engine, wiring));
-            boolean agree = load.stop(TIMEOUT_MS) == 0 && awaitAgreement(cluster);
+            boolean agree = runLoad(cluster) && awaitAgreement(cluster);
             JsonLine line =
                     new JsonLine().put("workload", "soak").put("groups", groups).put("replicas_agree", agree);
             Benchmark.putEnvironment(line);
@@ -86,6 +78,20 @@ public final class SoakBench {
             return agree;
         } finally {
             Directories.remove(directory);
+        }
+    }
+
+    /** Returns whether every write was answered. */
+    private boolean runLoad(Cluster cluster) throws InterruptedException {
+        try (Load load = new Load(cluster, groups, PAYLOAD_BYTES, false)) {
+            load.rampUp(1, 0);
+            measureThird(cluster, load, () -> {});
+            measureThird(cluster, load, () -> {
+                transports.get(KILLED).close(); // so that its peers see a crash
+                cluster.host(KILLED).close();
+            });
+            measureThird(cluster, load, () -> cluster.reopen(KILLED, directory, engine, wiring));
+            return load.stop(TIMEOUT_MS) == 0;
         }
     }
 
