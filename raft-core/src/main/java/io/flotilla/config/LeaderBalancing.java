@@ -10,8 +10,8 @@ import java.util.function.Predicate;
 
 /**
  * Settings of the leader balancer. Use the same ones on every host: a host without a balancer is given no leaderships.
- * Once placement has a configuration, it balances the groups that it manages, and uses only {@code preferredHosts}.
- * Placement skips groups with witnesses or permanent learners.
+ * Once placement has a configuration, it replaces this balancer, balances only the groups that it manages, and uses only
+ * {@code preferredHosts}. Placement skips groups with witnesses or permanent learners.
  *
  * @param interval the time between rounds; 1 second to 1 day
  * @param maxTransfers the most leaderships that a host gives away in one round; at least 1

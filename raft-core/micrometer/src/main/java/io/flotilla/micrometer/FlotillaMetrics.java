@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * metrics.monitor(host);
  * }</pre>
  *
- * <p>All names start with {@code flotilla}, and the set of meters does not depend on groups or peers. A successful
+ * <p>All names start with {@code flotilla}, and the set of meters does not depend on groups. A successful
  * request costs one {@link LongAdder} increment; timers and summaries are updated once per batch.
  */
 public final class FlotillaMetrics implements HostMetrics, AutoCloseable {
