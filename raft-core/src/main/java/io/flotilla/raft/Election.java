@@ -34,7 +34,7 @@ final class Election {
     /**
      * Sends a PreVote to all other members, which changes no state. A replica that may not lead does this after an
      * election timeout: it may have been removed while it was down, and a member that knows of the removal replies with
-     * a removal notice.
+     * a removal notice. A leader that has lost its quorum does it to tell its followers.
      */
     void sendPreVote() {
         raft.timer().restart(raft.nowNs());
@@ -58,8 +58,11 @@ final class Election {
                         raft.log().lastTerm()));
     }
 
-    /** Answers a pre-vote request without changing the term, the vote, the role or the timer (thesis §9.6). */
+    /** Answers a pre-vote request without changing the term or the vote (thesis §9.6). */
     void onPreVote(PreVote message) {
+        if (message.from() == raft.leaderId() && message.term() > raft.term()) {
+            onLeaderSteppedDown();
+        }
         if (isBoundByLease() || (message.term() > raft.term() && raft.hasRecentLeader())) {
             raft.ignore(message, "heard from a leader recently");
             return;
@@ -75,6 +78,18 @@ final class Election {
                         granted));
         if (granted && message.from() < raft.selfId() && raft.role() instanceof PreCandidate rival) {
             rival.withdraw();
+        }
+    }
+
+    /**
+     * A replica that asks for a later term can never lead this one again, so its followers stop waiting for it.
+     *
+     * <p>Safety: this is the same as an election timer that runs fast. Leases have their own clock, and still bind.
+     */
+    private void onLeaderSteppedDown() {
+        raft.becomeFollower(raft.term(), 0);
+        if (!isBoundByLease()) {
+            raft.timer().skipMinimum(raft.nowNs());
         }
     }
 

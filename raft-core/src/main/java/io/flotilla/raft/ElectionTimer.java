@@ -23,6 +23,13 @@ final class ElectionTimer {
         baseNs = nowNs;
     }
 
+    /** Leaves only the random part of the timeout, unless less is left already. */
+    void skipMinimum(long nowNs) {
+        if (nowNs - baseNs < shortestNs) {
+            baseNs = nowNs - shortestNs;
+        }
+    }
+
     /** Draws a new timeout without restarting the timer. */
     void randomizeTimeout() {
         timeoutNs = shortestNs + Math.floorMod(random.nextLong(), shortestNs);

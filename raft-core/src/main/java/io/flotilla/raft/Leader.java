@@ -168,6 +168,8 @@ final class Leader extends Role {
         quorumDeadlineNs = raft().nowNs() + raft().config().electionTimeoutNs();
         if (!replication.checkQuorumActive()) {
             raft().becomeFollower(raft().term(), 0);
+            // Followers that can still hear this replica would otherwise wait for another election timeout.
+            raft().election().sendPreVote();
         }
     }
 

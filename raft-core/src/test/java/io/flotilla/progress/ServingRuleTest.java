@@ -137,6 +137,22 @@ class ServingRuleTest {
         assertThat(calls).allSatisfy(call -> assertThat(call).isCompleted());
     }
 
+    /** The leader needs two timeouts to notice. Its followers then wait only for the random part of theirs. */
+    @ParameterizedTest(name = "after {0} ms")
+    @ValueSource(longs = {0, 170, 340, 510, 680, 850})
+    void leaderThatCannotReceiveIsReplacedWithinThreeElectionTimeouts(long offsetMs) {
+        startUnderLoad(0, 0);
+        hosts.stage.runFor(offsetMs);
+        for (int host = 2; host <= 3; host++) {
+            hosts.stage.world().network().link(host, 1).blackHole(Long.MAX_VALUE);
+        }
+
+        hosts.until(
+                "another host leads",
+                () -> Set.of("h2", "h3").contains(hosts.host(2).leader(1).hostId()),
+                3 * Scenarios.ELECTION_MS);
+    }
+
     private void startUnderLoad(long leaderBatchMs, long otherBatchMs) {
         hosts.create(1, "h1", "h2", "h3");
         hosts.batchMs.put("h1", leaderBatchMs);

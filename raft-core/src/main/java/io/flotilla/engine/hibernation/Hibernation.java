@@ -176,12 +176,9 @@ public final class Hibernation implements SleepPolicy {
     private void onPreVote(Replica replica, Message.PreVote preVote) {
         RaftNode raft = replica.raft();
         agreements.useHeartbeats(replica, replica.hostOf(preVote.from()));
-        if (!raft.support().reliesOnPulses()) {
-            return;
-        }
-        if (preVote.from() == raft.leaderId()) {
-            groups.input(replica, new LocalInput.LeaderLost());
-        } else if (preVote.lastTerm() < raft.term() || preVote.lastIndex() < raft.membershipIndex()) {
+        if (raft.support().reliesOnPulses()
+                && preVote.from() != raft.leaderId()
+                && (preVote.lastTerm() < raft.term() || preVote.lastIndex() < raft.membershipIndex())) {
             // The sender's membership may lack the leader, in which case the sender cannot wake the leader itself.
             idle.wakeLeader(replica);
         }
