@@ -6,17 +6,14 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.example.kv.api.AdminService;
-import io.flotilla.example.kv.api.Json;
 import io.flotilla.example.kv.store.BackupSource;
 import io.flotilla.example.kv.store.KvPage;
 import io.flotilla.example.kv.store.KvQuery;
 import io.flotilla.example.kv.store.KvStoreException;
 import io.flotilla.example.kv.store.KvView;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -59,46 +56,29 @@ public final class BackupViews implements AutoCloseable {
         this.self = self;
         this.directory = directory;
         this.executor = executor;
-        host.calls()
-                .register(
-                        NodeCalls.OPEN_BACKUP,
-                        request -> captureView(ByteBuffer.wrap(request).getLong()));
-        host.calls()
-                .register(
-                        NodeCalls.READ_BACKUP,
-                        request -> CompletableFuture.supplyAsync(
-                                () -> readPage(
-                                        ByteBuffer.wrap(request).getLong(),
-                                        Arrays.copyOfRange(request, Long.BYTES, request.length)),
-                                executor));
+        NodeCalls.OPEN_BACKUP.register(host.calls(), this::captureView);
+        NodeCalls.READ_BACKUP.register(
+                host.calls(),
+                request -> CompletableFuture.supplyAsync(() -> readPage(request.view(), request.after()), executor));
     }
 
     CompletableFuture<AdminService.BackupView> open(long group) {
-        byte[] request = ByteBuffer.allocate(Long.BYTES).putLong(group).array();
         return host.groups()
                 .findLeader(group, NodeCalls.TIMEOUT)
                 .thenCompose(
-                        leader -> host.calls().call(leader.hostId(), NodeCalls.OPEN_BACKUP, request, NodeCalls.TIMEOUT))
-                .thenApply(answer -> Json.read(answer, AdminService.BackupView.class));
+                        leader -> NodeCalls.OPEN_BACKUP.call(host.calls(), leader.hostId(), group, NodeCalls.TIMEOUT));
     }
 
     CompletableFuture<byte[]> read(String hostId, long id, byte[] after) {
-        return host.calls()
-                .call(
-                        hostId,
-                        NodeCalls.READ_BACKUP,
-                        ByteBuffer.allocate(Long.BYTES + after.length)
-                                .putLong(id)
-                                .put(after)
-                                .array(),
-                        NodeCalls.TIMEOUT);
+        return NodeCalls.READ_BACKUP.call(
+                host.calls(), hostId, new NodeCalls.PageRequest(id, after), NodeCalls.TIMEOUT);
     }
 
     /**
      * Captures a view once a linearizable read shows that the replica has caught up. The read does not create the view
      * itself, because a timeout would then leak the view.
      */
-    private CompletableFuture<byte[]> captureView(long group) {
+    private CompletableFuture<AdminService.BackupView> captureView(long group) {
         return host.read(group, new KvQuery.Applied(), NodeCalls.TIMEOUT)
                 .thenApplyAsync(
                         applied -> {
@@ -109,7 +89,7 @@ public final class BackupViews implements AutoCloseable {
                             KvView view = (KvView) requireNonNull(host.staleRead(group, new KvQuery.Freeze()));
                             long id = ids.incrementAndGet();
                             hold(id, view);
-                            return Json.bytes(new AdminService.BackupView(self, id, view.appliedIndex()));
+                            return new AdminService.BackupView(self, id, view.appliedIndex());
                         },
                         executor);
     }

@@ -6,7 +6,6 @@ import io.flotilla.HostInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.example.kv.api.AdminService;
 import io.flotilla.example.kv.api.ClusterStatus;
-import io.flotilla.example.kv.api.Json;
 import io.flotilla.example.kv.api.SeedInfo;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.config.SeedRecord;
@@ -95,9 +94,7 @@ public final class ClusterAdmin implements AdminService {
 
     @Override
     public CompletableFuture<List<Long>> drain(String hostId, boolean undo) {
-        return host.calls()
-                .call(requireKnown(hostId), NodeCalls.DRAIN, new byte[] {(byte) (undo ? 1 : 0)}, DRAIN_TIMEOUT)
-                .thenApply(answer -> List.of(Json.read(answer, Long[].class)));
+        return NodeCalls.DRAIN.call(host.calls(), requireKnown(hostId), undo, DRAIN_TIMEOUT);
     }
 
     @Override

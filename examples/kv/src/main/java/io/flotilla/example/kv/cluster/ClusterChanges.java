@@ -16,6 +16,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -51,20 +52,17 @@ public final class ClusterChanges implements ChangeSource {
         this.clusterId = clusterId;
         this.history = history;
         this.groups = groups;
-        host.calls().register(NodeCalls.CHANGES, request -> serve(ChangeQuery.decode(request)));
+        NodeCalls.CHANGES.register(host.calls(), this::serve);
     }
 
-    private CompletableFuture<byte[]> serve(ChangeQuery query) {
+    private CompletableFuture<Optional<Changes>> serve(ChangeQuery query) {
         if (query.group() < 0 || query.group() >= groups) {
             throw new FlotillaException.InvalidRequest("there is no group " + query.group());
         }
         ChangeHistory.Group replica = history.ofReplica(query.group());
         return replica.whenAdvanced(query.after())
                 .completeOnTimeout(false, query.waitMs(), TimeUnit.MILLISECONDS)
-                .thenApply(advanced -> {
-                    Changes changes = query.readFrom(replica);
-                    return changes == null ? new byte[0] : changes.encode();
-                });
+                .thenApply(advanced -> Optional.ofNullable(query.readFrom(replica)));
     }
 
     @Override
@@ -126,8 +124,8 @@ public final class ClusterChanges implements ChangeSource {
                 finishRound();
                 return;
             }
-            var unused = host.calls()
-                    .call(node, NodeCalls.CHANGES, query.encode(), NodeCalls.POLL_TIMEOUT.plusMillis(query.waitMs()))
+            var unused = NodeCalls.CHANGES
+                    .call(host.calls(), node, query, NodeCalls.POLL_TIMEOUT.plusMillis(query.waitMs()))
                     .thenAccept(response -> onResponse(node, response))
                     .whenComplete((nothing, failure) -> {
                         if (failure != null) {
@@ -139,12 +137,12 @@ public final class ClusterChanges implements ChangeSource {
                     });
         }
 
-        private void onResponse(String node, byte[] response) {
+        private void onResponse(String node, Optional<Changes> response) {
             failing.remove(node);
-            if (response.length == 0) {
+            if (response.isEmpty()) {
                 return;
             }
-            Changes changes = Changes.decode(response);
+            Changes changes = response.get();
             if (changes.through() > query.after() || query.waitMs() > 0) {
                 sources.put(query.group(), node);
                 result.complete(changes);

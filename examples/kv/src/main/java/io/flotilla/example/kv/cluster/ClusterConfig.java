@@ -10,6 +10,7 @@ import io.flotilla.Outcome;
 import io.flotilla.example.kv.api.AdminService;
 import io.flotilla.example.kv.api.Deployment;
 import io.flotilla.example.kv.api.NodeReport;
+import io.flotilla.example.kv.cluster.NodeCall.Empty;
 import io.flotilla.example.kv.config.ClusterSettings;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.members.MemberChanges;
@@ -57,17 +58,15 @@ public final class ClusterConfig {
         this.members = members;
         this.writer = writer;
         this.executor = executor;
-        host.calls()
-                .register(
-                        NodeCalls.BOOTSTRAP,
-                        request -> CompletableFuture.runAsync(
-                                        () -> host.placement().bootstrap(List.of(settings.hostId())), executor)
-                                .thenCompose(started -> host.ready(Placement.METADATA_GROUP, NodeCalls.TIMEOUT))
-                                .thenApply(ready -> new byte[0]));
-        host.calls()
-                .register(
-                        NodeCalls.REFRESH,
-                        request -> host.placement().read(NodeCalls.POLL_TIMEOUT).thenApply(config -> new byte[0]));
+        NodeCalls.BOOTSTRAP.register(
+                host.calls(),
+                request -> CompletableFuture.runAsync(
+                                () -> host.placement().bootstrap(List.of(settings.hostId())), executor)
+                        .thenCompose(started -> host.ready(Placement.METADATA_GROUP, NodeCalls.TIMEOUT))
+                        .thenApply(ready -> Empty.EMPTY));
+        NodeCalls.REFRESH.register(
+                host.calls(),
+                request -> host.placement().read(NodeCalls.POLL_TIMEOUT).thenApply(config -> Empty.EMPTY));
     }
 
     CompletableFuture<PlacementConfig> read() {
@@ -126,7 +125,7 @@ public final class ClusterConfig {
                         ? CompletableFuture.completedFuture(null)
                         : initialMember(first)
                                 .thenCompose(id ->
-                                        host.calls().call(id, NodeCalls.BOOTSTRAP, new byte[0], NodeCalls.TIMEOUT)))
+                                        NodeCalls.BOOTSTRAP.call(host.calls(), id, Empty.EMPTY, NodeCalls.TIMEOUT)))
                 .thenCompose(nothing -> host.reconfigure(Placement.METADATA_GROUP, voters, NodeCalls.TIMEOUT))
                 .thenAcceptAsync(
                         membership -> {
@@ -180,7 +179,7 @@ public final class ClusterConfig {
 
     private CompletableFuture<Void> refresh(Collection<String> nodes) {
         return NodeCalls.all(nodes.stream()
-                .map(node -> host.calls().call(node, NodeCalls.REFRESH, new byte[0], NodeCalls.POLL_TIMEOUT))
+                .map(node -> NodeCalls.REFRESH.call(host.calls(), node, Empty.EMPTY, NodeCalls.POLL_TIMEOUT))
                 .toList());
     }
 

@@ -5,7 +5,6 @@ import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.example.kv.api.ClusterStatus;
 import io.flotilla.example.kv.api.HostPort;
-import io.flotilla.example.kv.api.Json;
 import io.flotilla.example.kv.api.NodeReport;
 import io.flotilla.example.kv.api.Release;
 import io.flotilla.example.kv.config.KvConfig;
@@ -58,11 +57,8 @@ public final class LocalNode {
     /** Starts to answer other nodes, and registers the gauges. */
     public void start(Executor executor) {
         File disk = config.dataDir().toFile();
-        host.calls()
-                .register(
-                        NodeCalls.REPORT,
-                        request -> CompletableFuture.supplyAsync(() -> Json.bytes(report()), executor));
-        host.calls().register(NodeCalls.DRAIN, request -> drain(request[0] == 1).thenApply(Json::bytes));
+        NodeCalls.REPORT.register(host.calls(), request -> CompletableFuture.supplyAsync(this::report, executor));
+        NodeCalls.DRAIN.register(host.calls(), this::drain);
         metrics.engine().monitor(host);
         metrics.gauge("ready", "1 if /readyz succeeds", () -> notReady.get().isEmpty() ? 1 : 0);
         metrics.gauge(

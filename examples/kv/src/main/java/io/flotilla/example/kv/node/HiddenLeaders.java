@@ -1,8 +1,8 @@
 package io.flotilla.example.kv.node;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.flotilla.HostCalls;
+import io.flotilla.example.kv.cluster.NodeCall.Empty;
+import io.flotilla.example.kv.cluster.NodeCalls;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -17,12 +17,6 @@ import java.util.function.BooleanSupplier;
  * down. Thread safe.
  */
 final class HiddenLeaders {
-    /** Response: one byte, 1 if the node leads a group that holds keys. */
-    private static final String LEADS = "kv.leads";
-
-    /** Request: a node's id. Response: that node's response to {@link #LEADS}. */
-    private static final String RELAY = "kv.leads.relay";
-
     private static final Duration LEADS_TIMEOUT = Duration.ofMillis(1_500);
     private static final Duration RELAY_TIMEOUT = Duration.ofSeconds(2);
     private static final int MAX_RELAYS = 3;
@@ -39,10 +33,8 @@ final class HiddenLeaders {
     /** @param leads whether this node leads a group that holds keys; must not block */
     HiddenLeaders(HostCalls calls, BooleanSupplier leads) {
         this.calls = calls;
-        calls.register(
-                LEADS,
-                request -> CompletableFuture.completedFuture(new byte[] {(byte) (leads.getAsBoolean() ? 1 : 0)}));
-        calls.register(RELAY, node -> calls.call(new String(node, UTF_8), LEADS, new byte[0], LEADS_TIMEOUT));
+        NodeCalls.LEADS.register(calls, request -> CompletableFuture.completedFuture(leads.getAsBoolean()));
+        NodeCalls.RELAY_LEADS.register(calls, node -> NodeCalls.LEADS.call(calls, node, Empty.EMPTY, LEADS_TIMEOUT));
     }
 
     /**
@@ -67,8 +59,9 @@ final class HiddenLeaders {
         CompletableFuture<?>[] answers = new CompletableFuture<?>[Math.min(MAX_RELAYS, responsive.size())];
         for (int i = 0; i < answers.length; i++) {
             String relay = responsive.get(Math.floorMod(first + i, responsive.size()));
-            answers[i] = calls.call(relay, RELAY, node.getBytes(UTF_8), RELAY_TIMEOUT)
-                    .thenAccept(answer -> found.complete(answer[0] == 1 ? relay : ""));
+            answers[i] = NodeCalls.RELAY_LEADS
+                    .call(calls, relay, node, RELAY_TIMEOUT)
+                    .thenAccept(leads -> found.complete(leads ? relay : ""));
         }
         var unusedAll = CompletableFuture.allOf(answers).whenComplete((all, failure) -> found.complete(""));
         var unused = found.thenAccept(relay -> {

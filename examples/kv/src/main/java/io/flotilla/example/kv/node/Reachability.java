@@ -15,9 +15,6 @@ import java.util.function.LongSupplier;
  * so only a round trip shows that its requests would time out. Pings wake no idle group. Thread safe.
  */
 final class Reachability {
-    /** An empty request. A release without this call responds with an error, which also proves a round trip. */
-    static final String PING = "kv.ping";
-
     /**
      * The timeout is long, because an overloaded node answers late. Each poll sends a new ping, so that node's answers
      * still arrive steadily.
@@ -70,6 +67,7 @@ final class Reachability {
             long sentNs = clockNs.getAsLong();
             waitingSinceNs.putIfAbsent(node, sentNs);
             var unused = ping.apply(node).whenComplete((answer, failure) -> {
+                // A release without this call responds with an error, which also proves a round trip.
                 if (failure == null || Failure.unwrap(failure) instanceof FlotillaException.Unsupported) {
                     long nowNs = clockNs.getAsLong();
                     slowest.merge(node, new RoundTrip(nowNs - sentNs, nowNs), RoundTrip::slowerOrNewer);

@@ -6,6 +6,8 @@ import io.flotilla.HostInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.ReplicaRole;
 import io.flotilla.example.kv.cluster.KeyReads;
+import io.flotilla.example.kv.cluster.NodeCall.Empty;
+import io.flotilla.example.kv.cluster.NodeCalls;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
@@ -78,9 +80,9 @@ public final class Readiness implements AutoCloseable {
         this.joining = joining;
         this.rebuild = new Rebuild(host, config.hostId());
         this.peers = new Reachability(
-                node -> host.calls().call(node, Reachability.PING, new byte[0], Reachability.PING_TIMEOUT),
+                node -> NodeCalls.PING.call(host.calls(), node, Empty.EMPTY, Reachability.PING_TIMEOUT),
                 System::nanoTime);
-        host.calls().register(Reachability.PING, request -> CompletableFuture.completedFuture(new byte[0]));
+        NodeCalls.PING.register(host.calls(), CompletableFuture::completedFuture);
         this.hiddenLeaders = new HiddenLeaders(host.calls(), () -> leadsAGroup(host));
         for (long group = 0; group < groups; group++) {
             waiting.add(group);
