@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.flotilla.example.kv.api.AdminService;
 import io.flotilla.example.kv.api.Deployment;
 import io.flotilla.example.kv.store.BackupFile;
+import io.flotilla.example.kv.store.Directories;
 import io.flotilla.example.kv.store.KvPage;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -69,9 +70,7 @@ final class BackupCommand extends ClusterAction {
         } finally {
             Files.deleteIfExists(partial);
         }
-        try (FileChannel names = FileChannel.open(directory, StandardOpenOption.READ)) {
-            names.force(true);
-        }
+        Directories.sync(directory);
         print(
                 Map.of(
                         "file",

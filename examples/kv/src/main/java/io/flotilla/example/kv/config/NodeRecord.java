@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.example.kv.api.Durations;
 import io.flotilla.example.kv.api.HostPort;
+import io.flotilla.example.kv.store.Directories;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringWriter;
@@ -158,9 +159,7 @@ public final class NodeRecord {
         if (!settings.equals(load(file))) {
             replace(file, settings, comment);
         }
-        try (FileChannel directory = FileChannel.open(requireNonNull(file.getParent()), StandardOpenOption.READ)) {
-            directory.force(true); // also persists a rename by a process that was killed
-        }
+        Directories.sync(requireNonNull(file.getParent())); // also persists a rename by a process that was killed
     }
 
     private static void replace(Path file, Properties settings, String comment) throws IOException {
