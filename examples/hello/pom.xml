@@ -10,5 +10,7 @@
   <dependencies>
     <!-- The simulator, for the tutorial's last step. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <!-- Free ports and child JVMs for tests. -->
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-infrastructure</artifactId><version>${project.version}</version><scope>test</scope></dependency>
   </dependencies>
 </project>

@@ -3,13 +3,13 @@ package io.flotilla.example.hello;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.example.infrastructure.ChildJvm;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -61,14 +61,8 @@ class BareJvmTest {
     }
 
     private String run(Redirect errors, String... flags) throws IOException {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(List.of(flags));
-        command.addAll(List.of(
-                "-cp",
-                System.getProperty("java.class.path"),
-                BareJvmTest.class.getName(),
-                directory.resolve("hosts").toString()));
+        List<String> command = ChildJvm.bareCommand(BareJvmTest.class, flags);
+        command.add(directory.resolve("hosts").toString());
         Process process = new ProcessBuilder(command).redirectError(errors).start();
         return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     }

@@ -2,10 +2,10 @@ package io.flotilla.example.hello;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.example.infrastructure.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,12 +21,8 @@ class HelloTest {
     }
 
     static Map<String, String> freeAddresses() throws IOException {
-        InetAddress loopback = InetAddress.getLoopbackAddress();
-        try (ServerSocket a = new ServerSocket(0, 1, loopback);
-                ServerSocket b = new ServerSocket(0, 1, loopback);
-                ServerSocket c = new ServerSocket(0, 1, loopback)) {
-            String ip = "127.0.0.1:";
-            return Map.of("a", ip + a.getLocalPort(), "b", ip + b.getLocalPort(), "c", ip + c.getLocalPort());
-        }
+        List<Integer> ports = Ports.free(3);
+        String ip = "127.0.0.1:";
+        return Map.of("a", ip + ports.get(0), "b", ip + ports.get(1), "c", ip + ports.get(2));
     }
 }

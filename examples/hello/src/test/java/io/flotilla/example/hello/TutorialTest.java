@@ -2,9 +2,9 @@ package io.flotilla.example.hello;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.example.infrastructure.ChildJvm;
+import io.flotilla.example.infrastructure.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -58,15 +58,12 @@ class TutorialTest {
 
     private static void assertPrints(Path directory, String ports, String program, String... lines) throws Exception {
         Path output = directory.resolve(program + ".out");
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
-                        "-Djava.io.tmpdir=" + directory,
-                        "-Dports=" + ports,
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        "io.flotilla.example.tutorial." + program)
+        List<String> command = ChildJvm.bareCommand(
+                Class.forName("io.flotilla.example.tutorial." + program),
+                "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
+                "-Djava.io.tmpdir=" + directory,
+                "-Dports=" + ports);
+        Process process = new ProcessBuilder(command)
                 .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
@@ -88,12 +85,6 @@ class TutorialTest {
     }
 
     private static String freePorts() throws IOException {
-        InetAddress loopback = InetAddress.getLoopbackAddress();
-        try (var a = new ServerSocket(0, 1, loopback);
-                var b = new ServerSocket(0, 1, loopback);
-                var c = new ServerSocket(0, 1, loopback);
-                var d = new ServerSocket(0, 1, loopback)) {
-            return a.getLocalPort() + "," + b.getLocalPort() + "," + c.getLocalPort() + "," + d.getLocalPort();
-        }
+        return Ports.free(4).stream().map(String::valueOf).collect(Collectors.joining(","));
     }
 }

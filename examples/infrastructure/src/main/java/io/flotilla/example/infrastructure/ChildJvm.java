@@ -4,6 +4,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Builds the command line of a JVM that runs a class of this JVM's class path. */
 public final class ChildJvm {
@@ -11,11 +12,15 @@ public final class ChildJvm {
 
     /** Returns a mutable list, to which the caller adds the program's arguments. It passes on the access flags that Flotilla needs. */
     public static List<String> command(Class<?> main, String... jvmFlags) {
+        Stream<String> accessFlags = ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+                .filter(flag -> flag.startsWith("--") || flag.startsWith("-Dsun.misc.unsafe."));
+        return bareCommand(main, Stream.concat(accessFlags, Stream.of(jvmFlags)).toArray(String[]::new));
+    }
+
+    /** As {@link #command}, without this JVM's access flags, to test which flags a program needs. */
+    public static List<String> bareCommand(Class<?> main, String... jvmFlags) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-                .filter(flag -> flag.startsWith("--") || flag.startsWith("-Dsun.misc.unsafe."))
-                .forEach(command::add);
         // These JVMs run too briefly to repay the optimizing compiler. Long-running nodes do better with it.
         command.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"));
         command.addAll(List.of(jvmFlags));

@@ -3,15 +3,14 @@ package io.flotilla.example.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.example.infrastructure.ChildJvm;
 import io.flotilla.example.kv.client.KvClient;
 import io.flotilla.example.kv.security.ClientTls;
 import io.flotilla.example.kv.thrift.KeyValueException;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -25,17 +24,8 @@ class HostNamesTest {
     void namesWithAnUnderscoreOrATrailingDotWorkAndAreVerified(@TempDir Path directory) throws Exception {
         Path hosts = Files.writeString(
                 directory.resolve("hosts"), "127.0.0.1 localhost kv_1 kv-2.test. wrong_name wrong.test.\n");
-        List<String> command = new ArrayList<>(
-                List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-XX:TieredStopAtLevel=1"));
-        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-                .filter(flag -> flag.startsWith("--add-opens") || flag.startsWith("--enable-native-access"))
-                .forEach(command::add);
-        command.addAll(List.of(
-                "-Djdk.net.hosts.file=" + hosts,
-                "-cp",
-                System.getProperty("java.class.path"),
-                Scenario.class.getName(),
-                directory.toString()));
+        List<String> command = ChildJvm.command(Scenario.class, "-Djdk.net.hosts.file=" + hosts);
+        command.add(directory.toString());
         Path output = directory.resolve("output");
         Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)

@@ -8,6 +8,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.config.KvConfigException;
 import io.flotilla.example.kv.config.KvConfigReader;
@@ -47,13 +48,7 @@ class KvNodeTest {
 
     @BeforeEach
     void choosePort() throws IOException {
-        raftPort = freePort();
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
+        raftPort = Ports.free(1).get(0);
     }
 
     @Test
@@ -135,7 +130,8 @@ class KvNodeTest {
     /** It was told of itself alone, and has served until it met another founder. */
     @Test
     void aFounderWithAnotherMapSaysWhyItServesNoMore(@TempDir Path other) throws Exception {
-        String members = "a=127.0.0.1:" + raftPort + ",b=127.0.0.1:" + freePort();
+        String members =
+                "a=127.0.0.1:" + raftPort + ",b=127.0.0.1:" + Ports.free(1).get(0);
         try (KvNode alone = KvNode.start(config())) {
             awaitReady(alone);
             KvConfig both = KvConfigReader.read(

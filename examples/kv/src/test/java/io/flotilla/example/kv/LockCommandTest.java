@@ -2,6 +2,7 @@ package io.flotilla.example.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.example.infrastructure.ChildJvm;
 import io.flotilla.example.kv.client.KvClient;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -113,20 +114,10 @@ class LockCommandTest extends NodesTestBase {
     }
 
     private Process start(String script) throws IOException {
-        Process holder = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        KvNode.class.getName(),
-                        "lock",
-                        "l",
-                        "--ttl=5s",
-                        "--endpoints=" + nodes.http(1),
-                        "--",
-                        "sh",
-                        "-c",
-                        script,
-                        output().toString())
+        List<String> command = ChildJvm.bareCommand(KvNode.class);
+        command.addAll(List.of("lock", "l", "--ttl=5s", "--endpoints=" + nodes.http(1)));
+        command.addAll(List.of("--", "sh", "-c", script, output().toString()));
+        Process holder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("log").toFile())
                 .start();

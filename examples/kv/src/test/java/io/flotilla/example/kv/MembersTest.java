@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.config.KvConfigException;
 import io.flotilla.example.kv.config.KvConfigReader;
@@ -44,7 +45,7 @@ class MembersTest {
 
     @BeforeEach
     void choosePorts() throws Exception {
-        ports = FreePorts.find(6);
+        ports = Ports.nonEphemeral(6);
     }
 
     @AfterEach

@@ -3,6 +3,7 @@ package io.flotilla.example.kv;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.cli.Cli;
 import io.flotilla.example.kv.config.KvConfigReader;
 import java.io.ByteArrayOutputStream;
@@ -34,7 +35,7 @@ class RepairCommandTest {
 
     @Test
     void theLastNodeIsRepairedAndAnotherComesBack() throws Exception {
-        List<Integer> ports = FreePorts.find(3);
+        List<Integer> ports = Ports.nonEphemeral(3);
         String members = "--members=n1=127.0.0.1:" + ports.get(0) + ",n2=127.0.0.1:" + ports.get(1) + ",n3=127.0.0.1:"
                 + ports.get(2);
         String cursor;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.Gson;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
+import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.api.ClusterStatus;
 import io.flotilla.example.kv.cli.Cli;
 import io.flotilla.example.kv.client.KvClient;
@@ -54,7 +55,7 @@ final class TestNodes implements AutoCloseable {
 
     TestNodes(Path directory) throws IOException {
         this.directory = directory;
-        this.ports = FreePorts.find(4 * MAX_NODES);
+        this.ports = Ports.nonEphemeral(4 * MAX_NODES);
     }
 
     Path dataDir(int node) {

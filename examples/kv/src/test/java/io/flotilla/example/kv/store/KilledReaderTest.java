@@ -2,12 +2,11 @@ package io.flotilla.example.kv.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.example.infrastructure.ChildJvm;
 import io.flotilla.statemachine.testkit.CommandList;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import org.agrona.DirectBuffer;
 import org.junit.jupiter.api.Test;
@@ -60,13 +59,8 @@ class KilledReaderTest {
     }
 
     private void readAndDie() throws Exception {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-                .filter(flag -> flag.startsWith("--add-opens") || flag.startsWith("--enable-native"))
-                .forEach(command::add);
-        command.addAll(
-                List.of("-cp", System.getProperty("java.class.path"), Tool.class.getName(), directory.toString()));
+        List<String> command = ChildJvm.command(Tool.class);
+        command.add(directory.toString());
         Process tool = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
