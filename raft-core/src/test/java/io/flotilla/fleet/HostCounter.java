@@ -17,8 +17,10 @@ import java.io.DataOutputStream;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The state machines of one host, which count commands: of any kind, on a disk that outlives them, with a snapshot as large as a test wants, and with the trouble that it makes. */
@@ -27,6 +29,12 @@ public final class HostCounter {
     @FunctionalInterface
     public interface First {
         void run() throws Exception;
+    }
+
+    /** Runs before a state machine writes a snapshot. */
+    @FunctionalInterface
+    public interface BeforeSave {
+        void run(SnapshotFiles files, StopSignal stop) throws Exception;
     }
 
     private static final First NOTHING = () -> {};
@@ -40,7 +48,7 @@ public final class HostCounter {
 
     private volatile long[] applied = {0, 0};
 
-    public volatile First beforeSave = NOTHING;
+    public volatile BeforeSave beforeSave = (files, stop) -> {};
     public volatile First beforeRecovery = NOTHING;
     public volatile Runnable beforeClose = () -> {};
     public volatile First beforePrepare = NOTHING;
@@ -58,11 +66,24 @@ public final class HostCounter {
         this.padding = padding;
     }
 
+    /** Makes state machines that share no disk, so each starts empty. */
+    public static StateMachineFactory fresh(StateMachineKind kind, BeforeSave beforeSave) {
+        return factory(kind, () -> {
+            HostCounter counter = new HostCounter(kind, 0);
+            counter.beforeSave = beforeSave;
+            return counter.new Machine();
+        });
+    }
+
     public StateMachineFactory factory() {
+        return factory(kind, Machine::new);
+    }
+
+    private static StateMachineFactory factory(StateMachineKind kind, Supplier<Machine> machines) {
         return switch (kind) {
-            case IN_MEMORY -> StateMachineFactory.inMemory((group, replica) -> new Machine());
-            case CONCURRENT -> StateMachineFactory.concurrent((group, replica) -> new Machine());
-            case ON_DISK -> StateMachineFactory.onDisk((group, replica) -> new Machine());
+            case IN_MEMORY -> StateMachineFactory.inMemory((group, replica) -> machines.get());
+            case CONCURRENT -> StateMachineFactory.concurrent((group, replica) -> machines.get());
+            case ON_DISK -> StateMachineFactory.onDisk((group, replica) -> machines.get());
         };
     }
 
@@ -95,7 +116,7 @@ public final class HostCounter {
     }
 
     public void failSnapshots() {
-        beforeSave = () -> {
+        beforeSave = (files, stop) -> {
             throw new IllegalStateException("cannot save");
         };
     }
@@ -131,6 +152,10 @@ public final class HostCounter {
 
     private final class Machine implements StateMachine, ConcurrentStateMachine<long[]>, OnDiskStateMachine<long[]> {
         private volatile long[] state = synced;
+        /** The commands that this instance has applied; the query "updates" returns their number. */
+        private final AtomicInteger updates = new AtomicInteger();
+        /** The content of the restored snapshot's added file; the query "recovered" returns it. */
+        private volatile String recovered = "";
 
         Machine() {
             open.incrementAndGet();
@@ -145,6 +170,7 @@ public final class HostCounter {
         @Override
         public Result update(Command command) {
             beforeUpdate.run();
+            updates.incrementAndGet();
             state = new long[] {state[0] + 1, command.index()};
             applied = state;
             if (writeThrough) {
@@ -163,6 +189,12 @@ public final class HostCounter {
         @Override
         public Object lookup(Object query) throws Exception {
             beforeLookup.run();
+            if (query.equals("updates")) {
+                return updates.get();
+            }
+            if (query.equals("recovered")) {
+                return recovered;
+            }
             if (StateHash.QUERY.equals(query)) {
                 return ByteBuffer.allocate(Long.BYTES).putLong(state[0]).array();
             }
@@ -197,18 +229,18 @@ public final class HostCounter {
 
         @Override
         public void saveSnapshot(OutputStream out, SnapshotFiles files, StopSignal stop) throws Exception {
-            saveSnapshot(state, out, stop);
+            saveSnapshot(state, out, files, stop);
+        }
+
+        @Override
+        public void saveSnapshot(long[] context, OutputStream out, StopSignal stop) throws Exception {
+            saveSnapshot(context, out, (id, file, metadata) -> {}, stop);
         }
 
         @Override
         public void saveSnapshot(long[] context, OutputStream out, SnapshotFiles files, StopSignal stop)
                 throws Exception {
-            saveSnapshot(context, out, stop);
-        }
-
-        @Override
-        public void saveSnapshot(long[] context, OutputStream out, StopSignal stop) throws Exception {
-            beforeSave.run();
+            beforeSave.run(files, stop);
             DataOutputStream data = new DataOutputStream(out);
             data.writeLong(context[0]);
             data.writeLong(context[1]);
@@ -218,6 +250,9 @@ public final class HostCounter {
         @Override
         public void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) throws Exception {
             recoverFromSnapshot(in, stop);
+            for (SnapshotFile file : files) {
+                recovered = Files.readString(file.file());
+            }
         }
 
         @Override

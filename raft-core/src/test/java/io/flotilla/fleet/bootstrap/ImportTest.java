@@ -8,10 +8,11 @@ import io.flotilla.SnapshotInfo;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
-import io.flotilla.fleet.SavedCounter;
+import io.flotilla.fleet.HostCounter;
 import io.flotilla.fleet.SimGroups;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.testkit.CounterMachine;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -96,7 +97,7 @@ class ImportTest {
 
     @Test
     void onDiskStateMachineRestoresAnImport() {
-        StateMachineFactory machine = SavedCounter.onDisk((files, stop) -> {});
+        StateMachineFactory machine = HostCounter.fresh(StateMachineKind.ON_DISK, (files, stop) -> {});
         sim.host(1).startReplica(GroupConfig.founding(2, 1, Map.of(1L, "h1")), machine);
         sim.await(sim.host(1).ready(2, TIMEOUT));
         sim.await(sim.propose(1, 2, "before"));

@@ -7,7 +7,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.CatchUpFixture;
-import io.flotilla.fleet.SavedCounter;
+import io.flotilla.fleet.HostCounter;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.testkit.SnapshotDisk;
 import java.io.IOException;
@@ -209,7 +209,7 @@ class CatchUpFaultsTest {
         late.forget();
         long leader = late.leader();
         late.stage.snapshots("h" + leader).lose("");
-        late.machine(leader).beforeSave = () -> {
+        late.machine(leader).beforeSave = (files, stop) -> {
             throw new IllegalStateException("a bug");
         };
         late.propose(1, 1);
@@ -292,7 +292,8 @@ class CatchUpFaultsTest {
         NodeHost third = late.thirdReturns();
         late.machine(3).beforeRecovery = () -> {
             GroupConfig other = GroupConfig.founding(2, 3, Map.of(3L, "h3"));
-            CompletableFuture.runAsync(() -> third.startReplica(other, SavedCounter.inMemory((f, s) -> {})))
+            CompletableFuture.runAsync(() ->
+                            third.startReplica(other, HostCounter.fresh(StateMachineKind.IN_MEMORY, (f, s) -> {})))
                     .get(30, TimeUnit.SECONDS);
             var ready = third.ready(2, CatchUpFixture.TIMEOUT);
             answered[0] = late.stage.runUntil(ready::isDone, 5_000) && !ready.isCompletedExceptionally();

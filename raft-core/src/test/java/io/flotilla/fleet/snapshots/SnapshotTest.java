@@ -1,5 +1,8 @@
 package io.flotilla.fleet.snapshots;
 
+import static io.flotilla.statemachine.StateMachineKind.CONCURRENT;
+import static io.flotilla.statemachine.StateMachineKind.IN_MEMORY;
+import static io.flotilla.statemachine.StateMachineKind.ON_DISK;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -9,14 +12,15 @@ import io.flotilla.NodeHost;
 import io.flotilla.SnapshotInfo;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
-import io.flotilla.fleet.SavedCounter;
-import io.flotilla.fleet.SavedCounter.BeforeSave;
+import io.flotilla.fleet.HostCounter;
+import io.flotilla.fleet.HostCounter.BeforeSave;
 import io.flotilla.statemachine.SnapshotAbortedException;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.testkit.CapturedTransport;
 import io.flotilla.testkit.InMemoryDisk;
 import io.flotilla.testkit.SnapshotDisk;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -101,7 +105,7 @@ class SnapshotTest {
 
     @Test
     void aMachineInMemoryGoesOnFromItsSnapshotAndAppliesOnlyTheLogBehindIt() {
-        start(1, SavedCounter.inMemory(NOTHING));
+        start(1, HostCounter.fresh(IN_MEMORY, NOTHING));
         propose(1, 100);
         SnapshotInfo saved = save(1);
         assertThat(saved.index()).isEqualTo(host.info(1).appliedIndex());
@@ -109,7 +113,7 @@ class SnapshotTest {
         awaitLogFrom(1, saved.index() + 1);
         propose(1, 5);
         reopen();
-        start(1, SavedCounter.inMemory(NOTHING));
+        start(1, HostCounter.fresh(IN_MEMORY, NOTHING));
         assertThat(ask(1, "count")).isEqualTo("105");
         assertThat(ask(1, "updates")).isEqualTo("5");
         assertThat(host.info(1).firstIndex()).isEqualTo(saved.index() + 1);
@@ -117,19 +121,19 @@ class SnapshotTest {
 
     @Test
     void aReplicaThatIsStoppedAndStartedGoesOnFromItsNewestSnapshot() {
-        start(1, SavedCounter.concurrent(NOTHING));
+        start(1, HostCounter.fresh(CONCURRENT, NOTHING));
         propose(1, 10);
         awaitLogFrom(1, save(1).index() + 1);
         propose(1, 1);
         host.stopReplica(1).join();
-        start(1, SavedCounter.concurrent(NOTHING));
+        start(1, HostCounter.fresh(CONCURRENT, NOTHING));
         assertThat(ask(1, "count")).isEqualTo("11");
         assertThat(ask(1, "updates")).isEqualTo("1");
     }
 
     @Test
     void oldAndUnreferencedSnapshotFilesAreDeleted() throws IOException {
-        start(1, SavedCounter.inMemory(NOTHING));
+        start(1, HostCounter.fresh(IN_MEMORY, NOTHING));
         propose(1, 1);
         SnapshotInfo first = save(1);
         assertThat(save(1)).as("nothing was applied since").isEqualTo(first);
@@ -148,10 +152,10 @@ class SnapshotTest {
 
     @Test
     void machinesInMemoryAreSavedByThemselvesAndThoseOnDiskOnDemand() {
-        start(config(1).withSnapshotAfter(100, Long.MAX_VALUE), SavedCounter.inMemory(NOTHING));
-        start(config(2).withSnapshotAfter(Long.MAX_VALUE, 1000), SavedCounter.concurrent(NOTHING));
-        start(config(3).withSnapshotAfter(1, 1), SavedCounter.onDisk(NOTHING));
-        start(config(4).withSnapshotAfter(Long.MAX_VALUE, Long.MAX_VALUE), SavedCounter.inMemory(NOTHING));
+        start(config(1).withSnapshotAfter(100, Long.MAX_VALUE), HostCounter.fresh(IN_MEMORY, NOTHING));
+        start(config(2).withSnapshotAfter(Long.MAX_VALUE, 1000), HostCounter.fresh(CONCURRENT, NOTHING));
+        start(config(3).withSnapshotAfter(1, 1), HostCounter.fresh(ON_DISK, NOTHING));
+        start(config(4).withSnapshotAfter(Long.MAX_VALUE, Long.MAX_VALUE), HostCounter.fresh(IN_MEMORY, NOTHING));
         for (long group = 1; group <= 4; group++) {
             propose(group, 200);
         }
@@ -163,8 +167,8 @@ class SnapshotTest {
 
     @Test
     void aLargeStateIsSavedOnlyWhenItsLogHasGrownToHalfOfThat() {
-        BeforeSave large = SavedCounter.adding(directory.resolve("large"), "x".repeat(100_000));
-        start(config(1).withSnapshotAfter(1, 1), SavedCounter.inMemory(large));
+        BeforeSave large = adding(directory.resolve("large"), "x".repeat(100_000));
+        start(config(1).withSnapshotAfter(1, 1), HostCounter.fresh(IN_MEMORY, large));
         propose(1, 1);
         await().atMost(TIMEOUT).until(() -> snapshots.commits() == 1);
         for (int i = 0; i < 50; i++) {
@@ -177,17 +181,17 @@ class SnapshotTest {
 
     @Test
     void filesThatAMachineAddsComeBackAlthoughItDeletedThem() {
-        start(1, SavedCounter.inMemory(SavedCounter.adding(directory.resolve("added"), "a book")));
+        start(1, HostCounter.fresh(IN_MEMORY, adding(directory.resolve("added"), "a book")));
         propose(1, 1);
         save(1);
         reopen();
-        start(1, SavedCounter.inMemory(NOTHING));
+        start(1, HostCounter.fresh(IN_MEMORY, NOTHING));
         assertThat(ask(1, "recovered")).isEqualTo("a book");
     }
 
     @Test
     void theNewestSnapshotIsExportedAndMadeIfThereIsNone() throws IOException {
-        start(1, SavedCounter.inMemory(NOTHING));
+        start(1, HostCounter.fresh(IN_MEMORY, NOTHING));
         propose(1, 3);
         Path file = directory.resolve("exported");
         SnapshotInfo exported = host.exportSnapshot(1, file);
@@ -209,9 +213,9 @@ class SnapshotTest {
             begun.countDown();
             mayEnd.await();
         };
-        start(1, SavedCounter.inMemory(slow));
-        start(2, SavedCounter.concurrent(slow));
-        start(3, SavedCounter.inMemory(NOTHING));
+        start(1, HostCounter.fresh(IN_MEMORY, slow));
+        start(2, HostCounter.fresh(CONCURRENT, slow));
+        start(3, HostCounter.fresh(IN_MEMORY, NOTHING));
         propose(1, 1);
         propose(2, 1);
         CompletableFuture<SnapshotInfo> first = host.snapshot(1, TIMEOUT);
@@ -238,7 +242,7 @@ class SnapshotTest {
     @ValueSource(booleans = {true, false})
     void stopCancelsASnapshotAndFailsItsCallers(boolean withItsHost) throws Exception {
         CountDownLatch begun = new CountDownLatch(1);
-        start(1, SavedCounter.inMemory((files, stop) -> {
+        start(1, HostCounter.fresh(IN_MEMORY, (files, stop) -> {
             begun.countDown();
             while (true) {
                 stop.throwIfStopped();
@@ -257,7 +261,7 @@ class SnapshotTest {
                 .failsWithin(TIMEOUT)
                 .withThrowableOfType(ExecutionException.class)
                 .withCauseInstanceOf(FlotillaException.Stopped.class);
-        start(1, SavedCounter.inMemory(NOTHING));
+        start(1, HostCounter.fresh(IN_MEMORY, NOTHING));
         assertThat(ask(1, "count")).isEqualTo("1");
     }
 
@@ -266,26 +270,26 @@ class SnapshotTest {
     @Test
     void aDamagedOrMissingSnapshotKeepsItsReplicaFromStartingAndNoOther() {
         for (long group = 1; group <= 3; group++) {
-            start(group, SavedCounter.inMemory(NOTHING));
+            start(group, HostCounter.fresh(IN_MEMORY, NOTHING));
             propose(group, 1);
         }
         long damaged = save(1).index();
         host.close();
         snapshots.damageAll();
         host = open();
-        assertThatThrownBy(() -> host.startReplica(config(1), SavedCounter.inMemory(NOTHING)))
+        assertThatThrownBy(() -> host.startReplica(config(1), HostCounter.fresh(IN_MEMORY, NOTHING)))
                 .isInstanceOf(FlotillaException.Unavailable.class)
                 .hasMessageContaining(
                         "needs snapshot \"1-1-" + damaged + "\" of index " + damaged + ", which is damaged");
-        start(2, SavedCounter.inMemory(NOTHING));
+        start(2, HostCounter.fresh(IN_MEMORY, NOTHING));
         save(2);
         host.close();
         snapshots.lose("");
         host = open();
-        assertThatThrownBy(() -> host.startReplica(config(2), SavedCounter.inMemory(NOTHING)))
+        assertThatThrownBy(() -> host.startReplica(config(2), HostCounter.fresh(IN_MEMORY, NOTHING)))
                 .isInstanceOf(FlotillaException.Unavailable.class)
                 .hasMessageContaining("which cannot be read");
-        start(3, SavedCounter.inMemory(NOTHING));
+        start(3, HostCounter.fresh(IN_MEMORY, NOTHING));
         assertThat(ask(3, "count")).isEqualTo("1");
     }
 
@@ -296,7 +300,8 @@ class SnapshotTest {
         });
         start(
                 1,
-                SavedCounter.inMemory(
+                HostCounter.fresh(
+                        IN_MEMORY,
                         (files, stop) -> Objects.requireNonNull(before.get()).run(files, stop)));
         propose(1, 1);
         assertFailsWith(FlotillaException.SnapshotFailed.class, "not now");
@@ -322,14 +327,23 @@ class SnapshotTest {
 
     @Test
     void aMachineThatFailsWhileItIsSavedIsQuarantinedAlone() {
-        start(1, SavedCounter.inMemory((files, stop) -> {
+        start(1, HostCounter.fresh(IN_MEMORY, (files, stop) -> {
             throw new IllegalStateException("a bug");
         }));
-        start(2, SavedCounter.inMemory(NOTHING));
+        start(2, HostCounter.fresh(IN_MEMORY, NOTHING));
         propose(1, 1);
         assertFailsWith(FlotillaException.Unavailable.class, "a bug");
         await().atMost(TIMEOUT).until(() -> host.info(1).role().equals("quarantined"));
         propose(2, 1);
         save(2);
+    }
+
+    /** Adds a file and deletes it, which a state machine may do as soon as it was added. */
+    private static BeforeSave adding(Path file, String content) {
+        return (files, stop) -> {
+            Files.writeString(file, content);
+            files.add(1, file, "name".getBytes(StandardCharsets.UTF_8));
+            Files.delete(file);
+        };
     }
 }
