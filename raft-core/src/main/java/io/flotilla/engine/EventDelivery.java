@@ -76,8 +76,7 @@ record EventDelivery(WorkerParts parts, PeerEvents peers) {
         boolean synced = task.isSync(); // read before the replica reuses the task
         String problem = task.syncProblem();
         if (!replica.isRetired()) {
-            parts.groups.runGuarded(replica, task, Replica::onApplied);
-            parts.groups.touch(replica);
+            parts.groups.onApplied(task);
         } else {
             replica.onApplied(task, parts.timers.protocolNowNs());
             parts.lifecycle.finishStops();

@@ -138,9 +138,6 @@ final class Raft {
         observer.onStep();
         if (input instanceof LocalInput.Durable durable) {
             onDurable(durable.writeId());
-        } else if (input instanceof LocalInput.Applied applied) {
-            log.appliedTo(applied.index());
-            trimMemory();
         } else if (input instanceof LocalInput.Read read) {
             role.onRead(read.readId(), read.callers());
         } else if (input instanceof LocalInput.Tick) {
@@ -164,6 +161,13 @@ final class Raft {
         } else {
             role.onInput(input);
         }
+    }
+
+    void onApplied(long index, long now) {
+        nowNs = now;
+        observer.onStep();
+        log.appliedTo(index);
+        trimMemory();
     }
 
     /** True if {@link #flush} would change the update. */

@@ -62,6 +62,10 @@ public final class RaftNode {
      * @throws ProtocolError if an invariant does not hold: the replica must not be used again
      */
     public void step(LocalInput input, long nowNs) {
+        if (input instanceof LocalInput.Applied applied) {
+            raft.onApplied(applied.index(), nowNs); // adds nothing to the update, which therefore need not be read
+            return;
+        }
         clearTaken();
         raft.step(input, nowNs);
     }

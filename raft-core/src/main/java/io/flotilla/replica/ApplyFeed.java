@@ -128,8 +128,16 @@ final class ApplyFeed {
         lookups.add(lookup);
     }
 
+    /** False if {@link #submitNextTask} is sure to find no work. */
+    boolean mayHaveTask(long wanted) {
+        return wanted > applied || syncWanted || leaderEvents != null || !lookups.isEmpty();
+    }
+
     /** Submits the next task, unless one is in flight or there is no work. Returns whether it did. */
     boolean submitNextTask(long wanted) {
+        if (!mayHaveTask(wanted)) {
+            return false;
+        }
         long applyTo = paused ? applied : wanted;
         if (leaderEvents != null) {
             if (!busy && !paused && submit(leaderEvents.take(applied))) {

@@ -322,8 +322,7 @@ public final class Replica extends Scheduled {
         if (failure != null) {
             return;
         }
-        assert isMarked(SNAPSHOTS) || !snapshots.hasWork() : key + " has snapshot work that no event has marked";
-        assert isMarked(REQUESTS) || requests == null || !requests.hasWork() : key + " has unmarked requests";
+        assertWorkIsMarked();
         if (isMarked(SNAPSHOTS) && !installing) {
             snapshots.process(nowNs);
         }
@@ -341,6 +340,28 @@ public final class Replica extends Scheduled {
         }
         publish();
         rescheduleClock();
+    }
+
+    /** Whether {@link #process} must follow {@link #onApplied}. Otherwise {@link #processLagOnly} is enough. */
+    public boolean hasWorkAfterApply() {
+        return touched
+                || failure != null
+                || clock != null
+                || isMarked(REQUESTS | SNAPSHOTS)
+                || feed.mayHaveTask(raft.applyTo());
+    }
+
+    /** The part of {@link #process} that always depends on the applied index. */
+    public void processLagOnly(long nowNs) {
+        assertWorkIsMarked();
+        assert !raft.hasUpdate() : key + " has an update, but is not scheduled for processing";
+        iterationNs = nowNs;
+        lag.process(nowNs);
+    }
+
+    private void assertWorkIsMarked() {
+        assert isMarked(SNAPSHOTS) || !snapshots.hasWork() : key + " has snapshot work that no event has marked";
+        assert isMarked(REQUESTS) || requests == null || !requests.hasWork() : key + " has unmarked requests";
     }
 
     private void submitRequests(PendingRequests pending, long nowNs) {

@@ -10,6 +10,7 @@ import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message;
 import io.flotilla.raft.GaugeSink;
 import io.flotilla.raft.ProtocolError;
+import io.flotilla.replica.ApplyTask;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.SleepState;
 import java.util.ArrayList;
@@ -266,6 +267,19 @@ public final class ActiveReplicas {
         }
         touched.clear();
         memory.publish();
+    }
+
+    /** Delivers a finished apply task. Most leave no other work, and then the replica is not processed. */
+    public void onApplied(ApplyTask task) {
+        Replica replica = task.replica();
+        runGuarded(replica, task, Replica::onApplied);
+        if (replica.hasWorkAfterApply()) {
+            touch(replica);
+        } else {
+            runGuarded(replica, Replica::processLagOnly);
+            admission.onProcessed(replica);
+            countMemory(replica);
+        }
     }
 
     void countMemory(Replica replica) {
