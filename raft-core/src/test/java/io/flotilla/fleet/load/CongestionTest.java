@@ -76,9 +76,9 @@ class CongestionTest {
 
         groups.stage.runFor(2_000);
 
-        // Each of two members gets two heartbeats, the matched index, and a notice of the step-down. Other rounds are
-        // paced.
-        assertThat(sent(groups) - before).isLessThan(count * 2 * (2 + 1 + 1) + 20 * (2 * PACED_ROUNDS * 2 + 10));
+        // Each of two members gets two heartbeats, the matched index, and at the step-down a notice and a pre-vote.
+        // Other rounds are paced.
+        assertThat(sent(groups) - before).isLessThan(count * 2 * (2 + 1 + 2) + 20 * (2 * PACED_ROUNDS * 2 + 10));
         assertAllServe(groups);
     }
 
