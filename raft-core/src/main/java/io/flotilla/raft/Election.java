@@ -88,9 +88,7 @@ final class Election {
      */
     private void onLeaderSteppedDown() {
         raft.becomeFollower(raft.term(), 0);
-        if (!isBoundByLease()) {
-            raft.timer().skipMinimum(raft.nowNs());
-        }
+        raft.timer().endMinimumBy(raft.nowNs() + LeaseClock.durationNs(raft.membership()));
     }
 
     /**

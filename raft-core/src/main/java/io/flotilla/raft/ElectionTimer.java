@@ -23,10 +23,10 @@ final class ElectionTimer {
         baseNs = nowNs;
     }
 
-    /** Leaves only the random part of the timeout, unless less is left already. */
-    void skipMinimum(long nowNs) {
-        if (nowNs - baseNs < shortestNs) {
-            baseNs = nowNs - shortestNs;
+    /** Ends the fixed part of the timeout no later than {@code atNs}. The random part follows. */
+    void endMinimumBy(long atNs) {
+        if (atNs - baseNs < shortestNs) {
+            baseNs = atNs - shortestNs;
         }
     }
 

@@ -376,6 +376,15 @@ public final class Hibernation implements SleepPolicy {
         if (agreements.onLapse(replica, lapse)) {
             queueRecheck(replica, lapse.host());
         }
+        if (replica.raft().role() == RoleKind.LEADER && !replica.sleep().isAwake() && !canReachQuorum(replica)) {
+            // This host may be able to send but not to receive. Its pulses would then keep a healthy quorum waiting
+            // until the pacer wakes this leader.
+            replica.raft()
+                    .membership()
+                    .members()
+                    .values()
+                    .forEach(member -> pulses.notifyAllGroupsIfLost(member.hostId()));
+        }
         // A follower that woke while its leader's host was already silent need not wait out a second timeout.
         // Its election is urgent: it may have refused the pre-vote of a peer on which a request waits.
         if (replica.sleep().isAwake()

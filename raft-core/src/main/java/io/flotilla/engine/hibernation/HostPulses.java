@@ -48,6 +48,8 @@ final class HostPulses {
 
         /** Whether a worker of this peer has timed out, and no pulse has arrived from the peer since. */
         boolean lost;
+        /** Whether {@link #notifyAllGroupsIfLost} has raised the epoch since the peer was lost. */
+        boolean notifiedAll;
 
         Peer(long firstEpoch) {
             sentEpoch = firstEpoch;
@@ -144,6 +146,16 @@ final class HostPulses {
         outbound.send(host, new HostMessage.Pulse(worker, peer.sentEpoch, true, groupId, timeoutMs));
     }
 
+    /** Makes a lost host check every group that relies on this worker, as after a missed notice. Acts once per loss. */
+    void notifyAllGroupsIfLost(String host) {
+        Peer peer = peers.get(host);
+        if (peer != null && peer.lost && !peer.notifiedAll) {
+            peer.notifiedAll = true;
+            peer.sentEpoch++;
+            peer.pulseAtNs = null;
+        }
+    }
+
     /**
      * Sends the pulses that are due. Called once per {@code periodNs}, so each pulse is scheduled one period early.
      * {@code nowNs} is on the engine's clock, because peers do not know when protocol time stops here.
@@ -173,6 +185,7 @@ final class HostPulses {
         source.epoch = pulse.epoch();
         source.expiresNs = nowNs + TimeUnit.MILLISECONDS.toNanos(pulse.timeoutMs());
         peer.lost = false;
+        peer.notifiedAll = false;
         return lapse;
     }
 
