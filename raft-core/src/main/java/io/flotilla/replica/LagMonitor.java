@@ -121,12 +121,14 @@ final class LagMonitor {
         }
     }
 
-    /** Called at the end of each iteration in which the replica had work. */
-    void process(long protocolNowNs) {
+    /** Measures the lag, and returns whether {@link #process} must run. Call in each iteration that had work. */
+    boolean check() {
         measure();
-        if (lagNs == 0 && !reportedLag && state == ServingState.SERVING) {
-            return;
-        }
+        return lagNs > 0 || reportedLag || state != ServingState.SERVING;
+    }
+
+    /** Publishes the state and sends the reports that are due. It may give the protocol work. */
+    void process(long protocolNowNs) {
         publishState();
         if (leads()) {
             askMembers(protocolNowNs);
@@ -138,8 +140,7 @@ final class LagMonitor {
     /** Notices a state machine that causes no more events. Returns whether the replica must be processed. */
     boolean maintain() {
         stuck = replica.handle().isStuck();
-        measure();
-        return raft.leaderId() != 0 && (lagNs > 0 || reportedLag || state != ServingState.SERVING);
+        return check() && raft.leaderId() != 0;
     }
 
     private void measure() {

@@ -279,6 +279,9 @@ public final class Replica extends Scheduled {
             stopLeadingIfDisabled();
             return;
         }
+        if (task.isSync()) {
+            snapshots.beforeSyncEnds(nowNs);
+        }
         if (feed.onDone(task)) {
             raft.step(new LocalInput.Applied(feed.appliedIndex()), nowNs);
             if (handle.hasSubscriptions()) {
@@ -335,28 +338,28 @@ public final class Replica extends Scheduled {
         if (failure == null && isMarked(REQUESTS)) {
             submitRequests(requests(), nowNs);
         }
-        if (failure == null) {
+        if (failure == null && lag.check()) {
             lag.process(nowNs);
+            drainUpdates();
         }
         publish();
         rescheduleClock();
     }
 
-    /** Whether {@link #process} must follow {@link #onApplied}. Otherwise {@link #processLagOnly} is enough. */
-    public boolean hasWorkAfterApply() {
-        return touched
+    /** Ends the iteration after {@link #onApplied} if no other work is left. Otherwise {@link #process} must follow. */
+    public boolean trySkipProcessing(long nowNs) {
+        if (touched
                 || failure != null
                 || clock != null
                 || isMarked(REQUESTS | SNAPSHOTS)
-                || feed.mayHaveTask(raft.applyTo());
-    }
-
-    /** The part of {@link #process} that always depends on the applied index. */
-    public void processLagOnly(long nowNs) {
+                || feed.mayHaveTask(raft.applyTo())
+                || lag.check()) {
+            return false;
+        }
         assertWorkIsMarked();
         assert !raft.hasUpdate() : key + " has an update, but is not scheduled for processing";
         iterationNs = nowNs;
-        lag.process(nowNs);
+        return true;
     }
 
     private void assertWorkIsMarked() {
@@ -659,7 +662,7 @@ public final class Replica extends Scheduled {
 
     /** Schedules a sync of an on-disk state machine; false if there is nothing to sync. */
     public boolean requestSync() {
-        mark(SNAPSHOTS); // a new subscription needs its grace period before the sync ends
+
         return feed.requestSync();
     }
 

@@ -425,6 +425,12 @@ public final class Snapshots {
                 handle, skipped.toRecord(replica.key(), replica.groupUid(), feed.appliedIndex(), segments));
     }
 
+    /** Gives a new subscription its grace period before the sync covers more entries. */
+    void beforeSyncEnds(long nowNs) {
+        advanceGrace(nowNs);
+        replica.mark(Scheduled.SNAPSHOTS);
+    }
+
     private void advanceGrace(long nowNs) {
         if (!handle.hasSubscriptions()) {
             grace = null;

@@ -273,12 +273,11 @@ public final class ActiveReplicas {
     public void onApplied(ApplyTask task) {
         Replica replica = task.replica();
         runGuarded(replica, task, Replica::onApplied);
-        if (replica.hasWorkAfterApply()) {
-            touch(replica);
-        } else {
-            runGuarded(replica, Replica::processLagOnly);
+        if (replica.trySkipProcessing(timers.protocolNowNs())) {
             admission.onProcessed(replica);
             countMemory(replica);
+        } else {
+            touch(replica);
         }
     }
 
