@@ -82,7 +82,7 @@ final class Election {
     }
 
     /**
-     * A replica that asks for a later term can never lead this one again, so its followers stop waiting for it.
+     * A leader that asks for a later term has stepped down or restarted, so its followers stop waiting for it.
      *
      * <p>Safety: this is the same as an election timer that runs fast. Leases have their own clock, and still bind.
      */

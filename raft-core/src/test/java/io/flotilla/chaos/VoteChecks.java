@@ -42,7 +42,10 @@ final class VoteChecks implements Checks {
             view.mayGrant = request.term() == view.term || open;
             view.mustGrant = open && !node.isGathering() && couldWin(node, request.lastTerm(), request.lastIndex());
         } else if (input instanceof PreVote question) {
-            boolean open = question.term() == view.term || (question.term() > view.term && !contact.isSettled(node));
+            view.leaderSteppedDown = question.from() == node.raft().leaderId() && question.term() > view.term;
+            boolean open = view.leaderSteppedDown
+                    || question.term() == view.term
+                    || (question.term() > view.term && !contact.isSettled(node));
             if (open && (node.isGathering() || couldWin(node, question.lastTerm(), question.lastIndex()))) {
                 view.grants.merge(question.from() + "/" + question.term(), 1, Integer::sum);
             }
@@ -58,6 +61,17 @@ final class VoteChecks implements Checks {
         View view = view(node);
         if (input instanceof RequestVote request) {
             answered(node, view, request);
+        } else if (input instanceof PreVote && view.leaderSteppedDown) {
+            long deadlineNs = node.raft().nextDeadlineNs();
+            Checks.expect(
+                    view.role == node.raft().role()
+                            && view.term == node.raft().term()
+                            && node.raft().leaderId() == 0
+                            && (deadlineNs == Long.MAX_VALUE
+                                    || deadlineNs - node.nowNs() < node.config().electionTimeoutNs()),
+                    node,
+                    "must only stop waiting for a leader that stepped down",
+                    input);
         } else if (input instanceof PreVote) {
             Checks.expect(
                     view.role == node.raft().role()
@@ -185,6 +199,9 @@ final class VoteChecks implements Checks {
         boolean wasTransferring;
         /** All answers to the election that goes on are known. */
         boolean counted = true;
+
+        /** Whether the input is a pre-vote of the known leader for a later term. */
+        boolean leaderSteppedDown;
 
         boolean mayGrant;
         boolean mustGrant;
