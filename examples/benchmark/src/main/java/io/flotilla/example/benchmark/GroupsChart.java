@@ -18,11 +18,18 @@ final class GroupsChart {
     private static final int BOTTOM = 290;
     private static final int HEIGHT = 230;
 
-    private record Series(String system, String title, String colour) {}
+    private record Series(List<String> systems, String title, String colour) {
+        /** The median of the fastest of the systems. */
+        OptionalDouble ops(RowResults results) {
+            return systems.stream()
+                    .flatMapToDouble(system -> results.median(system, Metric.OPS).stream())
+                    .max();
+        }
+    }
 
     private static final List<Series> SERIES = List.of(
-            new Series(RowResults.DEFAULT, "Flotilla, default", "#1f6feb"),
-            new Series("dragonboat-pebble", "dragonboat, Pebble", "#6e7781"));
+            new Series(List.of(RowResults.DEFAULT), "Flotilla, default", "#1f6feb"),
+            new Series(List.of("dragonboat-pebble", "dragonboat-tan"), "dragonboat, faster store", "#6e7781"));
 
     private GroupsChart() {}
 
@@ -39,8 +46,7 @@ final class GroupsChart {
             RowResults found = RowResults.read(results, row);
             byGroups.put(Integer.parseInt(row.id().substring(PREFIX.length())), found);
             for (Series series : SERIES) {
-                highest = Math.max(
-                        highest, found.median(series.system, Metric.OPS).orElse(0));
+                highest = Math.max(highest, series.ops(found).orElse(0));
             }
         }
         StringBuilder body = new StringBuilder();
@@ -67,11 +73,11 @@ final class GroupsChart {
     private static void appendLine(StringBuilder body, Series series, List<RowResults> columns, double highest) {
         StringJoiner points = new StringJoiner(" ");
         for (int column = 0; column < columns.size(); column++) {
-            OptionalDouble ops = columns.get(column).median(series.system, Metric.OPS);
+            OptionalDouble ops = series.ops(columns.get(column));
             if (ops.isPresent()) {
                 long x = x(column, columns.size());
                 long y = BOTTOM - Math.round(HEIGHT * ops.getAsDouble() / highest);
-                boolean ours = series.system.equals(RowResults.DEFAULT);
+                boolean ours = series.systems.contains(RowResults.DEFAULT);
                 points.add(x + "," + y);
                 body.append("<circle cx='%s' cy='%s' r='3' fill='%s'/>".formatted(x, y, series.colour))
                         .append(text(

@@ -39,7 +39,10 @@ final class ResultTableTest {
                 List.of("busy-1 | write | 1 | 16 | 1 | one | ops", "busy-2000 | write | 2000 | 16 | 1 | many | ops"));
         Files.write(
                 results.resolve("busy-1.jsonl"),
-                List.of(line("flotilla-default", 500, 1), line("dragonboat-pebble", 100, 1)));
+                List.of(
+                        line("flotilla-default", 500, 1),
+                        line("dragonboat-pebble", 50, 1),
+                        line("dragonboat-tan", 100, 1)));
         Files.write(results.resolve("busy-2000.jsonl"), List.of(line("flotilla-default", 1_000, 1)));
 
         assertThat(ResultTable.render(rows, results)).doesNotContain("many");
