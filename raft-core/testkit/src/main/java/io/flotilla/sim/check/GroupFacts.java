@@ -202,6 +202,11 @@ public final class GroupFacts {
         if (inheritedIndex > 0 && index <= inheritedIndex) {
             return log.agrees(committed, index);
         }
+        if (index == 1 && log.last() > 0 && log.term(1) == 1) {
+            // The bootstrap entry is committed by definition. An invited initial member can vote before it has stored
+            // it.
+            return founders.membership().members().keySet().stream().anyMatch(replica -> has(replica, log, 1));
+        }
         Members members = members(log, index);
         return members.stayingAgree(replica -> has(replica, log, index))
                 && (!members.membership().isJoint() || members.agree(replica -> has(replica, log, members.index())));
