@@ -34,7 +34,7 @@ final class Election {
     /**
      * Sends a PreVote to all other members, which changes no state. A replica that may not lead does this after an
      * election timeout: it may have been removed while it was down, and a member that knows of the removal replies with
-     * a removal notice. A leader that has lost its quorum does it to tell its followers.
+     * a removal notice.
      */
     void sendPreVote() {
         raft.timer().restart(raft.nowNs());
@@ -46,7 +46,16 @@ final class Election {
         }
     }
 
-    void sendPreVote(long member) {
+    void sendPreVoteToVoters() {
+        Replicas replicas = raft.replicas();
+        for (int i = 0; i < replicas.size(); i++) {
+            if (i != replicas.self() && replicas.isVoter(i)) {
+                sendPreVote(replicas.idAt(i));
+            }
+        }
+    }
+
+    private void sendPreVote(long member) {
         raft.outbox()
                 .send(new PreVote(
                         raft.groupId(),

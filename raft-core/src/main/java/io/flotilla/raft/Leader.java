@@ -169,7 +169,7 @@ final class Leader extends Role {
         if (!replication.checkQuorumActive()) {
             raft().becomeFollower(raft().term(), 0);
             // Followers that can still hear this replica would otherwise wait for another election timeout.
-            raft().election().sendPreVote();
+            raft().election().sendPreVoteToVoters();
         }
     }
 

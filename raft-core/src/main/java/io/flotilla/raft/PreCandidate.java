@@ -22,12 +22,7 @@ final class PreCandidate extends Contender {
     @Override
     void requestVotes() {
         Raft raft = raft();
-        Replicas replicas = raft.replicas();
-        for (int i = 0; i < replicas.size(); i++) {
-            if (i != replicas.self() && replicas.isVoter(i)) {
-                raft.election().sendPreVote(replicas.idAt(i));
-            }
-        }
+        raft.election().sendPreVoteToVoters();
         onVoteResult(tally().count(raft.selfId(), true));
     }
 
