@@ -111,7 +111,10 @@ final class HostReport {
         problems.putAll(host.lifecycle().failures().openFailures());
         for (ReplicaHandle handle : replicas) {
             ReplicaStatus status = handle.status();
-            boolean learner = status.role().equals("learner");
+            // A joining replica that has received only old entries is not in its own membership yet.
+            boolean learner = status.role().equals("learner")
+                    || (status.role().equals("follower")
+                            && !status.membership().contains(handle.config().replicaId()));
             String snapshotFailure = handle.snapshotFailure();
             if (status.hasFailed() || handle.isStuck() || (learner && !status.isReady())) {
                 problems.put(handle.config().groupId(), handle.statusText());
