@@ -153,6 +153,19 @@ class ServingRuleTest {
                 3 * Scenarios.ELECTION_MS);
     }
 
+    @Test
+    void drainWaitsForAVoterWhoseDiskRecovers() {
+        hosts.create(1, "h1", "h2");
+        hosts.create(2, "h2");
+        hosts.stage.hangStore("h2", true);
+        var unused = hosts.host(2).propose(2, CostlyHosts.COMMAND, TIMEOUT);
+        hosts.stage.runFor(8_000);
+        var drain = hosts.host(1).drain(TIMEOUT);
+        hosts.stage.runFor(500);
+        hosts.stage.hangStore("h2", false);
+        assertThat(hosts.await(drain)).isEmpty();
+    }
+
     private void startUnderLoad(long leaderBatchMs, long otherBatchMs) {
         hosts.create(1, "h1", "h2", "h3");
         hosts.batchMs.put("h1", leaderBatchMs);

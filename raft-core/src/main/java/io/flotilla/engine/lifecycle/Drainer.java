@@ -231,10 +231,13 @@ public final class Drainer {
         List<String> tried = last == null ? List.of() : last.triedHosts(term);
         List<String> targets = targets(leader, tried);
         if (targets.isEmpty()) {
-            // A new leader has yet to hear from its voters, and a voter that is behind may catch up.
+            // A new leader has yet to hear from its voters, and a voter that is behind or blocked may recover.
+            List<Long> voters = leader.raft().serving().voters(timers.protocolNowNs());
             return !leader.raft().hasCommittedInTerm()
-                    || (leader.raft().serving().voters(timers.protocolNowNs()).isEmpty()
-                            && leader.raft().serving().hasResponsiveVoter(timers.protocolNowNs()));
+                    || (voters.isEmpty() && leader.raft().serving().hasResponsiveVoter(timers.protocolNowNs()))
+                    || voters.stream()
+                            .anyMatch(voter ->
+                                    !peers.incarnations().loads().isDraining(leader.hostOf(voter), timers.nowNs()));
         }
         long pauseNs = 0;
         if (last != null && tried.containsAll(targets)) {
