@@ -198,7 +198,8 @@ final class LagMonitor {
                 handOverIfDue(member, protocolNowNs);
             }
             reportedLag |= raft.serving().hasReportedLag(member);
-            if (member != replica.key().replicaId()
+            // A new member gets no message until its id is committed.
+            if (raft.support().hasAnswered(member)
                     && (lagNs > 0 || raft.serving().isLagging(member, protocolNowNs))) {
                 send(member, true);
             }
