@@ -206,6 +206,9 @@ final class FlowChecks implements Checks {
         void acknowledged(long index) {
 
             match = index;
+            if (index > hint) {
+                hint = -1; // the member has accepted more since its rejection
+            }
             if (probing && index >= previous) { // a lower index answers an earlier message, not the probe
 
                 probing = false;
