@@ -662,7 +662,6 @@ public final class Replica extends Scheduled {
 
     /** Schedules a sync of an on-disk state machine; false if there is nothing to sync. */
     public boolean requestSync() {
-
         return feed.requestSync();
     }
 
