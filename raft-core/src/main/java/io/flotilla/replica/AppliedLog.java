@@ -18,11 +18,13 @@ public final class AppliedLog {
     /** An allowance for the log store's own record of a block. */
     static final int BLOCK_OVERHEAD_BYTES = 32;
 
-    /** A sample is taken when the log since the last one exceeds this fraction of the whole. */
+    /** A sample is taken when the log since the last one would exceed this fraction of the whole. */
     private static final int SEGMENTS = 8;
 
     private static final int MAX_SAMPLES = 2 * SEGMENTS;
-    private static final int MIN_SEGMENT_BYTES = 64 << 10;
+
+    /** Small, because the interpolation errors of thousands of short logs add up. */
+    private static final int MIN_SEGMENT_BYTES = 1 << 10;
 
     private static final int INDEX = 0;
     private static final int BYTES = 1;
@@ -41,7 +43,8 @@ public final class AppliedLog {
     void add(long lastIndex, long bytes, long blocks) {
         int last = samples.length - FIELDS;
         long segmentBytes = samples[last + BYTES] - samples[last - FIELDS + BYTES];
-        if (segmentBytes >= MIN_SEGMENT_BYTES && segmentBytes >= (samples[last + BYTES] - samples[BYTES]) / SEGMENTS) {
+        long limit = Math.max(MIN_SEGMENT_BYTES, (samples[last + BYTES] - samples[BYTES]) / SEGMENTS);
+        if (segmentBytes > 0 && segmentBytes + bytes > limit) {
             addSample();
             last = samples.length - FIELDS;
         }

@@ -36,4 +36,14 @@ class AppliedLogTest {
         apply(1001, 1001, 50);
         assertThat(log.size(0, 1001, Unit.BYTES)).isEqualTo(50);
     }
+
+    @Test
+    void aLargeEntryCountsInFullAfterSmallOnesAreCompacted() {
+        apply(1, 19, 100);
+        apply(20, 20, 8000);
+
+        log.compactTo(19);
+
+        assertThat(log.size(0, 20, Unit.BYTES)).isEqualTo(8000);
+    }
 }
