@@ -19,8 +19,11 @@ import org.agrona.collections.IntArrayList;
  * follows a reset in it, starts a new chunk, so that recovery can order writes by chunk sequence.
  */
 final class WritePlan {
+    /** The most records that are kept for reuse, about 5 MB. A batch of a host that catches up can have a million. */
+    static final int MAX_POOLED_RECORDS = 32_768;
+
     private final GroupIndex index;
-    private final List<DirectoryRecord> records = new ArrayList<>();
+    private final ArrayList<DirectoryRecord> records = new ArrayList<>();
     private final List<StagedLog> stagedPool = new ArrayList<>();
     private final List<ReplicaLog> touched = new ArrayList<>();
 
@@ -151,6 +154,10 @@ final class WritePlan {
             if (!log.alive && log.storedRecords == 0) {
                 index.drop(log);
             }
+        }
+        if (records.size() > MAX_POOLED_RECORDS) {
+            records.subList(MAX_POOLED_RECORDS, records.size()).clear();
+            records.trimToSize();
         }
         touched.clear();
         chunkEnds.clear();
