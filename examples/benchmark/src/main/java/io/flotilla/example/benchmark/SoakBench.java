@@ -87,7 +87,8 @@ public final class SoakBench {
             load.rampUp(1, 0);
             measureThird(cluster, load, () -> {});
             measureThird(cluster, load, () -> {
-                transports.get(KILLED).close(); // so that its peers see a crash
+                // Its peers see a crash. The list must not keep the closed host on the measured heap.
+                transports.remove(KILLED).close();
                 cluster.host(KILLED).close();
             });
             measureThird(cluster, load, () -> cluster.reopen(KILLED, directory, engine, wiring));
