@@ -1,5 +1,6 @@
 package io.flotilla.raft;
 
+import io.flotilla.config.Limits;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.LocalInput;
@@ -363,6 +364,13 @@ public final class RaftNode {
         return raft.role() instanceof Leader leader
                 && leader.replication().quorumSentIndex() == lastIndex()
                 && raft.log().memory().bytesAbove(commitIndex()) < raft.config().maxInflightBytes();
+    }
+
+    /** The size at which a new block should end. A block is sent whole, and heartbeats wait behind it on a thin link. */
+    public int blockBytes() {
+        return raft.role() instanceof Leader leader
+                ? Math.min(Limits.MAX_BLOCK_BYTES, leader.replication().quorumMessageBytes())
+                : Limits.MAX_BLOCK_BYTES;
     }
 
     /** Whether a member lacks the leader's commit index, and no message in flight carries it. */

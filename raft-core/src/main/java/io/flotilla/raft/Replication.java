@@ -195,6 +195,15 @@ final class Replication {
         return Quorum.quorumValue(values, replicas.incoming(), replicas.outgoing(), scratch);
     }
 
+    /** The largest message size that suits the links to a quorum. */
+    int quorumMessageBytes() {
+        for (int i = 0; i < progresses.length; i++) {
+            Progress progress = progresses[i];
+            values[i] = progress == null ? Integer.MAX_VALUE : raft.peers.messageBytes(progress.id());
+        }
+        return (int) Quorum.quorumValue(values, replicas.incoming(), replicas.outgoing(), scratch);
+    }
+
     /** The newest ReadIndex round that a quorum has answered. This replica counts with round {@code own}. */
     long confirmedReadRound(long own) {
         for (int i = 0; i < progresses.length; i++) {

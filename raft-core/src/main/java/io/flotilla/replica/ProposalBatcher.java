@@ -57,8 +57,9 @@ public final class ProposalBatcher {
         GroupClock running = clock != null && clock.isRunning() ? clock : null;
         int overhead = EntryBlock.ENTRY_HEADER_LENGTH + (running == null ? 0 : Long.BYTES);
         ArrayDeque<Proposal> waiting = pending.waiting();
-        while (pending.isWorthAppending() && raft.canPropose() && bytes < Limits.MAX_BLOCK_BYTES / 2) {
-            ProposalBatch batch = batchBlock(raft, waiting, overhead, nowNs);
+        int blockBytes = waiting.size() > 1 ? raft.blockBytes() : Limits.MAX_BLOCK_BYTES;
+        while (pending.isWorthAppending() && raft.canPropose() && bytes < blockBytes / 2) {
+            ProposalBatch batch = batchBlock(raft, waiting, blockBytes, overhead, nowNs);
             byte kind = batch.proposal(0).kind();
             EntryBlock block = running != null
                     ? running.nextBlock(kind, payloads)
@@ -79,7 +80,8 @@ public final class ProposalBatcher {
         return bytes > 0 && !waiting.isEmpty();
     }
 
-    private ProposalBatch batchBlock(RaftNode raft, ArrayDeque<Proposal> waiting, int entryOverhead, long nowNs) {
+    private ProposalBatch batchBlock(
+            RaftNode raft, ArrayDeque<Proposal> waiting, int blockBytes, int entryOverhead, long nowNs) {
         long earliest = Long.MAX_VALUE;
         long bytes = 0;
         int length = EntryBlock.HEADER_LENGTH;
@@ -88,8 +90,7 @@ public final class ProposalBatcher {
             Proposal proposal = waiting.peekFirst();
             if (proposal == null
                     || (!batched.isEmpty() && proposal.kind() != batched.get(0).kind())
-                    || (!batched.isEmpty()
-                            && length + proposal.payload().length + entryOverhead > Limits.MAX_BLOCK_BYTES)) {
+                    || (!batched.isEmpty() && length + proposal.payload().length + entryOverhead > blockBytes)) {
                 break;
             }
             waiting.removeFirst();

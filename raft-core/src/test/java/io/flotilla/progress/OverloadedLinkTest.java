@@ -88,4 +88,17 @@ class OverloadedLinkTest {
             assertThat(succeeded.get(2)).isGreaterThan(45);
         }
     }
+
+    /** A block of the maximum size would occupy this line for two election timeouts per follower. */
+    @Test
+    void aBurstOfSmallCommandsOnAThinLineCausesNoElection() {
+        try (Deployment hosts = new Deployment(REGIONS, 1)) {
+            hosts.stage.world().network().setBandwidth(1, 1_000);
+            hosts.measure(2);
+            var burst = hosts.burst(250, 2_000);
+            Figures figures = hosts.finish(hosts.runUntil(burst::isDone, 60_000), 8_000, 500_000);
+            figures.assertWithin(1.3, 1.1, 0);
+            assertThat(figures.failedWrites()).isZero();
+        }
+    }
 }
