@@ -4,6 +4,8 @@ import static io.flotilla.progress.Deployment.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.MemberSpec;
+import io.flotilla.model.Message;
+import io.flotilla.sim.run.FaultyTransport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -164,6 +166,27 @@ class ServingRuleTest {
         hosts.stage.runFor(500);
         hosts.stage.hangStore("h2", false);
         assertThat(hosts.await(drain)).isEmpty();
+    }
+
+    @Test
+    void laggingLeaderDoesNotAskAMemberWithAnUncommittedId() {
+        List<Message> received = new ArrayList<>();
+        hosts.stage.crash("h4");
+        hosts.stage.wrapTransports(FaultyTransport.changes(message -> {
+            received.add(message);
+            return message;
+        }));
+        hosts.start(4);
+        startUnderLoad(600, 600);
+        List.of("h2", "h3").forEach(host -> hosts.stage.hangStore(host, true));
+        var added = hosts.host(1).addMember(1, "h4", "", TIMEOUT);
+        hosts.stage.runFor(900);
+        assertThat(hosts.host(1).info(1).membership().learners()).containsValue("h4");
+        assertThat(received).isEmpty();
+
+        List.of("h2", "h3").forEach(host -> hosts.stage.hangStore(host, false));
+        hosts.await(added);
+        assertThat(received).hasAtLeastOneElementOfType(Message.LagReport.class);
     }
 
     private void startUnderLoad(long leaderBatchMs, long otherBatchMs) {

@@ -116,6 +116,21 @@ class MembershipSafetyTest {
     }
 
     @Test
+    void stepDownIsNotAnnouncedToAnUncommittedId() {
+        leader.step(new LocalInput.Reconfigure(voters(1, 2, 3, 4), stores(1, 2, 3, 4)));
+        leader.sync();
+        assertThat(raft.membership().learners()).containsOnlyKeys(4L);
+
+        leader.advanceTo(raft.nextDeadlineNs());
+        leader.advanceTo(raft.nextDeadlineNs());
+
+        assertThat(raft.role()).isEqualTo(RoleKind.FOLLOWER);
+        assertThat(Solo.sent(leader, Message.PreVote.class))
+                .extracting(Message::to)
+                .containsExactly(2L, 3L);
+    }
+
+    @Test
     void changeLeadsOnlyToItsOwnTarget() {
         KnownStores stores = stores(1, 2, 3, 4);
         Membership begun = Reconfiguration.begin(THREE, voters(1, 2, 4), stores);

@@ -115,6 +115,30 @@ class BlockedMoveTest {
     }
 
     @Test
+    void joinerThatLosesItsLeaderWithOnlyOldEntriesIsReported() {
+        fleet.create(UNMANAGED, 3);
+        for (int i = 0; i < 40; i++) {
+            fleet.await(fleet.host(1).propose(UNMANAGED, new byte[100_000], TIMEOUT));
+        }
+        update(config -> config.withHost("h4", HOST));
+        fleet.stage.setDelay("h4", "h1", 40);
+        var unused = fleet.host(1).addMember(UNMANAGED, "h4", "", TIMEOUT);
+        fleet.until(() -> fleet.host(4).info().groups().stream()
+                .anyMatch(group -> group.groupId() == UNMANAGED && group.lastIndex() > 1));
+        fleet.mute(1, 4);
+        fleet.stage.runFor(5000);
+        assertThat(fleet.host(4).info(UNMANAGED).role()).isEqualTo("follower");
+        assertThat(fleet.host(4).info(UNMANAGED).membership().contains(4)).isFalse();
+
+        assertThat(fleet.await(fleet.host(2).placement().observe(TIMEOUT)).groups())
+                .filteredOn(group -> group.groupId() == UNMANAGED)
+                .flatExtracting(ClusterView.Group::replicas)
+                .filteredOn(replica -> !replica.problem().isEmpty())
+                .extracting(ClusterView.Replica::hostId)
+                .containsExactly("h4");
+    }
+
+    @Test
     void hostWithAFullLogStoreIsEvacuated() {
         fillLogStore("h3");
 

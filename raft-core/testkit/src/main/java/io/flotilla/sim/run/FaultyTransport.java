@@ -62,7 +62,7 @@ public class FaultyTransport implements Transport, TransportListener {
     }
 
     /** Messages arrive with altered fields and valid checksums. */
-    static UnaryOperator<Transport> changes(UnaryOperator<Message> change) {
+    public static UnaryOperator<Transport> changes(UnaryOperator<Message> change) {
         return end -> new FaultyTransport(end) {
             private final FrameWriter writer = new FrameWriter();
 
