@@ -3,6 +3,7 @@ package io.flotilla.raft;
 import io.flotilla.model.Message;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -51,9 +52,9 @@ public final class Serving {
                 .toList();
     }
 
-    /** Whether another voter responds to this leader and has a state machine, even if it cannot serve yet. */
-    public boolean hasResponsiveVoter(long nowNs) {
-        return responsiveVoters(nowNs).anyMatch(voter -> !voter.isRestoring());
+    /** Whether another eligible voter responds to this leader and has a state machine, even if it cannot serve yet. */
+    public boolean hasResponsiveVoter(LongPredicate eligible, long nowNs) {
+        return responsiveVoters(nowNs).anyMatch(voter -> !voter.isRestoring() && eligible.test(voter.id()));
     }
 
     /** Whether a member's last report to this leader showed a lag. */

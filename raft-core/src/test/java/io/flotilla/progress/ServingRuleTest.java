@@ -169,6 +169,30 @@ class ServingRuleTest {
     }
 
     @Test
+    void drainWaitsForALaggingVoterWhileAnotherVoterDrains() {
+        hosts.create(1, "h1", "h2", "h3");
+        hosts.load(1, 20);
+        hosts.await(hosts.host(2).drain(TIMEOUT));
+        hosts.batchMs.put("h3", 2_000L);
+        hosts.stage.runFor(5_000);
+        var drain = hosts.host(1).drain(TIMEOUT);
+        hosts.batchMs.clear();
+        assertThat(hosts.await(drain)).isEmpty();
+    }
+
+    @Test
+    void drainDoesNotWaitForLaggingVotersThatDrain() {
+        hosts.create(1, "h1", "h2");
+        hosts.await(hosts.host(2).drain(TIMEOUT));
+        hosts.batchMs.put("h2", 2_000L);
+        hosts.load(1, 20);
+        hosts.stage.runFor(5_000);
+        var drain = hosts.host(1).drain(TIMEOUT);
+        hosts.stage.runFor(1_000);
+        assertThat(drain).isCompletedWithValue(List.of(1L));
+    }
+
+    @Test
     void laggingLeaderDoesNotAskAMemberWithAnUncommittedId() {
         List<Message> received = new ArrayList<>();
         hosts.stage.crash("h4");

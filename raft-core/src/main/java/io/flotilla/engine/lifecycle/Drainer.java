@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongPredicate;
 import java.util.function.ToIntFunction;
 
 /** Moves the leaderships of one step worker to other hosts, and keeps them away until the drain ends. */
@@ -232,12 +233,10 @@ public final class Drainer {
         List<String> targets = targets(leader, tried);
         if (targets.isEmpty()) {
             // A new leader has yet to hear from its voters, and a voter that is behind or blocked may recover.
-            List<Long> voters = leader.raft().serving().voters(timers.protocolNowNs());
+            LongPredicate notDraining =
+                    voter -> !peers.incarnations().loads().isDraining(leader.hostOf(voter), timers.nowNs());
             return !leader.raft().hasCommittedInTerm()
-                    || (voters.isEmpty() && leader.raft().serving().hasResponsiveVoter(timers.protocolNowNs()))
-                    || voters.stream()
-                            .anyMatch(voter ->
-                                    !peers.incarnations().loads().isDraining(leader.hostOf(voter), timers.nowNs()));
+                    || leader.raft().serving().hasResponsiveVoter(notDraining, timers.protocolNowNs());
         }
         long pauseNs = 0;
         if (last != null && tried.containsAll(targets)) {

@@ -205,7 +205,7 @@ public final class Leaders {
             // A restarted voter also counts as a successor, even though its messages are dropped until the stalled
             // store records the restart.
             if (stallNs > STEP_DOWN_NS + 2 * leader.electionTimeoutNs()
-                    && (leader.raft().serving().hasResponsiveVoter(now)
+                    && (leader.raft().serving().hasResponsiveVoter(voter -> true, now)
                             || leader.raft().membership().voters().values().stream()
                                     .anyMatch(awaitsStore))) {
                 groups.input(leader, STEP_DOWN);
