@@ -85,7 +85,11 @@ final class Election {
                         message.from(),
                         granted ? message.term() : raft.term(),
                         granted));
-        if (granted && message.from() < raft.selfId() && raft.role() instanceof PreCandidate rival) {
+        // Witnesses and learners send pre-votes too, but never become candidates.
+        if (granted
+                && message.from() < raft.selfId()
+                && raft.log().memberships().mayLead(message.from(), raft.log().commit())
+                && raft.role() instanceof PreCandidate rival) {
             rival.withdraw();
         }
     }

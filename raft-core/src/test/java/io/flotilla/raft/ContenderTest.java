@@ -4,9 +4,13 @@ import static io.flotilla.raft.Solo.GROUP;
 import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.chaos.Checks;
+import io.flotilla.chaos.DurableImage;
+import io.flotilla.chaos.ProtocolCluster;
 import io.flotilla.chaos.ProtocolNode;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LocalInput;
+import io.flotilla.model.Membership;
 import io.flotilla.model.Message;
 import io.flotilla.model.Message.HeartbeatResponse;
 import io.flotilla.model.Message.PreVote;
@@ -15,7 +19,10 @@ import io.flotilla.model.Message.ReplicateAck;
 import io.flotilla.model.Message.RequestVote;
 import io.flotilla.model.Message.VoteResponse;
 import io.flotilla.model.ReplicaKey;
+import io.flotilla.testkit.SeededRandom;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -158,6 +165,23 @@ class ContenderTest {
                 .hasSize(1);
         node.sync();
         assertThat(Solo.sent(node, VoteResponse.class)).singleElement().matches(VoteResponse::granted);
+    }
+
+    @Test
+    void preCandidateDoesNotWithdrawForAWitness() {
+        Membership membership = new Membership(
+                new TreeMap<>(Map.of(2L, "host-2", 3L, "host-3")),
+                new TreeMap<>(),
+                new TreeMap<>(Map.of(1L, "host-1")),
+                new TreeSet<>());
+        ProtocolNode node = new ProtocolNode(
+                ProtocolCluster.config(2), membership, new DurableImage(UID), new SeededRandom(1), Checks.NONE);
+        node.step(new LocalInput.Campaign());
+
+        node.step(new PreVote(GROUP, UID, 1, 2, 1, 0, 0));
+        node.step(new PreVoteResponse(GROUP, UID, 1, 2, 1, true));
+
+        assertThat(node.raft().role()).isEqualTo(RoleKind.CANDIDATE);
     }
 
     @ParameterizedTest
