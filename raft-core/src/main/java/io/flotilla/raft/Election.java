@@ -32,15 +32,20 @@ final class Election {
     }
 
     /**
-     * Sends a PreVote to all other members, which changes no state. A replica that may not lead does this after an
+     * Sends a PreVote to the other members, which changes no state. A replica that may not lead does this after an
      * election timeout: it may have been removed while it was down, and a member that knows of the removal replies with
-     * a removal notice.
+     * a removal notice. A learner whose id is not known to be committed is skipped, because the id could be reassigned.
      */
     void sendPreVote() {
         raft.timer().restart(raft.nowNs());
         Replicas replicas = raft.replicas();
+        long maxCommittedId = raft.log()
+                .memberships()
+                .committed(raft.log().commit())
+                .membership()
+                .highestReplicaId();
         for (int i = 0; i < replicas.size(); i++) {
-            if (i != replicas.self()) {
+            if (i != replicas.self() && (replicas.isVoter(i) || replicas.idAt(i) <= maxCommittedId)) {
                 sendPreVote(replicas.idAt(i));
             }
         }

@@ -6,6 +6,7 @@ import static io.flotilla.raft.Solo.GROUP;
 import static io.flotilla.raft.Solo.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.chaos.Checks;
 import io.flotilla.chaos.ProtocolCluster;
 import io.flotilla.chaos.ProtocolNode;
 import io.flotilla.model.GroupFeatures;
@@ -128,6 +129,25 @@ class MembershipSafetyTest {
         assertThat(Solo.sent(leader, Message.PreVote.class))
                 .extracting(Message::to)
                 .containsExactly(2L, 3L);
+    }
+
+    @Test
+    void learnerSendsNoPreVoteToAnUncommittedId() {
+        ProtocolCluster cluster = ProtocolCluster.of(2, 1, 1, Checks.NONE);
+        cluster.campaign(1);
+        cluster.isolate(2);
+        SortedMap<String, MemberSpec> target = voters(1, 2, 4);
+        target.put("host-3", MemberSpec.learner(""));
+        cluster.node(1).step(new LocalInput.Reconfigure(target, stores(1, 2, 3, 4)));
+        cluster.stabilize();
+        ProtocolNode learner = cluster.node(3);
+        assertThat(learner.raft().membership().learners()).containsOnlyKeys(3L, 4L);
+
+        learner.step(new LocalInput.ElectionDue());
+
+        assertThat(Solo.sent(learner, Message.PreVote.class))
+                .extracting(Message::to)
+                .containsExactly(1L, 2L);
     }
 
     @Test
