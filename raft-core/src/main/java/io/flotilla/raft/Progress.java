@@ -290,7 +290,12 @@ final class Progress {
 
     /** The last index that the member has, or that is on its way there. */
     long sentIndex() {
-        return state == State.REPLICATE || state == State.READING ? next - 1 : match;
+        return isReplicating() ? next - 1 : match;
+    }
+
+    /** Whether the member is sent entries, from memory or from the store. */
+    boolean isReplicating() {
+        return state == State.REPLICATE || state == State.READING;
     }
 
     boolean waitsForCredit() {

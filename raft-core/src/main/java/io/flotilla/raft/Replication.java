@@ -195,11 +195,22 @@ final class Replication {
         return Quorum.quorumValue(values, replicas.incoming(), replicas.outgoing(), scratch);
     }
 
-    /** The largest message size that suits the links to a quorum. */
+    /**
+     * The largest message size that suits the links to a quorum. A member that is not being sent entries cannot
+     * complete that quorum, so it counts with the smallest size of any link.
+     */
     int quorumMessageBytes() {
+        long smallest = Integer.MAX_VALUE;
         for (int i = 0; i < progresses.length; i++) {
             Progress progress = progresses[i];
             values[i] = progress == null ? Integer.MAX_VALUE : raft.peers.messageBytes(progress.id());
+            smallest = Math.min(smallest, values[i]);
+        }
+        for (int i = 0; i < progresses.length; i++) {
+            Progress progress = progresses[i];
+            if (progress != null && !progress.isReplicating()) {
+                values[i] = smallest;
+            }
         }
         return (int) Quorum.quorumValue(values, replicas.incoming(), replicas.outgoing(), scratch);
     }

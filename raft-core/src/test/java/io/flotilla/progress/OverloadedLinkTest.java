@@ -101,4 +101,24 @@ class OverloadedLinkTest {
             assertThat(figures.failedWrites()).isZero();
         }
     }
+
+    /** The restarted leader has never measured its link to the host that is down. */
+    @Test
+    void aHostThatIsDownDoesNotEnlargeTheBlocksOnAThinLine() {
+        try (Deployment hosts = new Deployment(REGIONS, 1)) {
+            hosts.stop(3);
+            hosts.stop(1);
+            hosts.start(1);
+            hosts.stage.runFor(8_000);
+            hosts.await(hosts.host(1).transferLeadership(1, 1, Deployment.TIMEOUT));
+            hosts.stage.runFor(3_000);
+            hosts.stage.world().network().setBandwidth(1, 1_000);
+            hosts.measure(2);
+            var burst = hosts.burst(250, 2_000);
+            Figures figures = hosts.finish(hosts.runUntil(burst::isDone, 60_000), 4_000, 500_000);
+
+            figures.assertWithin(1.3, 1.1, 0);
+            assertThat(figures.failedWrites()).isZero();
+        }
+    }
 }
