@@ -335,7 +335,7 @@ public final class GroupClock {
         }
     }
 
-    private long nowMs() {
+    long nowMs() {
         return anchorMs + (services.clockNs() - anchorNs) / NS_PER_MS;
     }
 
@@ -344,15 +344,20 @@ public final class GroupClock {
         long nowMs = nowMs();
         EntryBlock block =
                 EntryBlockBuilder.timed(kind, payloads, nowMs, raft.lastIndex() + 1, term, replica.groupUid());
+        onAppending(kind, block.lastIndex(), nowMs);
+        return block;
+    }
+
+    /** Records that the leader is about to append a block with this timestamp. */
+    void onAppending(byte kind, long lastIndex, long nowMs) {
         if (awaitedIndex == 0 && state.graceMs() > 0) {
-            awaitEntry(block.lastIndex());
+            awaitEntry(lastIndex);
         }
         if (kind == EntryKind.TIMER) {
-            timerIndex = block.lastIndex();
+            timerIndex = lastIndex;
             timerMs = nowMs;
             proposed = null;
         }
-        return block;
     }
 
     /**

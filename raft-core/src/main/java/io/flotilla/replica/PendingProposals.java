@@ -32,6 +32,9 @@ final class PendingProposals {
     /** Whether the waiting proposals are held back only to form a larger block. */
     private boolean lingering;
 
+    /** The uncompressed size of the last block divided by its stored size, rounded down. */
+    private int compressionRatio = 1;
+
     /** Null until an appended proposal times out. */
     private @Nullable TimedOutCommands timedOut;
 
@@ -45,6 +48,14 @@ final class PendingProposals {
             timedOut.remove(batch);
         }
         return batch;
+    }
+
+    int compressionRatio() {
+        return compressionRatio;
+    }
+
+    void setCompressionRatio(int value) {
+        compressionRatio = value;
     }
 
     boolean isLingering() {

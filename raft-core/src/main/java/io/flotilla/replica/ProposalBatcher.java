@@ -27,6 +27,9 @@ public final class ProposalBatcher {
 
     private static final long MIN_LINGER_NS = 2_000_000;
 
+    /** A block that compresses worse than predicted is rebuilt if it exceeds its target size by this factor. */
+    private static final int MAX_OVERSHOOT = 2;
+
     private final ArrayList<byte[]> payloads = new ArrayList<>();
     private final ArrayList<Proposal> batched = new ArrayList<>();
 
@@ -59,15 +62,24 @@ public final class ProposalBatcher {
         ArrayDeque<Proposal> waiting = pending.waiting();
         int blockBytes = waiting.size() > 1 ? raft.blockBytes() : Limits.MAX_BLOCK_BYTES;
         while (pending.isWorthAppending() && raft.canPropose() && bytes < blockBytes / 2) {
-            ProposalBatch batch = batchBlock(raft, waiting, blockBytes, overhead, nowNs);
-            byte kind = batch.proposal(0).kind();
-            EntryBlock block = running != null
-                    ? running.nextBlock(kind, payloads)
-                    : EntryBlockBuilder.of(kind, payloads, batch.firstIndex(), batch.term(), groupUid);
-            payloads.clear();
-            if (raft.membership().features().compression() == Compression.LZ4) {
-                block = block.compress(groupUid);
+            byte kind = waiting.element().kind();
+            long timeMs = running == null ? 0 : running.nowMs();
+            // The link carries compressed bytes, which the last block predicts.
+            int limit = (int) Math.min(Limits.MAX_BLOCK_BYTES, (long) blockBytes * pending.compressionRatio());
+            takeProposals(waiting, limit, overhead);
+            EntryBlock block = buildBlock(raft, groupUid, running != null, timeMs);
+            if (block.length() > MAX_OVERSHOOT * blockBytes && batched.size() > 1) {
+                while (!batched.isEmpty()) {
+                    waiting.addFirst(batched.remove(batched.size() - 1));
+                }
+                takeProposals(waiting, blockBytes, overhead);
+                block = buildBlock(raft, groupUid, running != null, timeMs);
             }
+            pending.setCompressionRatio(Math.max(1, block.uncompressedLength() / block.length()));
+            if (running != null) {
+                running.onAppending(kind, block.lastIndex(), timeMs);
+            }
+            ProposalBatch batch = finishBatch(raft, nowNs);
             pending.onAppended(batch);
             batch.setMeasuredNs(metrics.now());
             metrics.record(
@@ -80,10 +92,7 @@ public final class ProposalBatcher {
         return bytes > 0 && !waiting.isEmpty();
     }
 
-    private ProposalBatch batchBlock(
-            RaftNode raft, ArrayDeque<Proposal> waiting, int blockBytes, int entryOverhead, long nowNs) {
-        long earliest = Long.MAX_VALUE;
-        long bytes = 0;
+    private void takeProposals(ArrayDeque<Proposal> waiting, int blockBytes, int entryOverhead) {
         int length = EntryBlock.HEADER_LENGTH;
         batched.clear();
         while (true) {
@@ -97,6 +106,23 @@ public final class ProposalBatcher {
             payloads.add(proposal.payload());
             length += entryOverhead + proposal.payload().length;
             batched.add(proposal);
+        }
+    }
+
+    private EntryBlock buildBlock(RaftNode raft, long groupUid, boolean timed, long timeMs) {
+        byte kind = batched.get(0).kind();
+        EntryBlock block = timed
+                ? EntryBlockBuilder.timed(kind, payloads, timeMs, raft.lastIndex() + 1, raft.term(), groupUid)
+                : EntryBlockBuilder.of(kind, payloads, raft.lastIndex() + 1, raft.term(), groupUid);
+        payloads.clear();
+        return raft.membership().features().compression() == Compression.LZ4 ? block.compress(groupUid) : block;
+    }
+
+    private ProposalBatch finishBatch(RaftNode raft, long nowNs) {
+        long earliest = Long.MAX_VALUE;
+        long bytes = 0;
+        for (int i = 0; i < batched.size(); i++) {
+            Proposal proposal = batched.get(i);
             bytes += proposal.takePermit();
             earliest = Math.min(earliest, proposal.deadlineNs());
         }

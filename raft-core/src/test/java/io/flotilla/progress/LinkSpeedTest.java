@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.HostCounter;
+import io.flotilla.model.Compression;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
 import io.flotilla.spi.Transport;
 import io.flotilla.statemachine.StateMachineKind;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -210,6 +212,43 @@ class LinkSpeedTest {
             hosts.await(hosts.burst(3_000, 16));
 
             assertThat(hosts.writes.latencyMs(1)).isLessThan(2 * 80);
+        }
+    }
+
+    /** The burst is a little more than three times the group's window, which counts uncompressed bytes. */
+    @Test
+    void compressedCommandsFillTheWindowOnALongLink() {
+        try (Deployment hosts = new Deployment(REGIONS, 1)) {
+            hosts.await(hosts.host(1).groups().setCompression(1, Compression.LZ4, Deployment.TIMEOUT));
+            hosts.measure(2);
+            hosts.await(hosts.burst(3_000, 9_000));
+
+            assertThat(hosts.finish(true, 0, 0).failedWrites()).isZero();
+            assertThat(hosts.writes.latencyMs(1)).isLessThan(5 * 80);
+        }
+    }
+
+    @Test
+    void incompressibleCommandsAfterCompressibleOnesCommitInOrderOnAThinLine() {
+        try (Deployment hosts = new Deployment(REGIONS, 1)) {
+            hosts.await(hosts.host(1).groups().setCompression(1, Compression.LZ4, Deployment.TIMEOUT));
+            hosts.stage.world().network().setBandwidth(1, 1_000);
+            long term = hosts.host(1).leader(1).term();
+            Random random = new Random(1);
+            var writes = IntStream.range(0, 250)
+                    .mapToObj(number -> {
+                        byte[] command = new byte[2_000];
+                        if (number >= 10) {
+                            random.nextBytes(command);
+                        }
+                        return hosts.host(1).propose(1, command, Deployment.TIMEOUT);
+                    })
+                    .toList();
+
+            for (int i = 0; i < writes.size(); i++) {
+                assertThat(hosts.await(writes.get(i)).value()).isEqualTo(i + 1L);
+            }
+            assertThat(hosts.host(1).leader(1).term()).isEqualTo(term);
         }
     }
 }
