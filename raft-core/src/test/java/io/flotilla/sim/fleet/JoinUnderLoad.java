@@ -1,6 +1,7 @@
 package io.flotilla.sim.fleet;
 
 import io.flotilla.GroupInfo;
+import io.flotilla.sim.Setting;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.statemachine.StateMachineKind;
 import java.time.Duration;
@@ -69,8 +70,15 @@ final class JoinUnderLoad {
                     group,
                     cluster.leaderOrAny(group),
                     5000,
-                    failure -> cluster.after(WRITE_MS, () -> keepWriting(group)));
+                    failure -> cluster.after(pauseMs(group), () -> keepWriting(group)));
         }
+    }
+
+    /** A sole voter commits without a round trip, and could outpace a window of one message. */
+    private long pauseMs(GroupModel group) {
+        GroupInfo leader = cluster.leaderInfo(group);
+        boolean soleVoter = leader != null && leader.membership().voters().size() == 1;
+        return WRITE_MS + (soleVoter ? cluster.settings.shape().get(Setting.ROUND_TRIP_US) / 1000 : 0);
     }
 
     private boolean isVoter(GroupModel group, FleetHost host) {
