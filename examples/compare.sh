@@ -56,7 +56,7 @@ other_kind="not of this kind"
 
 # Prints why a system cannot run this row; nothing if it can.
 unfit() {
-  local system=$1 workload=$2
+  local system=$1 workload=$2 groups=$3
   case $workload:$system in
     kv-*:flotilla) [ -x "$peers/kvload.sh" ] || echo "no kvload.sh in the peers' directory"; return ;;
     kv-*:etcd)
@@ -73,6 +73,7 @@ unfit() {
     pebble | tan)
       [ -x "$peers/dragonboat.sh" ] || { echo "no dragonboat.sh in the peers' directory"; return; }
       command -v go >/dev/null || [ -x "${DRAGONBOAT_BIN:-}" ] || { echo "needs Go"; return; }
+      [ "$system" = pebble ] || [ "$groups" -lt 500 ] || { echo "needs over 75 GB of disk from 500 groups on"; return; }
       [ "$system" = pebble ] || [ "$workload" = write ] || echo "$workload does not touch its log store" ;;
     *) echo "no such system" ;;
   esac
@@ -190,7 +191,7 @@ compare_row() {
   local -a fit=()
   [ -n "$(cell "$row" 2)" ] || { say "no row \"$row\" in $rows_file; available rows:" $(all_rows); exit 2; }
   for system in ${systems//,/ }; do
-    reason=$(unfit "$system" "$(cell "$row" 2)")
+    reason=$(unfit "$system" "$(cell "$row" 2)" "$(cell "$row" 3)")
     case $reason in
       '') fit+=("$system") ;;
       "$other_kind") ;;
