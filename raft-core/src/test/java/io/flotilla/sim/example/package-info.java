@@ -6,7 +6,7 @@
  * seed alone ({@code -Dsim.seed=N}) or with the small scenario ({@code -Dsim.scenario=FILE}). Besides Flotilla such a test needs
  *
  * <pre>{@code
- * <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId><version>0.5.0</version><type>test-jar</type><scope>test</scope></dependency>
+ * <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId><version>0.6.0</version><type>test-jar</type><scope>test</scope></dependency>
  * <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>1.6.8</version><scope>test</scope></dependency>
  * }</pre>
  */
