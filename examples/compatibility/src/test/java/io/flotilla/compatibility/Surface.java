@@ -1,6 +1,7 @@
 package io.flotilla.compatibility;
 
 import io.flotilla.NodeHost;
+import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.example.kv.client.KvClient;
 import io.flotilla.example.kv.thrift.KeyValueException;
 import io.flotilla.logdb.LmdbLogDb;
@@ -11,9 +12,12 @@ import io.flotilla.sim.SeededNumbers;
 import io.flotilla.sim.Seeds;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.Setup;
+import io.flotilla.sim.Stage;
+import io.flotilla.sim.Violation;
 import io.flotilla.sim.World;
 import io.flotilla.sim.check.Coverage;
 import io.flotilla.sim.check.Facts;
+import io.flotilla.sim.check.Invariant;
 import io.flotilla.sim.work.Workload;
 import io.flotilla.statemachine.StateMachine;
 import io.flotilla.statemachine.testkit.StateMachineContract;
@@ -78,7 +82,7 @@ enum Surface {
         }
     },
 
-    /** What tests use of the simulator, as its manual and {@code BankSimulationTest} show it. The types behind are the simulator's own. */
+    /** What tests use of the simulator, as the manual, the tutorial and the examples show it. The types behind are the simulator's own. */
     SIMULATOR {
         @Override
         Collection<Class<?>> types() throws IOException {
@@ -91,18 +95,32 @@ enum Surface {
                     World.class,
                     SeededNumbers.class,
                     Coverage.class,
+                    Invariant.class,
                     io.flotilla.sim.Shape.class,
                     Campaign.Result.class));
             return types;
         }
 
-        /** Of {@link Facts}, the manual documents only {@code reached}. */
+        /** Adds the documented members of types whose other members serve the simulator's own tests. */
         @Override
         SortedSet<String> lines() throws IOException {
             SortedSet<String> lines = super.lines();
-            Signatures.of(List.of(Facts.class), PREFIX).stream()
-                    .filter(line -> line.contains(" reached("))
-                    .forEach(lines::add);
+            lines.addAll(linesWith(Facts.class, " reached(", " onLookup("));
+            lines.addAll(linesWith(
+                    Stage.class,
+                    ": class",
+                    " new(",
+                    " configure(",
+                    " start(java.lang.String)",
+                    " host(",
+                    " crash(",
+                    " runFor(",
+                    " runUntil(",
+                    " waive(",
+                    " world("));
+            lines.addAll(linesWith(Violation.class, ": class", ": is a "));
+            // The only constructor of Stage that takes a Shape needs this argument.
+            lines.addAll(linesWith(InternalLimits.class, " PRODUCTION"));
             return lines;
         }
     };
@@ -114,6 +132,13 @@ enum Surface {
     /** The lines of the code of today. */
     SortedSet<String> lines() throws IOException {
         return Signatures.of(types(), PREFIX);
+    }
+
+    /** The lines of {@code type} that contain one of {@code fragments}. */
+    private static List<String> linesWith(Class<?> type, String... fragments) {
+        return Signatures.of(List.of(type), PREFIX).stream()
+                .filter(line -> Stream.of(fragments).anyMatch(line::contains))
+                .toList();
     }
 
     /** The public types of a package, nested ones included, in the directory or jar that {@code neighbour} comes from. */
