@@ -3,14 +3,18 @@ package io.flotilla.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.Codec;
+import io.flotilla.FlotillaException;
 import io.flotilla.GroupClient;
 import io.flotilla.GroupCodec;
 import io.flotilla.NodeHost;
 import io.flotilla.ReplicaResolver;
 import io.flotilla.TypedStateMachine;
+import io.flotilla.client.SessionCommand;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.logdb.LmdbLogDb;
+import io.flotilla.spi.LogDbFactory;
+import io.flotilla.spi.TransportFactory;
 import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.OnDiskStateMachine;
 import io.flotilla.statemachine.Result;
@@ -28,10 +32,14 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CompletionException;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ThrowingRunnable;
 
 /**
  * The application that wrote {@code library-hosts-a30804b1}: hosts a to d, whose groups each add up numbers. The hosts
@@ -59,6 +67,7 @@ final class ReleasedFleet implements AutoCloseable {
 
     static final int PLACED_GROUPS = 4;
 
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int FIRST_PORT = 24400;
     private static final Codec<Long> NUMBER = Codec.of((value, out) -> out.writeLong(value), DataInput::readLong);
     private static final GroupCodec<Long, String, Long> CODEC =
@@ -103,14 +112,38 @@ final class ReleasedFleet implements AutoCloseable {
 
     /** The settings that the archives of four library hosts have in common. */
     static NodeHostConfig.Builder builder(Path directory, String id, int firstPort) {
+        var transport = NettyTransport.factory(NettyTransportConfig.loopback());
+        return builder(directory, id, firstPort, LmdbLogDb.factory(), transport);
+    }
+
+    static NodeHostConfig.Builder builder(
+            Path directory, String id, int firstPort, LogDbFactory logStore, TransportFactory transport) {
         Map<String, String> addresses = new TreeMap<>();
         HOSTS.forEach(other -> addresses.put(other, address(other, firstPort)));
-        var transport = NettyTransport.factory(NettyTransportConfig.loopback());
-        return NodeHostConfig.builder("released", id, directory.resolve(id), LmdbLogDb.factory(), transport)
+        return NodeHostConfig.builder("released", id, directory.resolve(id), logStore, transport)
                 .listenAddress(address(id, firstPort))
                 .addresses(addresses)
                 .engine(EngineConfig.DEFAULT)
                 .placement(true);
+    }
+
+    /** Proposes the session command in {@code file}, which may have been applied before the host restarted. */
+    static void proposeStored(NodeHost host, Path file) throws IOException {
+        try {
+            host.propose(SessionCommand.fromBytes(Files.readAllBytes(file)), TIMEOUT)
+                    .join();
+        } catch (CompletionException e) { // results are cached only in memory
+            assertThat(e).hasCauseInstanceOf(FlotillaException.ResultUnavailable.class);
+        }
+    }
+
+    /** Retries {@code assertion} until it passes, also after a failed request. */
+    static void await(ThrowingRunnable assertion) {
+        Awaitility.await()
+                .atMost(TIMEOUT)
+                .pollDelay(Duration.ZERO)
+                .ignoreException(CompletionException.class)
+                .untilAsserted(assertion);
     }
 
     NodeHostConfig config(String id) {

@@ -1,32 +1,27 @@
 package io.flotilla.compatibility;
 
+import static io.flotilla.compatibility.ReleasedFleet.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.FlotillaException;
 import io.flotilla.GroupClient;
 import io.flotilla.GroupState;
 import io.flotilla.Groups;
 import io.flotilla.NodeHost;
 import io.flotilla.RecordedReplica;
 import io.flotilla.StoppedHost;
-import io.flotilla.client.SessionCommand;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.model.Compression;
 import io.flotilla.placement.Placement;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Flow;
-import org.awaitility.Awaitility;
-import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -156,13 +151,7 @@ class ReleasedRegistryDataTest {
     /** Two stored commands have run, before and after the snapshot. The third was only prepared, and adds 10,000. */
     private void assertSessions(long group) throws IOException {
         for (String name : List.of("early", "late", "unsent", "unsent")) {
-            SessionCommand command =
-                    SessionCommand.fromBytes(Files.readAllBytes(directory.resolve(group + "." + name)));
-            try {
-                host("d").propose(command, TIMEOUT).join();
-            } catch (CompletionException e) { // results are cached only in memory
-                assertThat(e).hasCauseInstanceOf(FlotillaException.ResultUnavailable.class);
-            }
+            ReleasedFleet.proposeStored(host("d"), directory.resolve(group + "." + name));
         }
         assertValue(group, "total", TOTAL + 10_000);
     }
@@ -173,14 +162,6 @@ class ReleasedRegistryDataTest {
                     .as("%s of group %d on %s", query, group, id)
                     .isEqualTo(expected));
         }
-    }
-
-    private static void await(ThrowingRunnable assertion) {
-        Awaitility.await()
-                .atMost(TIMEOUT)
-                .pollDelay(Duration.ZERO)
-                .ignoreException(CompletionException.class)
-                .untilAsserted(assertion);
     }
 
     private NodeHost host(String id) {

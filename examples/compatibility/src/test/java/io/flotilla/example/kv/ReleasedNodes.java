@@ -17,6 +17,7 @@ import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -70,23 +71,30 @@ final class ReleasedNodes implements AutoCloseable {
                 .toList());
     }
 
-    /** Restores {@code backup.fkvb} to a cluster of one node, and starts it. */
-    static ReleasedNodes fromBackup(Path directory) throws Exception {
-        String dataDir = "--data.dir=" + directory.resolve("n5");
-        List<String> restore = List.of(
+    /** Restores {@code backup.fkvb} to a new cluster of one node, with further flags for the restore, and starts it. */
+    static ReleasedNodes fromBackup(Path directory, String... flags) throws Exception {
+        String dataDir =
+                "--data.dir=" + Files.createTempDirectory(directory, "restored").resolve("n5");
+        List<String> restore = new ArrayList<>(List.of(
                 "restore",
                 directory.resolve("backup.fkvb").toString(),
                 "--deployment=copy",
                 "--host.id=n5",
                 "--members=n5=127.0.0.1:" + Ports.free(1).get(0),
-                dataDir);
+                dataDir));
+        restore.addAll(List.of(flags));
+        assertCommandSucceeds(restore);
+        return new ReleasedNodes(List.of(List.of(dataDir, "--http.port=0")));
+    }
+
+    /** Runs a command of the command line, which must exit with 0. */
+    static void assertCommandSucceeds(List<String> arguments) {
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(output, true, UTF_8);
 
-        int exitCode = Cli.run(restore, Map.of(), out, out);
+        int exitCode = Cli.run(arguments, Map.of(), out, out);
 
         assertThat(exitCode).as(output.toString(UTF_8)).isZero();
-        return new ReleasedNodes(List.of(List.of(dataDir, "--http.port=0")));
     }
 
     private static List<List<String>> onFreePorts(Path directory) throws IOException {
