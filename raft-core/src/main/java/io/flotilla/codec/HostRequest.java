@@ -123,6 +123,35 @@ public sealed interface HostRequest {
             implements HostRequest {}
 
     /**
+     * Reports on the snapshot for one member. There is no response, and the sender repeats it while it holds. It steers
+     * only pins, slots and the choice of a supplier, so a host that skips it stays correct.
+     */
+    record SnapshotNotice(long groupId, long groupUid, Kind kind, long replicaId, long index) implements HostRequest {
+        /** What is reported. */
+        public enum Kind {
+            /**
+             * Supplier to leader: member {@code replicaId} has fetched more of the snapshot at {@code index}. If {@code
+             * replicaId} is 0, the save of that snapshot has advanced.
+             */
+            PROGRESS,
+            /** Leader to member and supplier: the group cannot commit without member {@code replicaId}. */
+            NEEDED,
+            /** To the leader: supplier {@code replicaId} cannot save a snapshot, or the sender cannot fetch from it. */
+            FAILED
+        }
+
+        @Override
+        public long requestId() {
+            return 0;
+        }
+
+        @Override
+        public int timeoutMs() {
+            return 0;
+        }
+    }
+
+    /**
      * Starts a membership change. There is no response: the sender sees the result in its own log.
      *
      * @param expectedIndex the leader ignores the request unless its membership has this index; {@link

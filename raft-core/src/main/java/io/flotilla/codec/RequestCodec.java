@@ -5,6 +5,7 @@ import io.flotilla.codec.HostRequest.Propose;
 import io.flotilla.codec.HostRequest.Reconfigure;
 import io.flotilla.codec.HostRequest.SnapshotChunk;
 import io.flotilla.codec.HostRequest.SnapshotHeld;
+import io.flotilla.codec.HostRequest.SnapshotNotice;
 import io.flotilla.codec.HostRequest.SnapshotWanted;
 import io.flotilla.codec.HostRequest.Transfer;
 import io.flotilla.codec.HostResponse.Failed;
@@ -42,6 +43,7 @@ import org.agrona.DirectBuffer;
  *  10 WitnessSnapshot i64 index, i64 term, i64 checksum, file to the end of the record
  *  11 Sleep        u8 step (0 offer, 1 accept, 2 wake), i64 term, i64 index, i64 epoch
  *  12 Echo         u8 is a reply
+ *  13 SnapshotNotice u8 kind (0 progress, 1 needed, 2 failed), i64 replicaId, i64 index
  * RESPONSE  every record: i64 requestId; then
  *   1 ProposeOk    i64 index, i64 term, i64 value, u8 has data, data to the end of the record
  *   2 Failed       u16 code, u8 outcome (0 not applied, 1 unknown, 2 applied), text
@@ -65,12 +67,15 @@ public final class RequestCodec {
     private static final int WITNESS_SNAPSHOT = 10;
     private static final int SLEEP = 11;
     private static final int ECHO = 12;
+    private static final int SNAPSHOT_NOTICE = 13;
     /** Group calls and host calls are encoded as proposals with these entry kinds, which never appear in a log. */
     private static final byte GROUP_CALL = 127;
 
     private static final byte HOST_CALL = 126;
     private static final List<HostRequest.Sleep.Step> STEPS =
             List.of(HostRequest.Sleep.Step.OFFER, HostRequest.Sleep.Step.ACCEPT, HostRequest.Sleep.Step.WAKE);
+    private static final List<SnapshotNotice.Kind> NOTICES =
+            List.of(SnapshotNotice.Kind.PROGRESS, SnapshotNotice.Kind.NEEDED, SnapshotNotice.Kind.FAILED);
     private static final List<MemberRole> ROLES = List.of(MemberRole.VOTER, MemberRole.LEARNER, MemberRole.WITNESS);
     private static final int PROPOSE_OK = 1;
     private static final int FAILED = 2;
@@ -99,7 +104,7 @@ public final class RequestCodec {
         records.wrapFrame(buffer, offset, length);
         int skipped = 0;
         while (records.next()) {
-            if (records.kind() < PROPOSE || records.kind() > ECHO) {
+            if (records.kind() < PROPOSE || records.kind() > SNAPSHOT_NOTICE) {
                 skipped++;
                 continue;
             }
@@ -142,6 +147,9 @@ public final class RequestCodec {
             HostRequest echo = new HostRequest.Echo(requestId, groupId, body.readBoolean());
             body.requireEnd();
             return echo;
+        }
+        if (kind == SNAPSHOT_NOTICE) {
+            return readSnapshotNotice(groupId, groupUid, body);
         }
         if (kind == SLEEP) {
             return readSleep(requestId, groupId, groupUid, body);
@@ -223,6 +231,18 @@ public final class RequestCodec {
                 requestId, groupId, groupUid, STEPS.get(step), body.readLong(), body.readLong(), body.readLong());
         body.requireEnd();
         return sleep;
+    }
+
+    private static SnapshotNotice readSnapshotNotice(long groupId, long groupUid, PayloadReader body)
+            throws BadFrameException {
+        int kind = body.readByte();
+        if (kind < 0 || kind >= NOTICES.size()) {
+            throw new BadFrameException("a snapshot notice cannot have kind " + kind);
+        }
+        SnapshotNotice notice =
+                new SnapshotNotice(groupId, groupUid, NOTICES.get(kind), body.readLong(), body.readLong());
+        body.requireEnd();
+        return notice;
     }
 
     private static SnapshotHeld readSnapshotHeld(
@@ -327,6 +347,8 @@ public final class RequestCodec {
             return REQUEST_LENGTH + 3 * Long.BYTES + snapshot.file().length;
         } else if (request instanceof HostRequest.Sleep) {
             return REQUEST_LENGTH + Byte.BYTES + 3 * Long.BYTES;
+        } else if (request instanceof SnapshotNotice) {
+            return REQUEST_LENGTH + Byte.BYTES + 2 * Long.BYTES;
         } else if (request instanceof HostRequest.Echo) {
             return REQUEST_LENGTH + Byte.BYTES;
         }
@@ -392,6 +414,10 @@ public final class RequestCodec {
             frame.appendLong(sleep.term());
             frame.appendLong(sleep.index());
             frame.appendLong(sleep.epoch());
+        } else if (request instanceof SnapshotNotice notice) {
+            frame.appendByte(NOTICES.indexOf(notice.kind()));
+            frame.appendLong(notice.replicaId());
+            frame.appendLong(notice.index());
         } else if (request instanceof HostRequest.Echo echo) {
             frame.appendByte(echo.isReply() ? 1 : 0);
         } else if (request instanceof HostRequest.WitnessSnapshot snapshot) {
@@ -453,6 +479,8 @@ public final class RequestCodec {
         }
         if (request instanceof SnapshotWanted) {
             return SNAPSHOT_WANTED;
+        } else if (request instanceof SnapshotNotice) {
+            return SNAPSHOT_NOTICE;
         } else if (request instanceof SnapshotHeld) {
             return SNAPSHOT_HELD;
         } else if (request instanceof Reconfigure reconfigure) {

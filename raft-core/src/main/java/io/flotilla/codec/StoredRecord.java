@@ -135,7 +135,7 @@ public sealed interface StoredRecord {
             long checksum,
             boolean installing)
             implements StoredRecord {
-        /** Ends the name of a file that an on-disk state machine needs only for a transfer. */
+        /** Ends the name of a file that an on-disk state machine needs only for a transfer or an export. */
         public static final String TRANSFER_SUFFIX = "-transfer";
 
         /** The name in a record whose file was deleted. No file has it. */
@@ -143,6 +143,11 @@ public sealed interface StoredRecord {
 
         public boolean isOnlyForTransfer() {
             return name.endsWith(TRANSFER_SUFFIX);
+        }
+
+        /** Whether the file is deleted once no transfer, export or recovery needs it. Its absence is no damage. */
+        public boolean isDisposable() {
+            return isOnlyForTransfer() && !installing;
         }
 
         public boolean hasFile() {

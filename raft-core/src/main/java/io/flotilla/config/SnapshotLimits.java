@@ -3,12 +3,13 @@ package io.flotilla.config;
 import io.flotilla.FlotillaException;
 
 /**
- * A host's limits on snapshot transfers, which serve members that need compacted entries. Groups take turns. The
+ * A host's limits on snapshot transfers, which serve members that need compacted entries. Hosts take turns, and a
+ * member that its group needs for a quorum goes first. The
  * chunks of incoming transfers take a quarter of {@link EngineConfig#maxBytesInMemory}, from 4 to 64 MiB.
  *
  * @param sent the maximum number of concurrent outgoing transfers, 1 to 64; others queue
  * @param taken the maximum number of concurrent incoming transfers, and of state machines concurrently recovering from
- *     them, 1 to 64
+ *     them, 1 to 64; a restore that is slow or hangs does not count
  * @param bytesPerSecond the total bandwidth of outgoing transfers, at least 65,536; {@code Long.MAX_VALUE} for no limit
  */
 public record SnapshotLimits(int sent, int taken, long bytesPerSecond) {

@@ -148,8 +148,12 @@ public final class Engine {
         this.callbackPool = new ApplyPool("callback", engine.applyWorkers(), stuckNs, clock);
         this.snapshots = FileSnapshotStorage.of(config);
         this.snapshotThreads = new SnapshotThreads(engine.applyWorkers(), clock);
-        this.transfers =
-                new SnapshotTransfers(config.snapshotLimits(), MemoryShares.snapshotChunks(engine), snapshots, clock);
+        this.transfers = new SnapshotTransfers(
+                config.snapshotLimits(),
+                MemoryShares.snapshotChunks(engine),
+                snapshots,
+                config.directory().resolve("saving"),
+                clock);
         this.addresses = new AddressBook(
                 config.hostId(), config.advertisedAddress(), transport, config.addresses(), store.records());
         this.links = new PeerLinks(transport, clock, MemoryShares.inboundFrames(engine), processIncarnation);
@@ -182,7 +186,6 @@ public final class Engine {
                 snapshotThreads,
                 BackgroundThreads.forHashes(clock),
                 BackgroundThreads.forCleanup(clock),
-                snapshots,
                 transfers,
                 new Completions(config.completionExecutor()),
                 new StoreStall(engine.stepWorkers()),
@@ -326,18 +329,18 @@ public final class Engine {
         return metrics;
     }
 
-    /** Whether recovery tasks are queued, so that an invitation may be waiting behind long snapshot restores. */
-    public boolean hasQueuedRecoveries() {
-        return transfers.hasQueuedRecoveries();
+    /** Whether invitations wait for a thread. */
+    public boolean hasQueuedOpenings() {
+        return transfers.hasQueuedOpenings();
     }
 
     public DestroyedGroups destroyedGroups() {
         return destroyed;
     }
 
-    /** Runs user code that may block for long; false if the queue is full or the host is closing. */
+    /** Runs the start of a new replica, which may block; false if the queue is full or the host is closing. */
     public boolean runBlocking(Runnable work) {
-        return transfers.submitRecovery(work);
+        return transfers.submitOpening(work);
     }
 
     /** Queues the hash of a consistency check; false if the queue is full or the host is closing. */
@@ -432,7 +435,9 @@ public final class Engine {
         text.addAll(context.cleanupThreads().describeStuckTasks());
         text.addAll(snapshotThreads.pool().describeStuckTasks());
         text.addAll(context.hashThreads().describeStuckTasks());
-        text.addAll(transfers.describeStuckTasks());
+        long stalledNs = TimeUnit.MILLISECONDS.toNanos(context.config().stuckAfterMs());
+        text.addAll(snapshotThreads.pool().describeStalledTasks(stalledNs));
+        text.addAll(transfers.describeStuckTasks(stalledNs));
         return text;
     }
 

@@ -24,7 +24,6 @@ import io.flotilla.replica.RequestMemory;
 import io.flotilla.request.Measurements;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.RandomSource;
-import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.Transport;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -52,7 +51,7 @@ record EngineContext(
         SnapshotThreads snapshotThreads,
         BackgroundThreads hashThreads,
         BackgroundThreads cleanupThreads,
-        SnapshotStorage snapshotStorage,
+
         SnapshotTransfers transfers,
         Completions completions,
         StoreStall storeStall,

@@ -25,12 +25,11 @@ record EventDelivery(WorkerParts parts, PeerEvents peers) {
         } else if (event instanceof WorkerEvent.ChunkStored stored) {
             parts.snapshotFetcher.onStored(stored.download(), stored.failure());
         } else if (event instanceof WorkerEvent.Damaged damaged) {
-            parts.snapshotSender.onDamaged(damaged.replica(), damaged.snapshot());
+            parts.snapshotSender.onDamaged(damaged);
         } else if (event instanceof WorkerEvent.Saved saved) {
-            parts.snapshotScheduler.onSaved(saved.work(), parts.timers.protocolNowNs());
+            parts.snapshotScheduler.onSaved(saved.work());
             parts.lifecycle.finishStops();
-        } else if (event instanceof WorkerEvent.SnapshotThreadFreed) {
-            parts.snapshotScheduler.onThreadFreed();
+
         } else if (event instanceof WorkerEvent.Range range) {
             parts.appends.onRead(range);
         } else if (event instanceof WorkerEvent.ChunkRead read) {

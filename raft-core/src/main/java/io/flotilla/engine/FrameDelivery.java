@@ -32,7 +32,8 @@ record FrameDelivery(WorkerParts parts) {
             parts.snapshotFetcher.onWitnessSnapshot(snapshot, batch.fromHost);
         } else if (request instanceof HostRequest.SnapshotChunk
                 || request instanceof HostRequest.SnapshotWanted
-                || request instanceof HostRequest.SnapshotHeld) {
+                || request instanceof HostRequest.SnapshotHeld
+                || request instanceof HostRequest.SnapshotNotice) {
             deliverSnapshotRequest(request, batch.fromHost);
         } else {
             parts.server.serve(request, batch.fromHost);
@@ -42,14 +43,18 @@ record FrameDelivery(WorkerParts parts) {
     private void deliverSnapshotRequest(HostRequest request, String fromHost) {
         Replica replica = parts.groups.find(request.groupId(), request.groupUid());
         if (replica == null) {
-            parts.server.refuse(request, fromHost, new FlotillaException.NoLeader(request.groupId()));
+            if (request instanceof HostRequest.SnapshotChunk) {
+                parts.server.refuse(request, fromHost, new FlotillaException.NoLeader(request.groupId()));
+            }
         } else if (request instanceof HostRequest.SnapshotChunk chunk) {
             parts.snapshotSender.serveChunk(chunk, fromHost, replica);
         } else if (request instanceof HostRequest.SnapshotWanted wanted && replica.failure() == null) {
             replica.offers().onWanted(wanted, fromHost);
             parts.groups.touch(replica);
         } else if (request instanceof HostRequest.SnapshotHeld held && replica.failure() == null) {
-            replica.offers().onHeld(held, fromHost, parts.timers.nowNs());
+            replica.offers().onHeld(held, fromHost);
+        } else if (request instanceof HostRequest.SnapshotNotice notice && replica.failure() == null) {
+            replica.offers().onNotice(notice, fromHost);
         }
     }
 

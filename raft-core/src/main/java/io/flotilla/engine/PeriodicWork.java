@@ -19,7 +19,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
         boolean loaded = parts.counters.gauges().hasNonZeroValue()
                 || parts.memberStarts.hasWork()
                 || parts.reclaimer.isOutdated()
-                || parts.snapshotScheduler.transferFiles().hasWork();
+                || parts.snapshotScheduler.transferWatch().hasWork();
         return Math.min(
                 parts.groupTimers.nextDueNs(),
                 parts.timers.nextDeadlineNs(parts.groups, callersWait, loaded, parts.hibernation.nextBeatNs()));
@@ -45,7 +45,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
         parts.context.cleanupThreads().checkForStuckTasks(nowNs);
         parts.context.snapshotThreads().pool().checkForStuckTasks(nowNs);
         parts.context.hashThreads().checkForStuckTasks(nowNs);
-        parts.context.transfers().checkForStuckTasks(nowNs);
+        parts.context.transfers().runHousekeeping(nowNs);
         if (parts.number == 0) {
             parts.context.periodicHostMessages().accept(parts.outbound);
             peers.repeatAnnouncements();
@@ -54,7 +54,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
         parts.memberStarts.runHousekeeping();
         parts.snapshotScheduler.onThreadFreed();
         parts.snapshotSender.runHousekeeping();
-        parts.snapshotScheduler.transferFiles().runHousekeeping();
+        parts.snapshotScheduler.transferWatch().runHousekeeping();
         parts.drainer.repeatDrain();
         parts.reclaimer.runHousekeeping();
         parts.compaction.syncNext();
@@ -116,6 +116,8 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
         parts.context.applyPool().replaceBlockedThreads(parts.timers.nowNs());
         parts.context.readPool().replaceBlockedThreads(parts.timers.nowNs());
         parts.context.cleanupThreads().replaceBlockedThreads(parts.timers.nowNs());
+        parts.context.transfers().replaceBlockedThreads(parts.timers.nowNs());
+        parts.snapshotScheduler.replaceSlowSaves(parts.timers.nowNs());
         parts.hibernation.onHeartbeatInterval(storeStalled);
         parts.hibernation.retryUnstartedMembers(parts.context.transport());
     }

@@ -91,8 +91,8 @@ final class WorkerParts {
                 number, context.random().nextLong(), routing, groups, starting, timers, inbox, outbound, userCode);
         server = new PeerRequestServer(routing, router, groups, timers, inbox, outbound, userCode);
         snapshotSender = new SnapshotSender(context.transfers(), inbox, timers, groups, outbound);
-        snapshotScheduler = new SnapshotScheduler(
-                context.snapshotThreads(), context.snapshotStorage(), inbox, groups, writes, counters);
+        snapshotScheduler =
+                new SnapshotScheduler(context.snapshotThreads(), context.transfers(), inbox, groups, writes, counters);
         deletion = new ReplicaDeletion(
                 writes, snapshotScheduler, outbound, userCode, context.destroyed(), context.events());
         drainer = new Drainer(groups, timers, outbound, context.peers(), server);
@@ -144,7 +144,6 @@ final class WorkerParts {
                 userCode,
                 snapshotScheduler,
                 deletion,
-                snapshotSender,
                 reclaimer);
     }
 
@@ -152,7 +151,7 @@ final class WorkerParts {
     void close(FlotillaException cause) {
         userCode.end(cause); // must be first: after the inbox ends, callers' threads complete futures through userCode
         snapshotFetcher.close();
-        snapshotSender.close();
+        snapshotScheduler.transferWatch().close();
         admission.close(cause);
         inbox.close(cause);
         groups.failPending(cause);

@@ -7,7 +7,6 @@ import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.codec.StoredRecord.ClockRecord;
 import io.flotilla.codec.StoredRecord.RetainedLogRecord;
-import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.engine.flow.Priority;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.lifecycle.ReplicaDeletion;
@@ -17,7 +16,6 @@ import io.flotilla.engine.log.PendingWrites;
 import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.engine.runtime.CallbackExecutor;
 import io.flotilla.engine.snapshot.SnapshotScheduler;
-import io.flotilla.engine.snapshot.SnapshotSender;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.ApplyWork;
 import io.flotilla.engine.worker.GroupTimers;
@@ -45,7 +43,9 @@ import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
-import io.flotilla.spi.SnapshotStorage;
+import io.flotilla.snapshot.OutgoingSnapshot;
+import io.flotilla.snapshot.SnapshotSaver;
+import io.flotilla.snapshot.SnapshotSlots;
 import io.flotilla.spi.WriteBatch;
 import java.util.List;
 import java.util.Set;
@@ -72,7 +72,7 @@ final class WorkerServices implements ReplicaServices {
     private final CallbackExecutor userCode;
     private final SnapshotScheduler snapshotScheduler;
     private final ReplicaDeletion deletion;
-    private final SnapshotSender snapshotSender;
+
     private final LogReclaimer reclaimer;
     private final boolean applyWithStep;
 
@@ -95,7 +95,6 @@ final class WorkerServices implements ReplicaServices {
             CallbackExecutor userCode,
             SnapshotScheduler snapshotScheduler,
             ReplicaDeletion deletion,
-            SnapshotSender snapshotSender,
             LogReclaimer reclaimer) {
         this.reclaimer = reclaimer;
         this.inbox = inbox;
@@ -110,7 +109,7 @@ final class WorkerServices implements ReplicaServices {
         this.userCode = userCode;
         this.snapshotScheduler = snapshotScheduler;
         this.deletion = deletion;
-        this.snapshotSender = snapshotSender;
+
         this.applyWithStep = context.config().applyWithStep();
     }
 
@@ -173,13 +172,13 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
-    public void deleteSnapshotWhenUnused(Replica replica) {
-        snapshotScheduler.transferFiles().add(replica);
+    public void watchTransfers(Replica replica) {
+        snapshotScheduler.transferWatch().add(replica);
     }
 
     @Override
-    public SnapshotStorage snapshotStorage() {
-        return context.snapshotStorage();
+    public SnapshotSaver newSnapshotSaver() {
+        return context.transfers().newSaver();
     }
 
     @Override
@@ -266,18 +265,18 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
-    public boolean isInstallingSnapshot(Replica replica, String toHost) {
-        return snapshotSender.isInstallingSnapshot(replica, toHost);
+    public SnapshotSlots outgoingSlots() {
+        return context.transfers().outgoing();
     }
 
     @Override
-    public boolean mayOfferSnapshot(Replica replica, String toHost) {
-        return snapshotSender.mayOffer(replica, toHost);
+    public OutgoingSnapshot openSnapshot(String name) {
+        return context.transfers().open(name);
     }
 
     @Override
-    public @Nullable SnapshotRecord snapshotInTransfer(Replica replica, String toHost) {
-        return snapshotSender.snapshotInTransfer(replica, toHost);
+    public void closeSnapshot(OutgoingSnapshot file) {
+        context.transfers().close(file);
     }
 
     @Override

@@ -14,6 +14,7 @@ import io.flotilla.host.replicas.ReplicaRegistry;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.snapshot.SnapshotMeter;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -66,8 +67,8 @@ public final class HostEvents implements GroupEvents {
     }
 
     @Override
-    public void onInstalling(ReplicaHandle handle, InitialState next) {
-        lifecycle.join().onInstalling(handle, next);
+    public void onInstalling(ReplicaHandle handle, InitialState next, SnapshotMeter meter) {
+        lifecycle.join().onInstalling(handle, next, meter);
     }
 
     @Override

@@ -328,7 +328,7 @@ public final class HostGroups implements Groups {
 
     @Override
     public CompletableFuture<SnapshotInfo> snapshot(long groupId, Duration timeout) {
-        return requests.submit(new SnapshotRequest(groupId, Request.timeoutNs(timeout)));
+        return requests.submit(new SnapshotRequest(groupId, Request.timeoutNs(timeout), true));
     }
 
     @Override

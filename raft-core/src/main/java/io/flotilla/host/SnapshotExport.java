@@ -10,6 +10,7 @@ import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.SnapshotRequest;
+import io.flotilla.snapshot.CorruptSnapshotException;
 import io.flotilla.snapshot.FileSnapshotStorage;
 import io.flotilla.snapshot.SnapshotReader;
 import io.flotilla.spi.SnapshotStorage;
@@ -39,9 +40,25 @@ public final class SnapshotExport {
             throw new FlotillaException.SnapshotFailed(
                     handle.key() + " cannot take a snapshot now: " + handle.statusText(), null);
         }
-        Duration timeout = Limits.MAX_TIMEOUT;
-        engine.await(requests.submit(new SnapshotRequest(groupId, timeout.toNanos())), timeout);
-        return copyNewest(engine.snapshots(), requests.requireMember(groupId), target, linearizable);
+        handle.beginExport();
+        try {
+            for (int attempt = 1; ; attempt++) {
+                // A repeated request finds the damage that the copy has met, and takes a new snapshot.
+                Duration timeout = Limits.MAX_TIMEOUT;
+                engine.await(requests.submit(new SnapshotRequest(groupId, timeout.toNanos(), false)), timeout);
+                try {
+                    return copyNewest(engine.snapshots(), requests.requireMember(groupId), target, linearizable);
+                } catch (IOException e) {
+                    if (attempt == 2
+                            || !(e instanceof CorruptSnapshotException || e instanceof FileNotFoundException)) {
+                        throw new FlotillaException.SnapshotFailed(
+                                handle.key() + " snapshot cannot be exported: " + e, e);
+                    }
+                }
+            }
+        } finally {
+            handle.endExport();
+        }
     }
 
     /** Returns whether the replica has applied all acknowledged writes. Waits for as long as it is catching up. */
@@ -73,10 +90,10 @@ public final class SnapshotExport {
     /**
      * Copies the newest snapshot of a replica, which must have one. Blocks.
      *
-     * @throws FlotillaException.SnapshotFailed if it is damaged or cannot be copied; {@code target} is then unchanged
+     * @throws IOException if it is damaged or cannot be copied; {@code target} is then unchanged
      */
     private static SnapshotInfo copyNewest(
-            SnapshotStorage storage, ReplicaHandle handle, Path target, boolean linearizable) {
+            SnapshotStorage storage, ReplicaHandle handle, Path target, boolean linearizable) throws IOException {
         SnapshotRecord record = handle.snapshot();
         while (record != null) {
             try (StoredFile file = storage.open(record.name())) {
@@ -86,18 +103,12 @@ public final class SnapshotExport {
             } catch (FileNotFoundException e) {
                 SnapshotRecord newer = handle.snapshot();
                 if (record.equals(newer)) {
-                    throw failed(handle, e);
+                    throw e;
                 }
                 record = newer; // a newer snapshot has replaced the one that was to be copied
-            } catch (IOException e) {
-                throw failed(handle, e);
             }
         }
         throw new FlotillaException.SnapshotFailed(handle.key() + " was replaced during the export; try again", null);
-    }
-
-    private static FlotillaException failed(ReplicaHandle handle, IOException cause) {
-        return new FlotillaException.SnapshotFailed(handle.key() + " snapshot cannot be exported: " + cause, cause);
     }
 
     private static void copy(StoredFile file, Path target) throws IOException {

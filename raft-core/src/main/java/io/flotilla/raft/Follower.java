@@ -63,7 +63,7 @@ class Follower extends Role {
         if (reliesOnPulses || !raft().hasNextTerm() || !raft().timer().isExpired(raft().nowNs())) {
             return;
         }
-        if (raft().canCampaign()) {
+        if (raft().canCampaign() && !raft().tryDeferElection()) {
             raft().election().campaign(false);
         } else {
             raft().election().sendPreVote();
@@ -144,7 +144,7 @@ class Follower extends Role {
     /** Starts an election at once, for a leadership transfer (thesis §3.10). */
     @Override
     void onTimeoutNow(TimeoutNow message) {
-        if (!raft().canCampaign() || message.from() != raft().leaderId()) {
+        if (!raft().canCampaign() || raft().defersElections || message.from() != raft().leaderId()) {
             raft().ignore(message, "not from the leader, or not eligible to lead");
             return;
         }

@@ -44,6 +44,12 @@ final class Raft {
     /** How far this replica's state machine is behind; see {@link Serving}. */
     long applyLagNs;
 
+    /** See {@link Serving#deferElections}. */
+    boolean defersElections;
+
+    /** Whether an election was deferred since the last message of a leader. */
+    private boolean hasDeferredElection;
+
     private final Durability durability;
     private final RaftLog log;
     private final ElectionTimer timer;
@@ -301,6 +307,7 @@ final class Raft {
             notifyLeadership();
         }
         leaderHeardNs = nowNs;
+        hasDeferredElection = false;
         timer.restart(nowNs);
         leaseClock.onLeaderHeard();
     }
@@ -461,6 +468,13 @@ final class Raft {
      */
     boolean canCampaign() {
         return config.mayCampaign() && hasNextTerm() && log.memberships().mayLead(selfId(), log.commit());
+    }
+
+    /** Skips one election of a replica that defers them. Every other voter times out before its next one. */
+    boolean tryDeferElection() {
+        boolean defers = defersElections && !hasDeferredElection;
+        hasDeferredElection = defers || hasDeferredElection;
+        return defers;
     }
 
     boolean hasNextTerm() {

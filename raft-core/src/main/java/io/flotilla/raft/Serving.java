@@ -57,6 +57,38 @@ public final class Serving {
         return responsiveVoters(nowNs).anyMatch(voter -> !voter.isRestoring() && eligible.test(voter.id()));
     }
 
+    /** Whether a member responds to this leader, and needs no snapshot itself. */
+    public boolean isReplicating(long member, long nowNs) {
+        Progress progress = progress(member);
+        return progress != null && isReplicating(progress, nowNs);
+    }
+
+    private boolean isReplicating(Progress member, long nowNs) {
+        return member.state() != Progress.State.SNAPSHOT && responds(member, nowNs);
+    }
+
+    /** Whether a member is a voter, and this leader lacks a quorum of voters that {@link #isReplicating replicate}. */
+    public boolean isNeededForQuorum(long member, long nowNs) {
+        Replicas replicas = raft.replicas();
+        int position = replicas.positionOf(member);
+        if (position < 0 || !replicas.isVoter(position)) {
+            return false;
+        }
+        boolean[] replicating = new boolean[replicas.size()];
+        for (int i = 0; i < replicating.length; i++) {
+            replicating[i] = i == replicas.self() || isReplicating(replicas.idAt(i), nowNs);
+        }
+        return !Quorum.isQuorumActive(replicating, replicas.incoming(), replicas.outgoing());
+    }
+
+    /**
+     * Lets this replica start an election only after others have had their chance, because it is restoring a snapshot.
+     * It must start one in the end, because it may have the only log that can win.
+     */
+    public void deferElections() {
+        raft.defersElections = true;
+    }
+
     /** Whether a member's last report to this leader showed a lag. */
     public boolean hasReportedLag(long member) {
         Progress progress = progress(member);

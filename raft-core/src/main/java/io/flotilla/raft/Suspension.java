@@ -102,6 +102,9 @@ public final class Suspension {
      * is behind.
      */
     public boolean isBetterCandidate(Message.PreVote other) {
-        return raft.leaderId() == 0 && raft.canCampaign() && !raft.election().isEligible(other);
+        return raft.leaderId() == 0
+                && raft.canCampaign()
+                && !raft.defersElections
+                && !raft.election().isEligible(other);
     }
 }

@@ -200,7 +200,7 @@ public final class GroupClock {
     }
 
     private boolean leads() {
-        return raft.role() == RoleKind.LEADER && replica.isActive();
+        return raft.role() == RoleKind.LEADER && replica.isActive() && !replica.isInstalling();
     }
 
     private boolean isEnabled() {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Exchanges a replica's {@link ApplyLag} with its group, and publishes its {@link ServingState}. It also hands over the
- * leadership of a replica that is far behind another voter. Owned by the step worker.
+ * leadership of a replica that is far behind another voter, or is restoring a snapshot. Owned by the step worker.
  *
  * <p>A group that keeps up sends nothing. A member that lags reports so before each acknowledgement, and once when it has
  * recovered. While either side knows of a lag, it stays awake and asks for the other's report, which repairs lost ones.
@@ -105,7 +105,7 @@ final class LagMonitor {
     private void handOverIfDue(long member, long protocolNowNs) {
         long nowNs = services.nowNs();
         long electionNs = replica.electionTimeoutNs();
-        if ((stuck || lag.roundAgeNs(nowNs) >= Math.max(MIN_HAND_OVER_NS, 2 * electionNs))
+        if ((stuck || replica.isInstalling() || lag.roundAgeNs(nowNs) >= Math.max(MIN_HAND_OVER_NS, 2 * electionNs))
                 && nowNs - handOverAtNs >= 0
                 && replica.successors(protocolNowNs).contains(member)) {
             handOverAtNs = nowNs + HAND_OVER_PAUSE_TIMEOUTS * electionNs;
@@ -132,6 +132,9 @@ final class LagMonitor {
         publishState();
         if (leads()) {
             askMembers(protocolNowNs);
+            if (replica.isInstalling()) {
+                replica.successors(protocolNowNs).forEach(member -> handOverIfDue(member, protocolNowNs));
+            }
         } else if (raft.leaderId() != 0 && (lagNs == 0 ? reportedLag : tryAsk())) {
             send(raft.leaderId(), lagNs > 0);
         }

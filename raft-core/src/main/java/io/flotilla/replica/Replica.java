@@ -54,7 +54,7 @@ public final class Replica extends Scheduled {
     private final SleepState sleep = new SleepState();
     private RoleKind lastRole = RoleKind.FOLLOWER;
     private @Nullable String failure;
-    /** Whether the state machine is restoring a snapshot. Meanwhile the replica only votes and accepts entries. */
+    /** Whether the state machine is restoring a snapshot. Meanwhile the replica replicates its log, but serves nothing. */
     private boolean installing;
     /** A status text that overrides the usual one; null for none. */
     private @Nullable String statusOverride;
@@ -117,11 +117,12 @@ public final class Replica extends Scheduled {
         return failure;
     }
 
-    /** Limits the replica to voting and accepting entries during a snapshot restore. Call before {@link #process}. */
+    /** Limits the replica to elections and replication during a snapshot restore. Call before {@link #process}. */
     public void enterInstallingState(String why) {
         installing = true;
         statusOverride = why;
         feed.setPaused(true);
+        raft.serving().deferElections();
     }
 
     public boolean isInstalling() {
@@ -652,7 +653,7 @@ public final class Replica extends Scheduled {
                 && callers().isEmpty()
                 && lag.isIdle(iterationNs)
                 && feed.isIdle(raft.lastIndex())
-                && snapshots.isIdle(iterationNs)
+                && snapshots.isIdle()
                 && compactableIndex() < raft.firstIndex();
     }
 

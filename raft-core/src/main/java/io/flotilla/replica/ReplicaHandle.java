@@ -69,8 +69,14 @@ public final class ReplicaHandle {
     private volatile long logBytes;
 
     private volatile @Nullable LogSize appliedLogSize;
-    /** Why the latest attempt to take or to fetch a snapshot failed; null if it did not. */
+    /** Why this replica cannot fetch a snapshot, or as a leader supply one; null if nothing hinders that. */
     private volatile @Nullable String snapshotFailure;
+
+    /** Why the replica lacks the snapshot that it should have, for the host's health; null if it does not. */
+    private volatile @Nullable String saveProblem;
+
+    /** The number of exports that need the newest snapshot's file. Changed under this object's lock. */
+    private volatile int exports;
     /**
      * Called with the group id after a change of status, membership, snapshot or first index. Set before the replica
      * starts.
@@ -174,6 +180,27 @@ public final class ReplicaHandle {
 
     public void publishSnapshotFailure(@Nullable String reason) {
         snapshotFailure = reason;
+    }
+
+    public @Nullable String saveProblem() {
+        return saveProblem;
+    }
+
+    void publishSaveProblem(@Nullable String problem) {
+        saveProblem = problem;
+    }
+
+    /** Keeps the newest snapshot's file until {@link #endExport}. Any thread may call it. */
+    public synchronized void beginExport() {
+        exports++;
+    }
+
+    public synchronized void endExport() {
+        exports--;
+    }
+
+    boolean isExporting() {
+        return exports > 0;
     }
 
     public void publishFetched(long bytes) {

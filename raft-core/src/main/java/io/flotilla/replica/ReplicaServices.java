@@ -5,26 +5,21 @@ import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.codec.StoredRecord.ClockRecord;
 import io.flotilla.codec.StoredRecord.RetainedLogRecord;
-import io.flotilla.codec.StoredRecord.SnapshotRecord;
-import io.flotilla.model.KnownStores;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.Update;
-import io.flotilla.raft.RaftNode;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
-import io.flotilla.spi.SnapshotStorage;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The services that a step worker offers to its replicas. Called on that worker's thread, within an iteration. */
-public interface ReplicaServices {
+public interface ReplicaServices extends PeerStatus, SnapshotServices {
     /** Queues a message for the host that holds {@code message.to()}. */
     void send(String hostId, Message message);
 
@@ -49,23 +44,6 @@ public interface ReplicaServices {
     /** Submits an apply task. {@link Replica#onApplied} follows, possibly before this returns. */
     void apply(ApplyTask task);
 
-    /**
-     * Reserves a snapshot thread for {@link #save(SnapshotTask)}. If none is free, the replica is processed again
-     * later.
-     */
-    boolean tryReserveSnapshotThread(Replica replica);
-
-    /**
-     * Takes a snapshot on the reserved thread. {@link Snapshots#onCaptured}, {@link Snapshots#onSaved} and {@link
-     * Snapshots#onRecorded} follow.
-     */
-    void save(SnapshotTask task);
-
-    SnapshotStorage snapshotStorage();
-
-    /** Schedules the deletion of a snapshot file that the replica has only for a transfer. */
-    void deleteSnapshotWhenUnused(Replica replica);
-
     /** Runs lookups on a thread for user code. */
     void lookup(LookupTask task);
 
@@ -77,16 +55,6 @@ public interface ReplicaServices {
 
     /** Forwards a transfer request to the leader, which the follower must know. */
     void forward(TransferRequest transfer, Replica follower);
-
-    /** Whether the last handshake of that host lacked a feature bit; false for a host that has not connected yet. */
-    boolean lacksFeature(String hostId, long feature);
-
-    /** The store incarnations of the peers, as far as this host knows them. */
-    KnownStores stores(RaftNode raft, Membership membership);
-
-    /** A host that must be upgraded before a group can change its members to {@code members}; null if there is none. */
-    @Nullable
-    String olderHost(Set<String> members);
 
     /** Returns a request to the router, which fails it or lets it wait for a leader. */
     void fail(Request request, FlotillaException cause);
@@ -111,25 +79,6 @@ public interface ReplicaServices {
     /** Sends a request that has no response. */
     void send(String host, HostRequest request);
 
-    /** True if that host has just been sent a whole snapshot. */
-    boolean isInstallingSnapshot(Replica replica, String toHost);
-
-    /**
-     * Whether that host may be offered a snapshot now. If not, the transfer is queued, and the replica asks again
-     * later.
-     */
-    boolean mayOfferSnapshot(Replica replica, String toHost);
-
-    /**
-     * The snapshot that a host has begun to fetch; null for none. The host may finish fetching it even if a newer
-     * snapshot exists.
-     */
-    @Nullable
-    SnapshotRecord snapshotInTransfer(Replica replica, String toHost);
-
-    /** Fetches the snapshot that a leader offers, unless that is already in progress. */
-    void fetch(Replica replica, Message.SnapshotOffer offer, String fromHost);
-
     /** Called when the replica's leader, term or role has changed. */
     void onLeadership(Replica replica);
 
@@ -139,26 +88,11 @@ public interface ReplicaServices {
     /** Stores the description of a replica's applied log with the next write batch. */
     void recordRetainedLog(ReplicaHandle handle, RetainedLogRecord record);
 
-    /** The feature bits that a host is known to support; 0 if it has never connected. */
-    long featuresOf(String hostId);
-
-    /** Whether that host has asked not to be given leaderships. */
-    boolean isDraining(String hostId);
-
-    /** False if that host is draining, or has announced that its log store is full or stalled. */
-    boolean acceptsLeaders(String hostId);
-
-    /** Whether that host sends and answers lag reports. */
-    boolean exchangesLagWith(String hostId);
-
     /** Called repeatedly while a replica's state machine has been behind for several seconds. */
     void onLastingLag();
 
     /** Routes a transfer like a caller's, so that the worker's limit on transfers applies. */
     void submit(TransferRequest transfer);
-
-    /** When the iteration began, on the real clock. */
-    long nowNs();
 
     /** The id of this host. */
     String hostId();
@@ -176,16 +110,4 @@ public interface ReplicaServices {
     long clockNs();
 
     Measurements metrics();
-
-    /** Counts applied log against the host's log budget. */
-    void onLogApplied(long bytes, long blocks);
-
-    /** Whether that host is another one, and has sent nothing for several seconds. */
-    boolean isHostDown(String hostId);
-
-    /** Whether the host was draining a moment ago, and has been silent for a third of an election timeout. */
-    boolean hasShutDown(String hostId);
-
-    /** The fixed cost of a snapshot transfer, in bytes of log. */
-    long laggingLogBytes();
 }

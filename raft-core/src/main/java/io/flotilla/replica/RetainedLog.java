@@ -8,7 +8,6 @@ import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.AppliedLog.Unit;
 import io.flotilla.spi.LogSize;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -32,20 +31,42 @@ public final class RetainedLog {
         TRANSFER
     }
 
+    /** The replica whose log is retained. */
+    interface Owner {
+        /** The last index that a snapshot or sync covers. */
+        long coveredIndex();
+
+        /** The last entry that counts against the log budget. */
+        long lastBudgetedIndex();
+
+        /** Null if there is none. */
+        @Nullable
+        SnapshotRecord newestSnapshot();
+
+        boolean isOnDisk();
+
+        /** The index after which snapshot transfers pin the log; {@link SnapshotTransfer#NO_PIN} for none. */
+        long pinnedIndex();
+
+        /** Gives up the pins at the lowest index. */
+        void unpinOldest(String reason);
+
+        /** Called when the budget has asked for a snapshot or sync. */
+        void onCoverWanted();
+    }
+
     /** The assumed size of an entry from before the start, if the log store does not report sizes. */
     private static final long ASSUMED_ENTRY_BYTES = 256;
 
     /** If a snapshot or sync for the budget takes longer than this, the budget turns to other replicas. */
     private static final long OVERDUE_NS = 10_000_000_000L;
 
-    private final Replica replica;
+    private final Owner owner;
     private final RaftNode raft;
-    private final ReplicaServices services;
+    private final PeerStatus peers;
+    private final SnapshotServices services;
     private final AppliedLog applied;
     private final long compactedAtStart;
-
-    /** Null unless a member is being sent a snapshot, or is catching up after one. */
-    private @Nullable TransferPins pins;
 
     /** Entries up to here are no longer kept for lagging members. */
     private long releasedIndex;
@@ -55,17 +76,21 @@ public final class RetainedLog {
 
     private long wantedNs;
 
-    RetainedLog(Replica replica, ReplicaServices services) {
-        this.replica = replica;
-        this.raft = replica.raft();
+    RetainedLog(Owner owner, RaftNode raft, PeerStatus peers, SnapshotServices services) {
+        this.owner = owner;
+        this.raft = raft;
+        this.peers = peers;
         this.services = services;
         this.compactedAtStart = raft.firstIndex() - 1;
         this.applied = new AppliedLog(compactedAtStart);
-        long entries = replica.appliedIndex() - (raft.firstIndex() - 1);
-        LogSize stored = replica.handle().takeAppliedLogSize();
+    }
+
+    /** Counts the entries that were applied before the start. {@code stored} is their size; null if it is unknown. */
+    void onStarted(long appliedIndex, @Nullable LogSize stored) {
+        long entries = appliedIndex - compactedAtStart;
         if (entries > 0) {
             LogSize size = stored != null ? stored : new LogSize(entries * ASSUMED_ENTRY_BYTES, entries);
-            add(replica.appliedIndex(), size.bytes(), size.blocks());
+            add(appliedIndex, size.bytes(), size.blocks());
         }
     }
 
@@ -79,40 +104,6 @@ public final class RetainedLog {
         services.onLogApplied(bytes + blocks * AppliedLog.BLOCK_OVERHEAD_BYTES, blocks);
     }
 
-    TransferPins pins(long nowNs) {
-        if (pins == null) {
-            pins = new TransferPins(replica, nowNs);
-            replica.mark(Scheduled.SNAPSHOTS);
-        }
-        return pins;
-    }
-
-    /** Advances and ends the pins of snapshot transfers. */
-    public void updatePins(long nowNs) {
-        if (pins != null && !pins.update(nowNs)) {
-            pins = null;
-        }
-    }
-
-    boolean hasWork() {
-        return pins != null || awaitsCover();
-    }
-
-    boolean isPinned() {
-        return pinnedIndex() != Long.MAX_VALUE;
-    }
-
-    private long pinnedIndex() {
-        return pins == null ? Long.MAX_VALUE : pins.index();
-    }
-
-    /** Adds a line for each member that cannot catch up. */
-    public void describeProblems(List<String> lines) {
-        if (pins != null) {
-            pins.describeProblems(lines);
-        }
-    }
-
     /**
      * The index up to which the log can be compacted.
      *
@@ -123,15 +114,14 @@ public final class RetainedLog {
         if (unneeded < covered && membersAcceptSnapshots()) {
             unneeded = Math.max(Math.max(unneeded, releasedIndex), snapshotIsCheaperBefore());
         }
-        return Math.min(Math.min(covered, unneeded), pinnedIndex());
+        return Math.min(Math.min(covered, unneeded), owner.pinnedIndex());
     }
 
     /** A member before this index is cheaper to send a snapshot than the log. A state of unknown size counts as large. */
     private long snapshotIsCheaperBefore() {
-        SnapshotRecord newest = replica.handle().snapshot();
+        SnapshotRecord newest = owner.newestSnapshot();
         // An on-disk state takes no regular snapshots, and may have grown to any size since an old one.
-        if (newest == null
-                || (replica.isOnDisk() && newest.index() < Math.max(compactedAtStart, raft.matchedByAll()))) {
+        if (newest == null || (owner.isOnDisk() && newest.index() < Math.max(compactedAtStart, raft.matchedByAll()))) {
             return 0;
         }
         return applied.indexFollowedBy(newest.length() + services.laggingLogBytes());
@@ -141,7 +131,7 @@ public final class RetainedLog {
 
     /** Whether the budget waits for a snapshot or sync. */
     public boolean awaitsCover() {
-        return wantedIndex > 0 && wantedIndex > replica.snapshots().coveredIndex();
+        return wantedIndex > 0 && wantedIndex > owner.coveredIndex();
     }
 
     /** Returns true once when the snapshot or sync that the budget has asked for is done. */
@@ -155,7 +145,7 @@ public final class RetainedLog {
     public @Nullable Parts divide(long nowNs) {
         long compacted = raft.firstIndex() - 1;
         applied.compactTo(compacted);
-        long last = replica.snapshots().lastBudgetedIndex();
+        long last = owner.lastBudgetedIndex();
         if (!membersAcceptSnapshots()) {
             last = Math.min(last, raft.matchedByAll());
         }
@@ -167,7 +157,7 @@ public final class RetainedLog {
         boolean leads = raft.role() == RoleKind.LEADER;
         long lowest = Long.MAX_VALUE;
         for (Map.Entry<Long, Long> member : raft.matched().entrySet()) {
-            if (member.getValue() >= raft.firstIndex() - 1 && !services.isHostDown(replica.hostOf(member.getKey()))) {
+            if (member.getValue() >= raft.firstIndex() - 1 && !isHostDown(member.getKey())) {
                 lowest = Math.min(lowest, member.getValue());
             }
         }
@@ -178,16 +168,21 @@ public final class RetainedLog {
     /** If a member's release cannot receive snapshots, the log is kept until all members have it. */
     private boolean membersAcceptSnapshots() {
         for (Member member : raft.membership().members().values()) {
-            if (services.lacksFeature(member.hostId(), Handshake.MEMBERSHIP_CHANGES)) {
+            if (peers.lacksFeature(member.hostId(), Handshake.MEMBERSHIP_CHANGES)) {
                 return false;
             }
         }
         return true;
     }
 
+    private boolean isHostDown(long replicaId) {
+        Member member = raft.membership().members().get(replicaId);
+        return member != null && peers.isHostDown(member.hostId());
+    }
+
     private boolean isAnyHostDown() {
         for (Member member : raft.membership().members().values()) {
-            if (services.isHostDown(member.hostId())) {
+            if (peers.isHostDown(member.hostId())) {
                 return true;
             }
         }
@@ -204,17 +199,13 @@ public final class RetainedLog {
         private final long nowNs;
 
         private Parts(long lastBudgeted, long nowNs) {
-            long durable = replica.snapshots().coveredIndex();
+            long durable = owner.coveredIndex();
             this.lastBudgeted = lastBudgeted;
             this.nowNs = nowNs;
             last = awaitsCover() && nowNs - wantedNs > OVERDUE_NS ? Math.min(lastBudgeted, durable) : lastBudgeted;
-            pinned = Math.min(last, pinnedIndex());
+            pinned = Math.min(last, owner.pinnedIndex());
             matched = Math.min(pinned, Math.max(releasedIndex, matchedByRunningHosts()));
             covered = Math.min(matched, durable);
-        }
-
-        public Replica replica() {
-            return replica;
         }
 
         public long size(Reason reason, Unit unit) {
@@ -247,13 +238,13 @@ public final class RetainedLog {
                 case NOT_COVERED -> requestCover(matched);
                 case MEMBER_LAGS -> release(pinned);
                 case TRANSFER -> {
-                    pins(nowNs)
-                            .releaseOldest("the log that was written during its snapshot transfer exceeded "
-                                    + (unit == Unit.BYTES
-                                            ? "the log budget; raise logBudgetBytes, free disk space"
-                                            : "the heap for the log's index; raise maxBytesInMemory")
-                                    + " or reduce the writes");
-                    release(Math.min(Math.min(last, pinnedIndex()), Math.max(pinned + 1, matchedByRunningHosts())));
+                    owner.unpinOldest("the log that was written during its snapshot transfer exceeded "
+                            + (unit == Unit.BYTES
+                                    ? "the log budget; raise logBudgetBytes, free disk space"
+                                    : "the heap for the log's index; raise maxBytesInMemory")
+                            + " or reduce the writes");
+                    release(Math.min(
+                            Math.min(last, owner.pinnedIndex()), Math.max(pinned + 1, matchedByRunningHosts())));
                 }
             }
         }
@@ -267,7 +258,7 @@ public final class RetainedLog {
             if (!awaitsCover()) {
                 wantedIndex = index;
                 wantedNs = nowNs;
-                replica.mark(Scheduled.SNAPSHOTS);
+                owner.onCoverWanted();
             }
         }
     }

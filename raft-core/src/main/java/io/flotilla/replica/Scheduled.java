@@ -32,7 +32,7 @@ public abstract class Scheduled {
     /** The bit of {@link #marks} for requests other than appended proposals. */
     static final int REQUESTS = 1;
 
-    /** The bit of {@link #marks} for snapshots, transfer pins and compaction. */
+    /** The bit of {@link #marks} for snapshots and compaction. */
     static final int SNAPSHOTS = 2;
 
     /** The parts of the replica that may have work. The others are skipped, because reading their objects misses the CPU cache. */

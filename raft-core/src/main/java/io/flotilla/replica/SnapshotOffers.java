@@ -2,6 +2,8 @@ package io.flotilla.replica;
 
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostRequest.SnapshotHeld;
+import io.flotilla.codec.HostRequest.SnapshotNotice;
+import io.flotilla.codec.HostRequest.SnapshotNotice.Kind;
 import io.flotilla.codec.HostRequest.SnapshotWanted;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.model.Message.SnapshotOffer;
@@ -13,36 +15,32 @@ import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotWriter;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Offers snapshots to members that need entries that the leader has compacted. The leader offers its own snapshot. If
- * its host is at the limit of concurrent transfers, it offers another member's snapshot. Owned by the step worker.
+ * Offers snapshots to members that need entries that the leader has compacted. The leader offers its own snapshot. If it
+ * cannot, because it is busy, cannot save one, or the member cannot fetch it, it offers a follower's. Owned by the step
+ * worker.
  *
  * <pre>
- * 1 The leader sends SnapshotWanted to a member that is up to date.
- * 2 That member answers with SnapshotHeld.
+ * 1 The leader sends SnapshotWanted to a follower that is up to date, and repeats that.
+ * 2 That follower saves a snapshot if it has none, and answers with SnapshotHeld.
  * 3 The leader passes SnapshotHeld to the lagging member, which fetches the snapshot from there.
+ * 4 The follower reports the progress of 2 and 3 in SnapshotNotices, and the leader pins its log meanwhile.
  * </pre>
  */
 public final class SnapshotOffers {
-    /** How long the leader uses another member's {@code SnapshotHeld} before it asks that member again. */
-    private static final long FRESH_NS = 10_000_000_000L;
-    /** After this many requests without a response, the next member is asked. */
-    private static final int MAX_UNANSWERED = 3;
-
     private final Replica replica;
     private final ReplicaKey key;
     private final RaftNode raft;
     private final Snapshots snapshots;
     private final ReplicaServices services;
 
-    private @Nullable SnapshotHeld held;
-    private long heldNs;
-    private int unanswered;
-    private int turn;
+    /** Until when this replica counts as needed for a quorum. */
+    private long neededUntilNs;
 
     SnapshotOffers(Replica replica, Snapshots snapshots, ReplicaServices services) {
         this.replica = replica;
@@ -50,52 +48,100 @@ public final class SnapshotOffers {
         this.raft = replica.raft();
         this.snapshots = snapshots;
         this.services = services;
+        this.neededUntilNs = services.nowNs();
     }
 
-    /**
-     * Offers the snapshot that the member has begun to fetch, or else the newest snapshot. The log must continue from
-     * the offered snapshot. If it does not, a new snapshot is taken, and offered the next time that the protocol asks.
-     */
-    void offer(long member, long nowNs) {
+    /** Offers a snapshot from which the log continues, or asks for one. The protocol repeats the call after each heartbeat. */
+    void offer(long member, long protocolNowNs) {
         String host = replica.hostOf(member);
-        if (host.isEmpty() || services.isInstallingSnapshot(replica, host)) {
+        if (host.isEmpty()) {
             return;
+        }
+        boolean needed = raft.serving().isNeededForQuorum(member, protocolNowNs);
+        if (needed) {
+            sendNotice(host, Kind.NEEDED, member, 0);
         }
         if (raft.membership().isWitness(member)) {
             sendWithoutState(host);
             return;
         }
-        if (!services.mayOfferSnapshot(replica, host)) {
-            offerPeerSnapshot(member, host, nowNs);
-            return;
+        SnapshotTransfer transfer = snapshots.transfers().to(host);
+        transfer.onMemberBehind();
+        if (needed) {
+            transfer.onNeeded();
         }
-        SnapshotRecord begun = services.snapshotInTransfer(replica, host);
-        held = begun == null ? held : null;
-        if (held != null && isFollowedByLog(held.index())) {
-            // Until the member fetches from this host, it may be fetching the snapshot that it was offered before.
-            snapshots.retained().pins(nowNs).onProgress(host, held.index(), nowNs);
+        SnapshotRecord own = usableSnapshot(transfer);
+        SnapshotSupplier supplier = transfer.supplier();
+        if (mustChangeSupplier(transfer, own, protocolNowNs)) {
+            supplier.chooseNext(possibleSuppliers(protocolNowNs), services.nowNs());
         }
-        SnapshotRecord offered = begun != null && isFollowedByLog(begun.index()) ? begun : usableSnapshot();
-        if (offered == null) {
-            snapshots.requestForMember(host, nowNs);
-            return;
+        if (!supplier.isLeader()) {
+            askSupplier(transfer, member);
+        } else if (own == null) {
+            snapshots.requestForMember();
         }
-        snapshots.onOffered();
-        snapshots.retained().pins(nowNs).onOffered(host, offered.index(), nowNs);
-        // Clear any earlier snapshot failure, because it no longer blocks this member.
-        replica.handle().publishSnapshotFailure(null);
-        services.send(
-                host,
-                new SnapshotOffer(
-                        key.groupId(),
-                        replica.groupUid(),
-                        key.replicaId(),
-                        member,
-                        raft.term(),
-                        offered.index(),
-                        offered.term(),
-                        offered.length(),
-                        offered.checksum()));
+        SnapshotHeld held = supplier.held();
+        if (held != null) {
+            services.send(host, held);
+        } else if (own != null) {
+            snapshots.transfers().onWanted();
+            services.send(host, offerOf(own, member));
+        }
+        if (held != null || own != null) {
+            replica.handle().publishSnapshotFailure(null); // a failed save no longer blocks this member
+        }
+    }
+
+    private boolean mustChangeSupplier(SnapshotTransfer transfer, @Nullable SnapshotRecord own, long protocolNowNs) {
+        SnapshotSupplier supplier = transfer.supplier();
+        long nowNs = services.nowNs();
+        SnapshotHeld held = supplier.held();
+        if (!supplier.isLeader()) {
+            if (!raft.serving().isReplicating(supplier.replicaId(), protocolNowNs)
+                    || (held != null && !isFollowedByLog(held.index()))) {
+                return true;
+            }
+        } else if (own != null) {
+            supplier.onAvailable(SnapshotSupplier.LEADER, nowNs);
+        } else if (snapshots.isBackingOff()) {
+            return true;
+        } else if (transfer.isStalled() && services.outgoingSlots().isFull(nowNs)) {
+            supplier.onLeaderBusy();
+        }
+        // A save may write nothing for a while. A group without a quorum does not wait that long.
+        return supplier.hasFailed() || (supplier.isSilent(nowNs) && (transfer.isNeeded() || transfer.isStalled()));
+    }
+
+    /** The ids of the followers that have a state and need no snapshot themselves, ascending. */
+    private List<Long> possibleSuppliers(long protocolNowNs) {
+        return raft.matched().entrySet().stream()
+                .filter(member -> isFollowedByLog(member.getValue()))
+                .map(Map.Entry::getKey)
+                .filter(id -> !raft.membership().isWitness(id) && raft.serving().isReplicating(id, protocolNowNs))
+                .toList();
+    }
+
+    private void askSupplier(SnapshotTransfer transfer, long member) {
+        if (transfer.supplier().tryAsk(services.nowNs())) {
+            String host = replica.hostOf(transfer.supplier().replicaId());
+            if (transfer.isNeeded()) {
+                sendNotice(host, Kind.NEEDED, member, 0);
+            }
+            services.send(host, new SnapshotWanted(0, key.groupId(), replica.groupUid(), 0, raft.firstIndex() - 1));
+        }
+    }
+
+    private SnapshotOffer offerOf(SnapshotRecord snapshot, long member) {
+        return new SnapshotOffer(
+                key.groupId(),
+                replica.groupUid(),
+                key.replicaId(),
+                member,
+                raft.term(),
+                snapshot.index(),
+                snapshot.term(),
+                snapshot.length(),
+                snapshot.checksum());
     }
 
     /** Sends a witness a snapshot without state: only the commit index and its membership, which fit in one message. */
@@ -130,93 +176,73 @@ public final class SnapshotOffers {
         }
     }
 
-    /** The newest local snapshot; null if the log does not continue from it, or the file is damaged or deleted. */
-    private @Nullable SnapshotRecord usableSnapshot() {
-        SnapshotRecord newest = replica.handle().snapshot();
-        return newest == null || !isFollowedByLog(newest.index()) || !snapshots.isReadable(newest) ? null : newest;
+    /** The snapshot that the member has begun to fetch, or else the newest; null if the log continues from neither. */
+    private @Nullable SnapshotRecord usableSnapshot(SnapshotTransfer transfer) {
+        SnapshotRecord begun = transfer.snapshot();
+        if (begun != null && isFollowedByLog(begun.index())) {
+            return begun;
+        }
+        transfer.closeFile();
+        SnapshotRecord newest = snapshots.readableSnapshot();
+        return newest != null && isFollowedByLog(newest.index()) ? newest : null;
     }
 
     private boolean isFollowedByLog(long index) {
         return index >= raft.firstIndex() - 1;
     }
 
-    // ---- snapshots of other members ---------------------------------------------------------------------------------
+    // ---- snapshots of followers -------------------------------------------------------------------------------------
 
-    private void offerPeerSnapshot(long member, String host, long nowNs) {
-        SnapshotHeld known = held;
-        boolean fits = known != null && known.source() != member && isFollowedByLog(known.index());
-        if (known != null && fits) {
-            // Keep the log entries that follow the peer's snapshot.
-            snapshots.retained().pins(nowNs).onProgress(host, known.index(), nowNs);
-            services.send(host, known);
-        } else {
-            // The log must still follow the peer's snapshot when that is saved.
-            snapshots.retained().pins(nowNs).onProgress(host, raft.firstIndex() - 1, nowNs);
-        }
-        if (!fits || nowNs - heldNs > FRESH_NS) {
-            queryPeer(member);
-        }
-    }
-
-    private void queryPeer(long member) {
-        List<Long> others = new ArrayList<>();
-        raft.matched().forEach((id, index) -> {
-            if (id != member && !raft.membership().isWitness(id) && id != key.replicaId() && isFollowedByLog(index)) {
-                others.add(id);
-            }
-        });
-        if (others.isEmpty()) {
-            return;
-        }
-        if (++unanswered > MAX_UNANSWERED) {
-            unanswered = 0;
-            turn++;
-        }
-        services.send(
-                replica.hostOf(others.get(turn % others.size())),
-                new SnapshotWanted(0, key.groupId(), replica.groupUid(), 0, raft.firstIndex() - 1));
-    }
-
-    /** Called when the leader asks which snapshot this member has. */
+    /** Called when the leader asks which snapshot this follower has. Only the leader's log has to continue from it. */
     public void onWanted(SnapshotWanted wanted, String fromHost) {
-        if (raft.leaderId() == 0 || replica.handle().isWitness() || !fromHost.equals(replica.hostOf(raft.leaderId()))) {
+        if (!isFromLeader(fromHost) || replica.handle().isWitness()) {
             return;
         }
-        // Only the leader's log has to continue from the snapshot.
-        SnapshotRecord newest = replica.handle().snapshot();
-        if (newest == null || !snapshots.isReadable(newest) || newest.index() < wanted.index()) {
+        SnapshotRecord held = snapshotFrom(wanted.index());
+        if (held != null) {
+            snapshots.transfers().onWanted();
+            services.send(
+                    fromHost,
+                    new SnapshotHeld(
+                            0,
+                            key.groupId(),
+                            replica.groupUid(),
+                            0,
+                            key.replicaId(),
+                            replica.hostOf(key.replicaId()),
+                            held.index(),
+                            held.term(),
+                            held.length(),
+                            held.checksum()));
+        } else if (replica.appliedIndex() >= wanted.index()) {
             snapshots.requestForMember();
-            return;
+            if (snapshots.isBackingOff()) {
+                notifyLeader(Kind.FAILED, key.replicaId(), 0);
+            }
         }
-        snapshots.onOffered();
-        services.send(
-                fromHost,
-                new SnapshotHeld(
-                        0,
-                        key.groupId(),
-                        replica.groupUid(),
-                        0,
-                        key.replicaId(),
-                        replica.hostOf(key.replicaId()),
-                        newest.index(),
-                        newest.term(),
-                        newest.length(),
-                        newest.checksum()));
+    }
+
+    /** A snapshot at {@code index} or later, preferably one that is being fetched; null if there is none. */
+    private @Nullable SnapshotRecord snapshotFrom(long index) {
+        return Stream.concat(
+                        snapshots.transfers().all().stream().flatMap(each -> Stream.ofNullable(each.snapshot())),
+                        Stream.ofNullable(snapshots.readableSnapshot()))
+                .filter(snapshot -> snapshot.index() >= index)
+                .findFirst()
+                .orElse(null);
     }
 
     /**
      * Called when a member reports its snapshot to the leader, or the leader passes that report to a lagging member.
      */
-    public void onHeld(SnapshotHeld report, String fromHost, long nowNs) {
+    public void onHeld(SnapshotHeld report, String fromHost) {
         if (raft.role() == RoleKind.LEADER) {
-            if (fromHost.equals(report.hostId()) && fromHost.equals(replica.hostOf(report.source()))) {
-                held = report;
-                heldNs = nowNs;
-                unanswered = 0;
+            if (fromHost.equals(report.hostId())
+                    && fromHost.equals(replica.hostOf(report.source()))
+                    && isFollowedByLog(report.index())) {
+                snapshots.transfers().all().forEach(each -> each.supplier().onHeld(report, services.nowNs()));
             }
-        } else if (raft.leaderId() != 0
-                && fromHost.equals(replica.hostOf(raft.leaderId()))
-                && raft.lacks(report.index(), report.term())) {
+        } else if (isFromLeader(fromHost) && raft.lacks(report.index(), report.term())) {
             SnapshotOffer offer = new SnapshotOffer(
                     key.groupId(),
                     replica.groupUid(),
@@ -228,6 +254,75 @@ public final class SnapshotOffers {
                     report.length(),
                     report.checksum());
             services.fetch(replica, offer, report.hostId());
+        }
+    }
+
+    private boolean isFromLeader(String fromHost) {
+        return raft.leaderId() != 0 && fromHost.equals(replica.leaderHost());
+    }
+
+    // ---- notices ----------------------------------------------------------------------------------------------------
+
+    /** Whether the leader has just said that it cannot commit without this replica. */
+    public boolean isNeeded() {
+        return services.nowNs() - neededUntilNs < 0;
+    }
+
+    /** Called when this replica has repeatedly failed to fetch the snapshot of replica {@code supplierId}. */
+    public void onSupplierFailed(long supplierId) {
+        notifyLeader(Kind.FAILED, supplierId, 0);
+    }
+
+    void notifyLeader(Kind kind, long replicaId, long index) {
+        if (raft.role() != RoleKind.LEADER && !replica.leaderHost().isEmpty()) {
+            sendNotice(replica.leaderHost(), kind, replicaId, index);
+        }
+    }
+
+    private void sendNotice(String host, Kind kind, long replicaId, long index) {
+        services.send(host, new SnapshotNotice(key.groupId(), replica.groupUid(), kind, replicaId, index));
+    }
+
+    public void onNotice(SnapshotNotice notice, String fromHost) {
+        long sender = replica.memberOn(fromHost);
+        if (notice.kind() == Kind.NEEDED) {
+            if (isFromLeader(fromHost)) {
+                onNeeded(notice.replicaId());
+            }
+        } else if (raft.role() == RoleKind.LEADER && raft.membership().contains(sender)) {
+            if (notice.kind() == Kind.PROGRESS) {
+                onProgress(sender, notice.replicaId(), notice.index());
+            } else {
+                onFailed(sender, notice.replicaId());
+            }
+        }
+    }
+
+    private void onNeeded(long member) {
+        if (member == key.replicaId()) {
+            neededUntilNs = services.nowNs() + SnapshotSupplier.PATIENCE_NS;
+        } else if (raft.membership().contains(member)) {
+            snapshots.transfers().to(replica.hostOf(member)).onNeeded();
+        }
+    }
+
+    private void onProgress(long supplierId, long member, long index) {
+        SnapshotTransfer transfer = snapshots.transfers().find(replica.hostOf(member));
+        if (member == 0) {
+            snapshots.transfers().onSaveProgress(supplierId, index);
+        } else if (transfer != null && !transfer.isCatchingUp() && isFollowedByLog(index)) {
+            transfer.closeFile();
+            transfer.supplier().adopt(supplierId, services.nowNs());
+            transfer.onFetchProgress(index);
+        }
+    }
+
+    /** A supplier that reports itself has failed for all members, and otherwise only for the sender. */
+    private void onFailed(long sender, long supplierId) {
+        for (SnapshotTransfer transfer : snapshots.transfers().all()) {
+            if (sender == supplierId || transfer.host().equals(replica.hostOf(sender))) {
+                transfer.supplier().onFailed(supplierId == key.replicaId() ? SnapshotSupplier.LEADER : supplierId);
+            }
         }
     }
 }

@@ -1,42 +1,56 @@
 package io.flotilla.replica;
 
+import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.request.SnapshotRequest;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.snapshot.SnapshotHeader;
+import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.snapshot.SnapshotSaver;
-import io.flotilla.spi.SnapshotStorage;
+import io.flotilla.statemachine.SnapshotAbortedException;
 import io.flotilla.statemachine.StateMachineKind;
+import io.flotilla.statemachine.StorageFullException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one snapshot of a state machine to a durable file. The step worker creates it, and a snapshot thread owns it
- * while it runs.
+ * Writes one snapshot of a state machine to a durable file, or verifies the file that already has that state. The step
+ * worker creates it, and a snapshot thread owns it while it runs.
  */
 public final class SnapshotTask {
     private final Replica replica;
     private final SnapshotHeader header;
-    private final String nameSuffix;
+    private final String name;
     private final SnapshotSaver saver;
+
+    /** The snapshot to verify; null if the task saves a new one. */
+    final @Nullable SnapshotRecord existing;
+
     /** The bytes of log that the replica had applied when the snapshot began. */
     final long appliedBytes;
-    /** The requests that wait for this snapshot. Always owned by the step worker. */
+
+    /** The requests that wait for this snapshot. Always owned by the step worker, like the next field. */
     final List<SnapshotRequest> callers;
 
+    /** Whether a member waits for this snapshot. */
+    boolean forMember;
+
     private long length;
+    private boolean prepared;
     private @Nullable Throwable failure;
 
     SnapshotTask(
             Replica replica,
             SnapshotHeader header,
-            String nameSuffix,
-            SnapshotStorage storage,
+            String name,
+            @Nullable SnapshotRecord existing,
+            SnapshotSaver saver,
             long appliedBytes,
             List<SnapshotRequest> callers) {
         this.replica = replica;
         this.header = header;
-        this.nameSuffix = nameSuffix;
-        this.saver = new SnapshotSaver(storage);
+        this.name = name;
+        this.existing = existing;
+        this.saver = saver;
         this.appliedBytes = appliedBytes;
         this.callers = callers;
     }
@@ -45,50 +59,76 @@ public final class SnapshotTask {
         return replica;
     }
 
-    public SnapshotHeader header() {
+    SnapshotHeader header() {
         return header;
     }
 
-    /** The name of the file. */
+    /** The name of the new file. */
     public String name() {
-        return header.groupId() + "-" + replica.key().replicaId() + "-" + header.index() + nameSuffix;
+        return name;
     }
 
     /**
-     * Takes the snapshot. Blocks; runs user code.
+     * Runs the task. Blocks; runs user code.
      *
      * @param onCaptured called as soon as updates may continue; not called for an {@code IN_MEMORY} state machine,
      *     which must wait for the end
      */
     public void run(Runnable onCaptured) {
-        ReplicaMachine machine = replica.handle().machine();
         try {
-            Object context = machine.prepareSnapshot();
-            if (machine.kind() != StateMachineKind.IN_MEMORY) {
-                onCaptured.run();
+            if (existing != null) {
+                saver.verify(existing.name(), existing.checksum());
+            } else {
+                save(replica.handle().machine(), onCaptured);
             }
-            length = saver.save(name(), header, (out, files) -> machine.saveSnapshot(context, out, files));
-        } catch (Throwable e) { // an exception in user code fails the replica, not the thread
+        } catch (Throwable e) { // user code may throw anything
             failure = e;
         }
     }
 
-    /** Bytes written so far. Thread safe. */
-    public long written() {
-        return saver.written();
+    private void save(ReplicaMachine machine, Runnable onCaptured) throws Exception {
+        try (var view = machine.prepareSnapshot()) {
+            prepared = true;
+            if (machine.kind() != StateMachineKind.IN_MEMORY) {
+                onCaptured.run();
+            }
+            length = saver.save(name, header, view::save);
+        }
     }
 
-    /** Length of the file in bytes. */
-    public long length() {
-        return length;
+    public SnapshotMeter meter() {
+        return saver.meter();
     }
 
-    public long checksum() {
-        return saver.checksum();
+    /** The record of the new file. Valid once the task has succeeded. */
+    public SnapshotRecord record() {
+        return new SnapshotRecord(
+                header.groupId(),
+                header.groupUid(),
+                name,
+                header.index(),
+                header.term(),
+                header.commandIndex(),
+                length,
+                saver.checksum(),
+                false);
     }
 
-    /** Why the snapshot failed; null if it succeeded. */
-    public @Nullable Throwable failure() {
+    /** Why the task failed; null if it succeeded. */
+    @Nullable
+    Throwable failure() {
         return failure;
+    }
+
+    /**
+     * Whether the failure may have damaged stored data. An on-disk {@code prepareSnapshot} may sync, and a failed sync
+     * can lose data even if a later one succeeds.
+     */
+    boolean mayHaveDamagedState() {
+        return failure != null
+                && existing == null
+                && !prepared
+                && replica.isOnDisk()
+                && !(failure instanceof SnapshotAbortedException || failure instanceof StorageFullException);
     }
 }

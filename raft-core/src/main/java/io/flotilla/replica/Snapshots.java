@@ -21,6 +21,7 @@ import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StorageFullException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,13 +33,9 @@ import org.slf4j.LoggerFactory;
  * <p>A snapshot that is due or requested reserves a snapshot thread, and pauses updates until the state is captured.
  * When its file is durable and recorded in the log store, the log can be compacted.
  */
-public final class Snapshots {
+public final class Snapshots implements RetainedLog.Owner {
     private static final Logger LOG = LoggerFactory.getLogger(Snapshots.class);
 
-    /** The pause after a failed snapshot; doubled each time, up to five minutes. */
-    private static final long RETRY_NS = 10_000_000_000L;
-
-    private static final int MAX_DOUBLINGS = 5;
     private static final int MAX_CALLERS = 1024;
 
     /**
@@ -77,16 +74,16 @@ public final class Snapshots {
     /** The bytes of log that the replica had applied, since its start, when the newest snapshot was taken. */
     private long savedBytes;
 
-    /** Whether a lagging member needs a snapshot. */
+    /** Whether a lagging member needs a snapshot. The request lapses at {@link #wantedUntilNs} unless it is repeated. */
     private boolean wanted;
 
-    private boolean offered;
+    private long wantedUntilNs;
 
-    /** The newest snapshot, if it is known to be damaged. */
-    private @Nullable SnapshotRecord damaged;
+    /** Null unless a member needs a snapshot from this replica, or is catching up after one. */
+    private @Nullable OutgoingTransfers transfers;
 
-    private int failures;
-    private long notBeforeNs;
+    /** Null unless a snapshot has failed, or the newest is damaged. */
+    private @Nullable SnapshotFaults faults;
 
     Snapshots(Replica replica, RaftNode raft, ApplyFeed feed, ReplicaServices services) {
         this.replica = replica;
@@ -98,16 +95,13 @@ public final class Snapshots {
         this.automatic = handle.machine().kind() != StateMachineKind.ON_DISK;
         this.dueEntries = scaled(config.snapshotAfterEntries(), share());
         this.startIndex = feed.appliedIndex();
-        this.retained = new RetainedLog(replica, services);
+        this.retained = new RetainedLog(this, raft, services, services);
+        retained.onStarted(feed.appliedIndex(), handle.takeAppliedLogSize());
         this.dueBytes = scaled(config.snapshotAfterBytes(), share());
         RetainedLogRecord stored = handle.retainedLog();
         this.retention = config.retainLogBytes() == 0 || handle.isWitness()
                 ? null
                 : new RetentionWindow(config.retainLogBytes(), stored == null ? new long[0] : stored.segments());
-        SnapshotRecord newest = handle.snapshot();
-        if (newest != null && newest.isOnlyForTransfer() && !newest.installing()) {
-            services.deleteSnapshotWhenUnused(replica);
-        }
     }
 
     private int share() {
@@ -176,55 +170,122 @@ public final class Snapshots {
         all.clear();
     }
 
+    // ---- transfers --------------------------------------------------------------------------------------------------
+
+    /** The replica's outgoing transfers. They are watched until none is left. */
+    public OutgoingTransfers transfers() {
+        if (transfers == null) {
+            transfers = new OutgoingTransfers(replica, services);
+            services.watchTransfers(replica);
+        }
+        return transfers;
+    }
+
+    /** The local snapshot that a host has begun to fetch; null for none. */
+    public @Nullable SnapshotRecord snapshotInTransfer(String host) {
+        SnapshotTransfer transfer = transfers == null ? null : transfers.find(host);
+        return transfer == null ? null : transfer.snapshot();
+    }
+
+    /** Advances and ends the transfers. Returns whether any is left. */
+    public boolean updateTransfers() {
+        if (transfers != null && !transfers.update(inProgress != null && inProgress.forMember ? inProgress : null)) {
+            transfers = null;
+        }
+        return transfers != null;
+    }
+
+    /** Frees all that the transfers hold, because the replica has stopped or failed. */
+    public void endTransfers() {
+        if (transfers != null) {
+            transfers.all().forEach(SnapshotTransfer::release);
+            transfers = null;
+        }
+    }
+
+    /** Whether the group cannot commit until a member has this replica's snapshot. */
+    public boolean isNeededForQuorum() {
+        return transfers != null && transfers.isAnyNeeded();
+    }
+
+    /** Adds a line for each member that cannot catch up. */
+    public void describeTransferProblems(List<String> lines) {
+        if (transfers != null) {
+            transfers.describeProblems(lines);
+        }
+    }
+
+    /**
+     * Whether a member, an export or a recovery needs the file of an on-disk replica's newest snapshot. A recovery does
+     * unless the durable state reaches that snapshot, or the start of the log.
+     */
+    public boolean needsFile(SnapshotRecord newest) {
+        return (inProgress != null && (!saving || inProgress.existing != null))
+                || handle.isExporting()
+                || (transfers != null && transfers.needsFile())
+                || feed.syncedIndex() < Math.min(newest.commandIndex(), raft.firstIndex() - 1);
+    }
+
     // ---- taking snapshots -------------------------------------------------------------------------------------------
 
     /**
      * Requests a snapshot for a lagging member, unless one is in progress. A second snapshot would replace the first
-     * during the transfer.
+     * during the transfer. Repeat the call while the member waits.
      */
     void requestForMember() {
-        wanted |= inProgress == null;
+        wanted = inProgress == null;
+        wantedUntilNs = services.nowNs() + SnapshotSupplier.PATIENCE_NS;
+        if (inProgress != null && inProgress.existing == null && !inProgress.forMember) {
+            saveForMember(inProgress);
+        }
         replica.mark(Scheduled.SNAPSHOTS);
     }
 
-    /** As {@link #requestForMember()}, and pins the log that will follow the snapshot for the member on that host. */
-    void requestForMember(String host, long nowNs) {
-        requestForMember();
-        if (inProgress == null) {
-            retained.pins(nowNs).onOffered(host, feed.appliedIndex(), nowNs);
-        } else {
-            retained.pins(nowNs).onProgress(host, inProgress.header().index(), nowNs);
+    private void saveForMember(SnapshotTask task) {
+        task.forMember = true;
+        transfers().onSaveProgress(task.header().index());
+    }
+
+    /** Ends the transfers of a snapshot that cannot be read, and takes a new one if it is the newest. */
+    public void onDamaged(SnapshotRecord snapshot, Throwable cause) {
+        if (transfers != null) {
+            transfers.close(snapshot);
+        }
+        if (snapshot.equals(readableSnapshot())) {
+            LOG.error("{} snapshot is unusable; taking a new one: {}", replica.key(), cause.toString());
+            faults().onDamaged(snapshot, cause);
+            publishFaults();
         }
     }
 
-    /** Called when another host has fetched a chunk of this snapshot. {@code nowNs} is protocol time. */
-    public void onServed(String host, SnapshotRecord snapshot, long nowNs) {
-        retained.pins(nowNs).onServed(host, snapshot.index(), snapshot.length(), nowNs);
+    /** The newest snapshot; null if there is none, or its file is deleted or known to be damaged. */
+    public @Nullable SnapshotRecord readableSnapshot() {
+        SnapshotRecord newest = handle.snapshot();
+        return newest != null && newest.hasFile() && !isDamaged() ? newest : null;
     }
 
-    /** Takes a new snapshot if the damaged snapshot is the newest. */
-    public void onDamaged(SnapshotRecord snapshot) {
-        if (snapshot.equals(handle.snapshot())) {
-            damaged = snapshot;
-            replica.mark(Scheduled.SNAPSHOTS);
-            wanted = true;
-        }
+    private boolean isDamaged() {
+        return faults != null && faults.isDamaged(handle.snapshot());
     }
 
-    boolean isReadable(SnapshotRecord snapshot) {
-        return snapshot.hasFile() && !snapshot.equals(damaged);
+    /** Whether the last snapshot has failed, and it is too early for another. */
+    boolean isBackingOff() {
+        return faults != null && faults.isBackingOff(services.nowNs(), isNeededForQuorum());
     }
 
-    /** Called when the newest snapshot is offered. The member may have to wait long for its turn to fetch it. */
-    void onOffered() {
-        offered = true;
+    private SnapshotFaults faults() {
+        faults = Objects.requireNonNullElseGet(faults, SnapshotFaults::new);
+        replica.mark(Scheduled.SNAPSHOTS);
+        return faults;
     }
 
-    /** Whether a snapshot was offered since the last call, is being taken, or has a transfer that makes progress. */
-    public boolean pollInUse() {
-        boolean used = offered || inProgress != null || retained.isPinned();
-        offered = false;
-        return used;
+    private void publishFaults() {
+        handle.publishSaveProblem(faults == null ? null : faults.describe(handle.snapshot()));
+    }
+
+    private void clearFaults() {
+        faults = null;
+        publishFaults();
     }
 
     /**
@@ -232,7 +293,7 @@ public final class Snapshots {
      * one is due.
      */
     void process(long nowNs) {
-        retained.updatePins(nowNs);
+        wanted = wanted && services.nowNs() - wantedUntilNs < 0;
         advanceGrace(nowNs);
         if (hasCoveredEntries()) {
             long index = replica.compactableIndex();
@@ -240,7 +301,11 @@ public final class Snapshots {
                 raft.step(new LocalInput.Compact(index), nowNs);
             }
         }
-        begin(nowNs);
+        begin();
+        if (faults != null && inProgress == null && !isBackingOff() && !isDue()) {
+            clearFaults(); // nothing needs the snapshot that has failed
+            handle.publishSnapshotFailure(null);
+        }
         if (!hasWork()) {
             replica.unmark(Scheduled.SNAPSHOTS);
         }
@@ -252,7 +317,8 @@ public final class Snapshots {
                 || inProgress != null
                 || grace != null
                 || !callers.isEmpty()
-                || retained.hasWork()
+                || faults != null
+                || retained.awaitsCover()
                 || hasCoveredEntries()
                 || hasReachedThreshold();
     }
@@ -268,28 +334,62 @@ public final class Snapshots {
         }
     }
 
-    /** Begins a snapshot if one is due or requested, and a thread is free. */
-    private void begin(long nowNs) {
-        if (inProgress != null || feed.isBusy() || (callers.isEmpty() && !isDue(nowNs))) {
+    /** Whether a snapshot is due or requested, and has not begun. */
+    public boolean isWaiting() {
+        return inProgress == null && (!callers.isEmpty() || isDue());
+    }
+
+    /** Begins a snapshot if one is waiting, and a thread is free. */
+    private void begin() {
+        if (feed.isBusy() || !isWaiting()) {
             return;
         }
         long index = feed.appliedIndex();
-        SnapshotRecord last = handle.snapshot();
-        if (last != null
-                && last.index() == index
-                && isReadable(last)
-                && (callers.isEmpty() || !last.isOnlyForTransfer())) {
+        SnapshotRecord last = readableSnapshot();
+        boolean keepsFile = keepsFile();
+        boolean reuses = last != null && last.index() == index && !(keepsFile && last.isOnlyForTransfer());
+        if (reuses && callers.isEmpty()) {
             wanted = false;
-            answer(callers, last);
             return;
         }
         MembershipEntry membership = index == 0 ? null : raft.membershipAt(index);
-        ReplicaMachine machine = handle.machine();
-        if (membership == null || machine.isStopping() || !services.tryReserveSnapshotThread(replica)) {
+        if (membership == null || handle.machine().isStopping() || !services.tryReserveSnapshotThread(replica)) {
             return;
         }
-        SnapshotHeader header = new SnapshotHeader(
-                replica.key().groupId(),
+        // The time makes the name unique: an earlier file at this index may still wait for its deletion.
+        String name = replica.groupId() + "-" + replica.key().replicaId() + "-" + index + "-"
+                + Long.toHexString(services.clockNs()) + (keepsFile ? "" : SnapshotRecord.TRANSFER_SUFFIX);
+        SnapshotTask task = new SnapshotTask(
+                replica,
+                header(index, membership),
+                name,
+                reuses ? last : null,
+                services.newSnapshotSaver(),
+                feed.appliedBytes(),
+                new ArrayList<>(callers));
+        callers.clear();
+        inProgress = task;
+        saving = true;
+        feed.setPaused(!reuses);
+        if (wanted && !reuses) {
+            saveForMember(task);
+        }
+        wanted = false;
+        services.save(task);
+    }
+
+    /** An on-disk state machine keeps a file only if the application has asked for it, or for the one that it replaces. */
+    private boolean keepsFile() {
+        SnapshotRecord newest = handle.snapshot();
+        return automatic
+                || callers.stream().anyMatch(SnapshotRequest::keepsFile)
+                || (newest != null && isDamaged() && !newest.isOnlyForTransfer());
+    }
+
+    private SnapshotHeader header(long index, MembershipEntry membership) {
+        ReplicaMachine machine = handle.machine();
+        return new SnapshotHeader(
+                replica.groupId(),
                 replica.groupUid(),
                 index,
                 raft.termAt(index),
@@ -297,27 +397,11 @@ public final class Snapshots {
                 machine.kind().code(),
                 membership,
                 machine.encodeSessions());
-        // The time makes the name unique: an earlier file at this index may still wait for its deletion.
-        String suffix =
-                automatic || !callers.isEmpty() ? "" : "-" + Long.toHexString(nowNs) + SnapshotRecord.TRANSFER_SUFFIX;
-        SnapshotTask task = new SnapshotTask(
-                replica, header, suffix, services.snapshotStorage(), feed.appliedBytes(), new ArrayList<>(callers));
-        callers.clear();
-        wanted = false;
-        inProgress = task;
-        saving = true;
-        feed.setPaused(true);
-        services.save(task);
     }
 
-    private boolean isDue(long nowNs) {
-        if (failures > 0 && nowNs - notBeforeNs < 0) {
-            return false;
-        }
-        if (wanted || !automatic) {
-            return wanted;
-        }
-        return retained.awaitsCover() || hasReachedThreshold();
+    private boolean isDue() {
+        return !isBackingOff()
+                && (wanted || isDamaged() || (automatic && (retained.awaitsCover() || hasReachedThreshold())));
     }
 
     private boolean hasReachedThreshold() {
@@ -339,61 +423,74 @@ public final class Snapshots {
     }
 
     /** Whether there is no snapshot work: none in progress, being sent, due, or awaiting a retry or compaction. */
-    boolean isIdle(long nowNs) {
+    boolean isIdle() {
         return inProgress == null
-                && !retained.isPinned()
+                && faults == null
+                && pinnedIndex() == SnapshotTransfer.NO_PIN
                 && !isInGracePeriod()
-                && (failures == 0 || nowNs - notBeforeNs >= 0)
-                && !isDue(nowNs);
+                && !isDue();
     }
 
     /** Called when the task has finished. Returns whether there is a file to record. */
-    public boolean onSaved(SnapshotTask task, long nowNs) {
+    public boolean onSaved(SnapshotTask task) {
         saving = false;
         feed.setPaused(false);
         Throwable failure = task.failure();
-        if (failure == null && replica.failure() == null) {
+        if (failure == null && task.existing == null && replica.failure() == null) {
             recordRetainedLog(true);
             return true;
         }
         inProgress = null;
         if (handle.machine().isStopping()) {
             fail(task.callers, new FlotillaException.Stopped(Outcome.NOT_APPLIED, replica.key() + " is stopping"));
+        } else if (task.existing != null) {
+            onVerified(task, task.existing);
         } else if (failure != null) {
-            onFailed(task, failure, nowNs);
+            onFailed(task, failure);
         }
         return false;
     }
 
-    private void onFailed(SnapshotTask task, Throwable failure, long nowNs) {
-        if (!(failure instanceof SnapshotStorageException
-                || failure instanceof SnapshotAbortedException
-                || failure instanceof StorageFullException)) {
-            String reason = "state machine failed while taking a snapshot at index "
+    private void onVerified(SnapshotTask task, SnapshotRecord snapshot) {
+        Throwable failure = task.failure();
+        if (failure == null) {
+            answer(task.callers, snapshot);
+        } else {
+            onDamaged(snapshot, failure);
+            callers.addAll(task.callers);
+        }
+    }
+
+    private void onFailed(SnapshotTask task, Throwable failure) {
+        if (task.mayHaveDamagedState()) {
+            String reason = "state machine failed while preparing a snapshot at index "
                     + task.header().index() + ": " + failure;
             fail(task.callers, new FlotillaException.Unavailable(Outcome.NOT_APPLIED, reason, failure));
             replica.fail(reason, failure);
             return;
         }
-        notBeforeNs = nowNs + (RETRY_NS << Math.min(failures, MAX_DOUBLINGS));
-        failures++;
-        handle.publishSnapshotFailure("a snapshot cannot be taken: " + failure.getMessage());
-        LOG.warn("{} snapshot failed; the log is not compacted: {}", replica.key(), failure.getMessage());
-        fail(
-                task.callers,
-                new FlotillaException.SnapshotFailed(
-                        replica.key() + " snapshot failed: " + failure.getMessage(), failure));
+        boolean expected = failure instanceof SnapshotStorageException
+                || failure instanceof SnapshotAbortedException
+                || failure instanceof StorageFullException;
+        String cause = expected ? String.valueOf(failure.getMessage()) : failure.toString();
+        LOG.warn("{} snapshot failed: {}", replica.key(), cause, expected || faults != null ? null : failure);
+        faults().onFailed(cause, services.nowNs());
+        publishFaults();
+        handle.publishSnapshotFailure("a snapshot cannot be taken: " + cause);
+        fail(task.callers, new FlotillaException.SnapshotFailed(replica.key() + " snapshot failed: " + cause, failure));
     }
 
     /** Called when the snapshot is recorded in the log store. */
     public void onRecorded(SnapshotTask task, SnapshotRecord record) {
         inProgress = null;
-        failures = 0;
+        clearFaults();
         handle.publishSnapshotFailure(null);
-        damaged = null;
         savedBytes = task.appliedBytes;
         replica.mark(Scheduled.SNAPSHOTS);
         handle.publishSnapshot(record);
+        if (task.forMember) {
+            transfers().onSaveProgress(record.index());
+        }
         answer(task.callers, record);
     }
 
@@ -446,7 +543,8 @@ public final class Snapshots {
     }
 
     /** The index up to which this replica itself needs no entries. */
-    long coveredIndex() {
+    @Override
+    public long coveredIndex() {
         SnapshotRecord newest = handle.snapshot();
         return replica.isOnDisk() ? feed.syncedIndex() : newest == null ? 0 : newest.index();
     }
@@ -463,12 +561,40 @@ public final class Snapshots {
     }
 
     /** The last entry that counts against the log budget. The user has asked to keep later ones, or nothing can cover them. */
-    long lastBudgetedIndex() {
+    @Override
+    public long lastBudgetedIndex() {
         boolean disabled = dueEntries == Long.MAX_VALUE && dueBytes == Long.MAX_VALUE;
         long index = !automatic
                 ? Math.min(feed.appliedIndex(), handle.machine().commandIndex())
                 : disabled ? coveredIndex() : feed.appliedIndex();
         return retention == null ? index : Math.min(index, retention.compactionIndex());
+    }
+
+    @Override
+    public @Nullable SnapshotRecord newestSnapshot() {
+        return handle.snapshot();
+    }
+
+    @Override
+    public boolean isOnDisk() {
+        return !automatic;
+    }
+
+    @Override
+    public long pinnedIndex() {
+        return transfers == null ? SnapshotTransfer.NO_PIN : transfers.pinnedIndex();
+    }
+
+    @Override
+    public void unpinOldest(String reason) {
+        if (transfers != null) {
+            transfers.unpinOldest(reason);
+        }
+    }
+
+    @Override
+    public void onCoverWanted() {
+        replica.mark(Scheduled.SNAPSHOTS);
     }
 
     /** The size of the state in bytes, as of the newest snapshot; 0 if it is unknown. */

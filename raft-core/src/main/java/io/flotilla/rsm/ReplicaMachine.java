@@ -8,12 +8,11 @@ import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryKind;
 import io.flotilla.model.MemoryBudget;
 import io.flotilla.statemachine.LeaderAware;
-import io.flotilla.statemachine.SnapshotFiles;
+import io.flotilla.statemachine.SnapshotAbortedException;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StorageFullException;
 import io.flotilla.statemachine.TimedStateMachine;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
-import java.io.OutputStream;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -29,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: {@link #apply} and {@link #sync} are called by one thread at a time, because the engine has at most
  * one apply task per replica in flight. Any thread may call lookups. One other thread calls {@link #prepareSnapshot}
- * and {@link #saveSnapshot}. The engine applies nothing while {@code prepareSnapshot} runs, and for an
+ * and saves the view. The engine applies nothing while {@code prepareSnapshot} runs, and for an
  * {@code IN_MEMORY} state machine, until {@code saveSnapshot} has returned.
  */
 public final class ReplicaMachine {
@@ -505,26 +504,28 @@ public final class ReplicaMachine {
         return syncFailed;
     }
 
-    /** Captures the current state for {@link #saveSnapshot}. Returns null for kinds that need no capture. */
-    public @Nullable Object prepareSnapshot() throws Exception {
-        saving = true;
+    /**
+     * Captures the current state. The caller must close the view.
+     *
+     * @throws SnapshotAbortedException if the replica is stopping
+     */
+    public SnapshotView prepareSnapshot() throws Exception {
+        saving = true; // before the check, so that either this call or a close sees the other
         try {
-            return machine.prepareSnapshot();
-        } finally {
-            saving = false;
-            onReturn();
+            if (stopping) {
+                throw new SnapshotAbortedException("the replica is stopping");
+            }
+            ManagedStateMachine open = machine;
+            return new SnapshotView(open, open.prepareSnapshot(), this::isStopping, this::endSnapshot);
+        } catch (Throwable e) {
+            endSnapshot();
+            throw e;
         }
     }
 
-    /** Writes the state that {@code context} captured. Blocks; {@link #stopSaving} ends it early. */
-    public void saveSnapshot(@Nullable Object context, OutputStream out, SnapshotFiles files) throws Exception {
-        saving = true;
-        try {
-            machine.saveSnapshot(context, out, files, this::isStopping);
-        } finally {
-            saving = false;
-            onReturn();
-        }
+    private void endSnapshot() {
+        saving = false;
+        onReturn();
     }
 
     /**

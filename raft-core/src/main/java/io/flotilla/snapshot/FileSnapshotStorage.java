@@ -104,6 +104,9 @@ public final class FileSnapshotStorage implements SnapshotStorage {
          */
         private static final int FLUSH_BYTES = 1 << 20;
 
+        /** The JDK copies each write into a direct buffer of its size, which the thread then keeps. */
+        private static final int WRITE_BYTES = 128 << 10;
+
         private final Path unfinished;
         private final Path finished;
         private final FileChannel channel;
@@ -126,9 +129,8 @@ public final class FileSnapshotStorage implements SnapshotStorage {
 
         @Override
         public void write(byte[] bytes, int offset, int length) throws IOException {
-            ByteBuffer buffer = ByteBuffer.wrap(bytes, offset, length);
-            while (buffer.hasRemaining()) {
-                channel.write(buffer);
+            for (int done = 0; done < length; ) {
+                done += channel.write(ByteBuffer.wrap(bytes, offset + done, Math.min(WRITE_BYTES, length - done)));
             }
             unflushed += length;
             if (unflushed >= FLUSH_BYTES) {

@@ -60,7 +60,7 @@ public final class IncomingSnapshot {
                 target.close();
                 header = verifyAndReadHeader();
             }
-        } catch (IOException | RuntimeException e) {
+        } catch (Throwable e) {
             discard();
             throw e;
         }
@@ -97,9 +97,12 @@ public final class IncomingSnapshot {
         file = null;
         header = null;
         try {
-            target.close();
-            storage.delete(name);
-        } catch (IOException | RuntimeException e) {
+            try {
+                target.close();
+            } finally {
+                storage.delete(name);
+            }
+        } catch (Throwable e) {
             // the storage has failed, and its next user will get the error
         }
     }

@@ -4,6 +4,7 @@ import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.SnapshotStorage.StoredFile;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,8 +13,11 @@ import org.jspecify.annotations.Nullable;
 public final class OutgoingSnapshot {
     private final SnapshotStorage storage;
     private final String name;
+    private final ReentrantLock lock = new ReentrantLock();
+    /** Guarded by {@link #lock}. */
     private @Nullable StoredFile file;
-    private boolean closed;
+
+    private volatile boolean closed;
 
     /** @param name the name of the file, which is opened at the first read */
     public OutgoingSnapshot(SnapshotStorage storage, String name) {
@@ -21,11 +25,16 @@ public final class OutgoingSnapshot {
         this.name = name;
     }
 
-    /** Reads up to {@code length} bytes at {@code offset}; none past the end. Blocks. */
-    public synchronized byte[] read(long offset, int length) throws IOException {
+    /** Reads up to {@code length} bytes at {@code offset}, which must lie before the recorded end. Blocks. */
+    public byte[] read(long offset, int length) throws IOException {
         byte[] bytes = new byte[length];
-        int read = openIfNeeded().read(offset, bytes, 0, length);
-        return read == length ? bytes : Arrays.copyOf(bytes, Math.max(read, 0));
+        lock.lock();
+        try {
+            int read = openIfNeeded().read(offset, bytes, 0, length);
+            return read == length ? bytes : Arrays.copyOf(bytes, Math.max(read, 0));
+        } finally {
+            unlock();
+        }
     }
 
     /**
@@ -33,12 +42,12 @@ public final class OutgoingSnapshot {
      *
      * @throws IOException if it is damaged, or its checksum is not {@code checksum}
      */
-    public synchronized void verify(long checksum) throws IOException {
-        SnapshotReader reader = new SnapshotReader(openIfNeeded());
-        reader.verify();
-        if (reader.checksum() != checksum) {
-            throw new CorruptSnapshotException("the file must have checksum " + Long.toHexString(checksum) + ", it has "
-                    + Long.toHexString(reader.checksum()));
+    public void verify(long checksum) throws IOException {
+        lock.lock();
+        try {
+            new SnapshotReader(openIfNeeded()).verify(checksum);
+        } finally {
+            unlock();
         }
     }
 
@@ -54,17 +63,33 @@ public final class OutgoingSnapshot {
         return found;
     }
 
-    /** Closes the file. */
-    public synchronized void close() {
+    private void unlock() {
+        lock.unlock();
+        if (closed) {
+            close();
+        }
+    }
+
+    public boolean isClosed() {
+        return closed;
+    }
+
+    /** Closes the file. If a read is in progress, that read closes it, because the read may hang. */
+    public void close() {
         closed = true;
-        StoredFile found = file;
-        file = null;
-        if (found != null) {
-            try {
+        if (!lock.tryLock()) {
+            return;
+        }
+        try {
+            StoredFile found = file;
+            file = null;
+            if (found != null) {
                 found.close();
-            } catch (IOException e) {
-                // no data is lost, because the file was only read
             }
+        } catch (IOException | RuntimeException e) {
+            // no data is lost, because the file was only read
+        } finally {
+            lock.unlock();
         }
     }
 }

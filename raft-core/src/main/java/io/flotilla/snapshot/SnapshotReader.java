@@ -88,6 +88,15 @@ public final class SnapshotReader {
         checksum = crc.getValue();
     }
 
+    /** As {@link #verify()}, for a file whose checksum is known. */
+    public void verify(long expectedChecksum) throws IOException {
+        verify();
+        if (checksum != expectedChecksum) {
+            throw new CorruptSnapshotException("the file must have checksum " + Long.toHexString(expectedChecksum)
+                    + ", it has " + Long.toHexString(checksum));
+        }
+    }
+
     /** As {@link SnapshotWriter#checksum}, once the file is verified. */
     public long checksum() {
         return checksum;

@@ -2,15 +2,17 @@ package io.flotilla.snapshot;
 
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.SnapshotStorage.NewFile;
+import io.flotilla.spi.SnapshotStorage.StoredFile;
 import io.flotilla.statemachine.SnapshotFiles;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one snapshot to a durable file, and separates storage failures from state machine failures. An exception of
- * the storage becomes a {@link SnapshotStorageException}, even if the state machine catches or wraps it. Used once, by
- * one thread; any thread may call {@link #written}.
+ * Writes one snapshot to a durable file, and separates storage failures from state machine failures. Whatever the
+ * storage throws becomes a {@link SnapshotStorageException}, even if the state machine catches or wraps it. Used once,
+ * by one thread.
  */
 public final class SnapshotSaver {
     /** Writes the state machine's state into the snapshot. */
@@ -20,17 +22,19 @@ public final class SnapshotSaver {
     }
 
     private final SnapshotStorage storage;
-    private @Nullable Exception fault;
-    private volatile long written;
+    private final Path scratch;
+    private final SnapshotMeter meter = new SnapshotMeter();
+    private @Nullable Throwable fault;
     private long checksum;
 
-    public SnapshotSaver(SnapshotStorage storage) {
+    /** @param scratch a directory for the files that state machines add; it is created when needed */
+    public SnapshotSaver(SnapshotStorage storage, Path scratch) {
         this.storage = storage;
+        this.scratch = scratch;
     }
 
-    /** The number of bytes written so far. Thread safe. */
-    public long written() {
-        return written;
+    public SnapshotMeter meter() {
+        return meter;
     }
 
     /** Checksum of the file that {@link #save} has made. */
@@ -39,44 +43,47 @@ public final class SnapshotSaver {
     }
 
     /**
-     * Blocks until the file is durable under {@code name}; after an exception, no file is left.
+     * Reads an existing snapshot. Blocks.
      *
+     * @throws IOException if it is missing or damaged
+     */
+    public void verify(String name, long expectedChecksum) throws IOException {
+        try (StoredFile file = meter.measure(storage.open(name))) {
+            new SnapshotReader(file).verify(expectedChecksum);
+        }
+    }
+
+    /**
+     * Blocks until the file is durable under {@code name}. After an exception, the caller must delete that name.
+     *
+     * @param state is not called if the file cannot be created
      * @return length of the file in bytes
      * @throws SnapshotStorageException if the storage failed
      * @throws Exception what {@code state} threw
      */
     public long save(String name, SnapshotHeader header, State state) throws Exception {
-        try (NewFile file = create(name)) {
-            SnapshotWriter writer = new SnapshotWriter(new Guarded(file), header);
-            try {
-                state.writeTo(writer, writer);
-                requireNoFault(); // the state machine may have caught the storage's exception
-                return finish(writer, file);
-            } finally {
-                writer.closeAddedFiles();
-            }
+        try (AddedFiles files = new AddedFiles(scratch.resolve(name), meter);
+                NewFile file = callStorage(() -> storage.create(name))) {
+            SnapshotWriter writer = new SnapshotWriter(new Guarded(file), header, meter);
+            state.writeTo(writer, files);
+            requireNoFault(); // the state machine may have caught the storage's exception
+            files.writeTo(writer);
+            long length = writer.finish();
+            checksum = writer.checksum();
+            return callStorage(() -> {
+                file.commit();
+                return length;
+            });
         } catch (Throwable e) { // the state machine may have wrapped the storage's exception in an Error
             requireNoFault();
             throw e;
         }
     }
 
-    private NewFile create(String name) throws IOException {
+    private <T> T callStorage(SnapshotMeter.StorageCall<T> call) throws IOException {
         try {
-            return storage.create(name);
-        } catch (IOException | RuntimeException e) {
-            fault = e;
-            throw e;
-        }
-    }
-
-    private long finish(SnapshotWriter writer, NewFile file) throws IOException {
-        try {
-            long length = writer.finish();
-            checksum = writer.checksum();
-            file.commit();
-            return length;
-        } catch (IOException | RuntimeException e) {
+            return meter.inStorage(call);
+        } catch (Throwable e) {
             fault = e;
             throw e;
         }
@@ -102,15 +109,11 @@ public final class SnapshotSaver {
         }
 
         @Override
-        @SuppressWarnings("NonAtomicVolatileUpdate") // only one thread writes the field
         public void write(byte[] bytes, int offset, int length) throws IOException {
-            try {
+            callStorage(() -> {
                 out.write(bytes, offset, length);
-            } catch (IOException | RuntimeException e) {
-                fault = e;
-                throw e;
-            }
-            written += length;
+                return length;
+            });
         }
     }
 }

@@ -1,19 +1,12 @@
 package io.flotilla.snapshot;
 
 import io.flotilla.model.Compression;
-import io.flotilla.statemachine.SnapshotFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.Map;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
@@ -31,7 +24,7 @@ import java.util.zip.CRC32C;
  *
  * <p>All numbers are little endian. Not thread safe.
  */
-public final class SnapshotWriter extends OutputStream implements SnapshotFiles {
+public final class SnapshotWriter extends OutputStream {
     static final byte[] MAGIC = {'F', 'L', 'O', 'T', 'S', 'N', 'A', 'P'};
     static final int VERSION = 1;
     /** In this version, a negated length marks a compressed block; see {@link SnapshotCompression}. */
@@ -40,23 +33,25 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
     static final int MAX_BLOCK_BYTES = 1 << 20;
     private static final int INITIAL_BLOCK_BYTES = 4096;
 
-    /** Holds the file open, so that it stays readable if the state machine deletes or replaces it. */
-    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
-    private record AddedFile(InputStream content, byte[] metadata) {}
-
     private final OutputStream out;
     private final boolean compresses;
     private final CRC32C whole = new CRC32C();
 
-    private final SortedMap<Long, AddedFile> files = new TreeMap<>();
+    private final SnapshotMeter meter;
     /** Grows on demand: a full block for each of many small snapshots would cause frequent garbage collections. */
     private byte[] block = new byte[INITIAL_BLOCK_BYTES];
 
     private int filled;
     private long length;
+    private boolean stateEnded;
 
     /** Writes the header at once. The caller closes {@code out}. */
     public SnapshotWriter(OutputStream out, SnapshotHeader header) throws IOException {
+        this(out, header, new SnapshotMeter());
+    }
+
+    SnapshotWriter(OutputStream out, SnapshotHeader header, SnapshotMeter meter) throws IOException {
+        this.meter = meter;
         this.out = out;
         this.compresses = header.membership().membership().features().compression() == Compression.LZ4;
         put(MAGIC, MAGIC.length);
@@ -97,6 +92,7 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
             growOrFlush();
         }
         block[filled++] = (byte) value;
+        meter.add(1);
     }
 
     @Override
@@ -112,48 +108,32 @@ public final class SnapshotWriter extends OutputStream implements SnapshotFiles 
             filled += part;
             from += part;
             left -= part;
+            meter.add(part);
         }
     }
 
-    @Override
-    public void add(long fileId, Path file, byte[] metadata) {
-        if (!Files.isRegularFile(file)) {
-            throw new IllegalArgumentException("file " + fileId + " of a snapshot must be a regular file: " + file);
-        }
-        if (metadata.length > MAX_BLOCK_BYTES - Long.BYTES) {
-            throw new IllegalArgumentException("metadata of file " + fileId + " has " + metadata.length
-                    + " bytes, at most " + (MAX_BLOCK_BYTES - Long.BYTES) + " are allowed");
-        }
-        if (files.containsKey(fileId)) {
-            throw new IllegalArgumentException("file " + fileId + " was already added to this snapshot");
-        }
-        try {
-            files.put(fileId, new AddedFile(Files.newInputStream(file), metadata.clone()));
-        } catch (IOException e) {
-            throw new UncheckedIOException("file " + fileId + " of a snapshot cannot be read: " + file, e);
-        }
-    }
-
-    /** Closes the added files. Idempotent. */
-    void closeAddedFiles() throws IOException {
-        for (AddedFile file : files.values()) {
-            file.content.close();
-        }
-    }
-
-    /** Ends the state, copies the added files and writes the footer. Returns the length in bytes. */
-    public long finish() throws IOException {
+    /** Ends the state, and copies a file that the state machine has added. */
+    void addFile(long fileId, byte[] metadata, InputStream content) throws IOException {
+        endState();
+        putBlock(ByteBuffer.allocate(Long.BYTES + metadata.length)
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .putLong(fileId)
+                .put(metadata)
+                .array());
+        content.transferTo(this);
         endSection();
-        for (Map.Entry<Long, AddedFile> entry : files.entrySet()) {
-            AddedFile file = entry.getValue();
-            putBlock(ByteBuffer.allocate(Long.BYTES + file.metadata.length)
-                    .order(ByteOrder.LITTLE_ENDIAN)
-                    .putLong(entry.getKey())
-                    .put(file.metadata)
-                    .array());
-            file.content.transferTo(this);
+    }
+
+    private void endState() throws IOException {
+        if (!stateEnded) {
+            stateEnded = true;
             endSection();
         }
+    }
+
+    /** Ends the snapshot with its footer. Returns the length in bytes. */
+    public long finish() throws IOException {
+        endState();
         putInt(0);
         return putFooter();
     }

@@ -64,8 +64,8 @@ final class StillWorker {
                 new SnapshotThreads(1, clock),
                 BackgroundThreads.forHashes(clock),
                 BackgroundThreads.forCleanup(clock),
-                new SnapshotDisk().open(),
-                new SnapshotTransfers(SnapshotLimits.DEFAULT, 1 << 20, new SnapshotDisk().open(), clock),
+                new SnapshotTransfers(
+                        SnapshotLimits.DEFAULT, 1 << 20, new SnapshotDisk().open(), Path.of("in-memory"), clock),
                 new Completions(Runnable::run),
                 new StoreStall(1),
                 new RequestMemory(1 << 20, clock),

@@ -115,6 +115,13 @@ public final class HostCounter {
         };
     }
 
+    /** Quarantines an on-disk replica at its next snapshot. */
+    public void failPreparingSnapshots() {
+        beforePrepare = () -> {
+            throw new IllegalStateException("cannot prepare");
+        };
+    }
+
     public void failSnapshots() {
         beforeSave = (files, stop) -> {
             throw new IllegalStateException("cannot save");

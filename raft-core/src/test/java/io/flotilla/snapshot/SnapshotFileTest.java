@@ -50,8 +50,11 @@ class SnapshotFileTest {
             }
             int written = Math.min(stateBytes, stateBytes / 2 + 10);
             writer.write(state, written, stateBytes - written);
-            for (int i = 0; i < added.length; i++) {
-                writer.add(i + 5L, added[i], new byte[] {(byte) i});
+            try (AddedFiles files = new AddedFiles(directory.resolve("scratch"), new SnapshotMeter())) {
+                for (int i = 0; i < added.length; i++) {
+                    files.add(i + 5L, added[i], new byte[] {(byte) i});
+                }
+                files.writeTo(writer);
             }
             writer.finish();
             file.commit();
@@ -121,14 +124,14 @@ class SnapshotFileTest {
 
     @Test
     void addedFilesAreChecked() throws IOException {
-        SnapshotWriter writer = new SnapshotWriter(java.io.OutputStream.nullOutputStream(), HEADER);
+        AddedFiles files = new AddedFiles(directory.resolve("scratch"), new SnapshotMeter());
         Path file = Files.createFile(directory.resolve("f"));
-        writer.add(1, file, new byte[0]);
+        files.add(1, file, new byte[0]);
         assertThatExceptionOfType(IllegalArgumentException.class)
-                .isThrownBy(() -> writer.add(1, file, new byte[0]))
+                .isThrownBy(() -> files.add(1, file, new byte[0]))
                 .withMessageContaining("already");
         assertThatExceptionOfType(IllegalArgumentException.class)
-                .isThrownBy(() -> writer.add(2, directory, new byte[0]))
+                .isThrownBy(() -> files.add(2, directory, new byte[0]))
                 .withMessageContaining("regular file");
     }
 }

@@ -10,6 +10,7 @@ import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.snapshot.SnapshotInstaller;
 import io.flotilla.engine.snapshot.SnapshotScheduler;
 import io.flotilla.engine.snapshot.SnapshotTransfers;
+import io.flotilla.engine.snapshot.TransferWatch;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.Gauges;
@@ -80,6 +81,7 @@ public final class Lifecycle {
     private final RaftObserver observer;
     private final ProposalBatcher batcher = new ProposalBatcher();
     private final SnapshotInstaller installs;
+    private final TransferWatch transferWatch;
 
     private final StartingReplicas starting;
     /**
@@ -115,6 +117,7 @@ public final class Lifecycle {
         this.writes = writes;
         this.services = services;
         this.observer = observer;
+        this.transferWatch = snapshotScheduler.transferWatch();
         this.installs = new SnapshotInstaller(
                 host.transfers(),
                 host.events(),
@@ -156,7 +159,7 @@ public final class Lifecycle {
                 && invitation.replicaId() > 0
                 && invitation.leaderId() > 0
                 && invited.add(groupId)
-                && !host.transfers().submitRecovery(() -> host.events().onInvited(invitation))) {
+                && !host.transfers().submitOpening(() -> host.events().onInvited(invitation))) {
             invited.remove(groupId); // the leader repeats its invitation
         }
     }
@@ -269,12 +272,13 @@ public final class Lifecycle {
             handle.publishRole("failed", "failed: " + fenced);
             return;
         }
-        RaftNode raft = createRaftNode(handle, start.start(), !handle.isWitness());
+        RaftNode raft = createRaftNode(handle, start.start());
         if (raft == null) {
             return;
         }
         Replica replica = createReplica(handle, raft);
         add(replica);
+        transferWatch.onStarted(replica, !start.records().isEmpty());
         groups.policy().onStarted(replica);
         if ((isOnlyVoter(replica) || (start.bootstrap() != null && campaignsFirst(handle)))
                 && groups.policy().tryAcquireElectionSlot(replica)) {
@@ -283,9 +287,9 @@ public final class Lifecycle {
     }
 
     /** Creates the Raft node. If the stored state is inconsistent, publishes the failure and returns null. */
-    private @Nullable RaftNode createRaftNode(ReplicaHandle handle, InitialState from, boolean mayCampaign) {
+    private @Nullable RaftNode createRaftNode(ReplicaHandle handle, InitialState from) {
         try {
-            return new RaftNode(raftConfig(handle, mayCampaign), from, host.random(), observer, timers.protocolNowNs());
+            return new RaftNode(raftConfig(handle), from, host.random(), observer, timers.protocolNowNs());
         } catch (ProtocolError e) {
             LOG.error("{} cannot start", handle.key(), e);
             handle.publishRole("failed", "failed: " + e.getMessage());
@@ -303,7 +307,7 @@ public final class Lifecycle {
         groups.touch(replica);
     }
 
-    private RaftConfig raftConfig(ReplicaHandle handle, boolean mayCampaign) {
+    private RaftConfig raftConfig(ReplicaHandle handle) {
         GroupConfig group = handle.config();
         EngineConfig engine = host.config();
         return new RaftConfig(
@@ -316,7 +320,7 @@ public final class Lifecycle {
                 engine.maxInflightMessages(),
                 host.limits().maxMessageBytes(),
                 engine.cachedBytesPerGroup(),
-                mayCampaign);
+                !handle.isWitness());
     }
 
     /** Whether the replica is the only voter, so that it need not wait for a leader. */
@@ -345,7 +349,7 @@ public final class Lifecycle {
     }
 
     private void startInstallingReplica(ReplicaHandle handle, InitialState from, String text) {
-        RaftNode raft = createRaftNode(handle, from, false);
+        RaftNode raft = createRaftNode(handle, from);
         if (raft == null) {
             return;
         }

@@ -4,7 +4,6 @@ import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.replica.AppliedLog.Unit;
 import io.flotilla.replica.Replica;
-import io.flotilla.replica.RetainedLog;
 import io.flotilla.replica.RetainedLog.Parts;
 import io.flotilla.replica.RetainedLog.Reason;
 import java.util.ArrayList;
@@ -46,7 +45,9 @@ public final class LogReclaimer {
     /** The most sleeping replicas that are woken at once. */
     private static final int MAX_WOKEN = 1024;
 
-    private record Candidate(Parts log, long size, double gain) {}
+    private record Measured(Replica replica, Parts log) {}
+
+    private record Candidate(Replica replica, Parts log, long size, double gain) {}
 
     private final int worker;
     private final LogBudget budget;
@@ -116,7 +117,7 @@ public final class LogReclaimer {
     }
 
     private void reclaim() {
-        List<Parts> logs = measure();
+        List<Measured> logs = measure();
         for (Unit unit : LogUsage.UNITS) {
             LogUsage host = budget.usage();
             boolean compacted = false;
@@ -139,22 +140,20 @@ public final class LogReclaimer {
     }
 
     /** Publishes this worker's usage, and returns the logs that count against the budget. */
-    private List<Parts> measure() {
+    private List<Measured> measure() {
         measuredNs = timers.protocolNowNs();
         LogUsage usage = new LogUsage();
-        List<Parts> logs = new ArrayList<>();
+        List<Measured> logs = new ArrayList<>();
         for (Replica replica : groups.all()) {
             usage.replicas++;
             if (replica.failure() != null || replica.isInstalling()) {
                 continue;
             }
-            RetainedLog retained = replica.snapshots().retained();
-            retained.updatePins(measuredNs);
-            retained.describeProblems(usage.problems);
+            replica.snapshots().describeTransferProblems(usage.problems);
             usage.stateBytes += replica.snapshots().stateBytes();
-            Parts log = retained.divide(measuredNs);
+            Parts log = replica.snapshots().retained().divide(measuredNs);
             if (log != null) {
-                logs.add(log);
+                logs.add(new Measured(replica, log));
                 usage.add(log);
             }
         }
@@ -173,7 +172,7 @@ public final class LogReclaimer {
     }
 
     /** Frees this worker's share of the excess that is kept for {@code reason}. Returns whether a log was compacted at once. */
-    private boolean free(List<Parts> logs, LogUsage host, Reason reason, Unit unit) {
+    private boolean free(List<Measured> logs, LogUsage host, Reason reason, Unit unit) {
         double left = (double) budget.excess(host, reason, unit)
                 * published.size(reason, unit)
                 / Math.max(1, host.size(reason, unit));
@@ -183,7 +182,7 @@ public final class LogReclaimer {
         boolean compacted = false;
         int woken = 0;
         for (Candidate next : candidates(logs, host, reason, unit)) {
-            Replica replica = next.log.replica();
+            Replica replica = next.replica;
             if (left > 0 && (replica.sleep().isAwake() || woken++ < MAX_WOKEN)) {
                 long firstIndex = replica.raft().firstIndex();
                 next.log.free(reason, unit);
@@ -196,22 +195,25 @@ public final class LogReclaimer {
     }
 
     /** The logs that are worth freeing: those with much log and little state first. */
-    private List<Candidate> candidates(List<Parts> logs, LogUsage host, Reason reason, Unit unit) {
+    private List<Candidate> candidates(List<Measured> logs, LogUsage host, Reason reason, Unit unit) {
         double minSizePerCost =
                 (double) budget.target(host, unit) / MIN_SHARE / (host.stateBytes + host.replicas * SNAPSHOT_BYTES);
         List<Candidate> candidates = new ArrayList<>();
-        for (Parts log : logs) {
+        for (Measured measured : logs) {
+            Parts log = measured.log;
             long size = log.size(reason, unit);
-            boolean syncs = reason == Reason.NOT_COVERED && log.replica().isOnDisk();
+            boolean syncs = reason == Reason.NOT_COVERED && measured.replica.isOnDisk();
             double sizePerCost = (double) size
-                    / (SNAPSHOT_BYTES + (syncs ? 0 : log.replica().snapshots().stateBytes()));
+                    / (SNAPSHOT_BYTES
+                            + (syncs ? 0 : measured.replica.snapshots().stateBytes()));
             if (sizePerCost > (reason == Reason.HOST_DOWN && log.costsNothing(reason) ? 0 : minSizePerCost)) {
-                candidates.add(new Candidate(log, size, log.costsNothing(reason) ? Double.MAX_VALUE : sizePerCost));
+                candidates.add(new Candidate(
+                        measured.replica, log, size, log.costsNothing(reason) ? Double.MAX_VALUE : sizePerCost));
             }
         }
         candidates.sort(Comparator.comparingDouble(Candidate::gain)
                 .reversed()
-                .thenComparingLong(each -> each.log.replica().key().groupId()));
+                .thenComparingLong(each -> each.replica.key().groupId()));
         return candidates;
     }
 }

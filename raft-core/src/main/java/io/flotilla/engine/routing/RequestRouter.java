@@ -188,7 +188,7 @@ public final class RequestRouter {
         Replica replica = groups.find(request.groupId());
         if (replica == null || replica.failure() != null) {
             dispatchWithoutReplica(request, replica);
-        } else if (replica.isInstalling()) {
+        } else if (replica.isInstalling() && !isHandOver(request, replica)) {
             dispatchDuringInstall(request, replica);
         } else if (request instanceof ReadyRequest ready) {
             awaitReady(replica, ready);
@@ -247,6 +247,11 @@ public final class RequestRouter {
         if (replica.sleep().isAwake()) {
             groups.touch(replica);
         }
+    }
+
+    /** A replica that leads while it restores a snapshot serves only the transfer of its leadership. */
+    private static boolean isHandOver(Request request, Replica replica) {
+        return request instanceof TransferRequest && replica.raft().role() == RoleKind.LEADER;
     }
 
     /** Forwards or queues a request, because the local replica is restoring a snapshot and cannot serve it. */

@@ -6,6 +6,7 @@ import io.flotilla.replica.GroupWork;
 import io.flotilla.replica.LookupTask;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.EngineThreads;
+import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.EngineAgent;
@@ -27,7 +28,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>{@link #checkForStuckTasks} detects a task that hangs, reports its owner as STUCK, and starts a replacement
  * thread, up to a limit. A replaced thread exits when its task returns. {@link #replaceBlockedThreads} does so much
- * sooner if other tasks are waiting.
+ * sooner if other tasks are waiting, and {@link #replaceSlowThreads} for saves and restores that do not load the disk.
  */
 public final class ApplyPool {
     private static final Logger LOG = LoggerFactory.getLogger(ApplyPool.class);
@@ -37,11 +38,24 @@ public final class ApplyPool {
     /** A task that has run for this long gives up its place in the pool if other tasks wait. */
     private static final long BLOCKED_NS = 200_000_000L;
 
+    /** A save or a restore counts as stuck after this long without progress, because a large state can take long. */
+    private static final long SNAPSHOT_STUCK_NS = 600_000_000_000L;
+
+    /** The shortest and the longest time after which a slow save or restore gives up its place. */
+    private static final long MIN_SLOW_NS = 500_000_000L;
+
+    private static final int MAX_SLOW_DOUBLINGS = 6;
+
+    /** A group has at most one save or restore, so this many groups can hang in them before others must wait. */
+    private static final int MAX_REPLACED_SNAPSHOT_THREADS = 256;
+
     private final String role;
-    /** The name used to report a stuck task that belongs to no replica. */
+    /** The name used to report a stuck task that belongs to no replica, or a save or restore. */
     private final String taskName;
 
     private final long stuckNs;
+    private final int threads;
+    private final int maxReplaced;
     private final Clock clock;
     private final ManyToManyConcurrentArrayQueue<Runnable> queue = new ManyToManyConcurrentArrayQueue<>(QUEUE_CAPACITY);
     private final AtomicInteger idle = new AtomicInteger();
@@ -67,7 +81,18 @@ public final class ApplyPool {
         this(role, count, stuckNs, clock, "a caller's callback");
     }
 
-    ApplyPool(String role, int count, long stuckNs, Clock clock, String taskName) {
+    public ApplyPool(String role, int count, long stuckNs, Clock clock, String taskName) {
+        this(role, count, stuckNs, clock, taskName, Limits.MAX_REPLACED_THREADS);
+    }
+
+    /** A pool for tasks with a {@link GroupWork#meter}. {@code taskName} says what they do, as in "saving a snapshot". */
+    public static ApplyPool forSnapshots(String role, int count, Clock clock, String taskName) {
+        return new ApplyPool(role, count, SNAPSHOT_STUCK_NS, clock, taskName, MAX_REPLACED_SNAPSHOT_THREADS);
+    }
+
+    private ApplyPool(String role, int count, long stuckNs, Clock clock, String taskName, int maxReplaced) {
+        this.threads = count;
+        this.maxReplaced = maxReplaced;
         this.role = role;
         this.taskName = taskName;
         this.stuckNs = stuckNs;
@@ -186,6 +211,59 @@ public final class ApplyPool {
         }
     }
 
+    /**
+     * Replaces the threads whose save or restore keeps others waiting without loading the disk, which the size of the pool
+     * protects. Such a task may be using a processor instead, so the delay doubles with each pool-full of replaced ones.
+     * Called by step workers, several times a second. Returns whether a thread was replaced.
+     *
+     * @param othersWait whether tasks wait outside the pool's queue
+     */
+    public synchronized boolean replaceSlowThreads(long nowNs, boolean othersWait) {
+        int recentlyReplaced = 0;
+        for (ApplyWorker worker : workers) {
+            worker.samplePace(nowNs);
+            SnapshotPace pace = worker.pace;
+            if (worker.retired && pace != null && pace.slowNs() < MIN_SLOW_NS << (MAX_SLOW_DOUBLINGS + 1)) {
+                recentlyReplaced++;
+            }
+        }
+        long delayNs = MIN_SLOW_NS << Math.min(recentlyReplaced / threads, MAX_SLOW_DOUBLINGS);
+        for (ApplyWorker worker : workers) {
+            SnapshotPace pace = worker.pace;
+            if ((othersWait || (idle.get() == 0 && !queue.isEmpty()))
+                    && !worker.retired
+                    && pace != null
+                    && pace.slowNs() >= delayNs
+                    && worker.current instanceof GroupWork work) {
+                worker.retire();
+                if (worker.retired) {
+                    work.releaseThread();
+                }
+                return worker.retired;
+            }
+        }
+        return false;
+    }
+
+    /** Describes each save or restore that has made no progress for {@code stalledNs}, but is not stuck yet. Thread safe. */
+    public synchronized List<String> describeStalledTasks(long stalledNs) {
+        List<String> text = new ArrayList<>(0);
+        for (ApplyWorker worker : workers) {
+            SnapshotPace pace = worker.pace;
+            if (worker.current instanceof GroupWork work
+                    && worker.stuck == null
+                    && pace != null
+                    && pace.meter == work.meter()
+                    && pace.stalledNs() >= stalledNs) {
+                text.add(work.handle().key() + " has made no progress in " + taskName + " for "
+                        + pace.stalledNs() / 1_000_000 + " ms; it waits for "
+                        + (pace.meter.isInStorage() ? "the snapshot storage" : "the state machine") + " (thread "
+                        + worker.roleName() + ")");
+            }
+        }
+        return text;
+    }
+
     /** Sets a lookup aside if its replica already blocks its share of the threads. Returns whether it did. */
     private boolean tryDefer(LookupTask lookup) {
         synchronized (this) {
@@ -273,7 +351,7 @@ public final class ApplyPool {
     private synchronized boolean startReplacementThread() {
         AgentRunner by = runner;
         AgentRunner.FailureListener listener = onFailure;
-        if (replaced == Limits.MAX_REPLACED_THREADS || stopped || by == null || listener == null) {
+        if (replaced == maxReplaced || stopped || by == null || listener == null) {
             return false;
         }
         replaced++;
@@ -310,6 +388,8 @@ public final class ApplyPool {
 
         private long seenNs;
         private long seenProgress;
+        /** Null unless the task is a save or a restore. Guarded by the pool's lock. */
+        private @Nullable SnapshotPace pace;
 
         ApplyWorker(int number) {
             this.number = number;
@@ -388,10 +468,22 @@ public final class ApplyPool {
             }
         }
 
+        private void samplePace(long nowNs) {
+            SnapshotMeter meter = current instanceof GroupWork work ? work.meter() : null;
+            if (meter == null) {
+                pace = null;
+            } else if (pace == null || pace.meter != meter) {
+                pace = new SnapshotPace(meter, nowNs);
+            } else {
+                pace.sample(nowNs);
+            }
+        }
+
         /** Returns the running task if it has made no progress since the last check; otherwise null. */
         private @Nullable Runnable observe(long nowNs) {
             Runnable now = current;
-            long progress = now instanceof GroupWork work ? work.progress() : 0;
+            SnapshotMeter meter = now instanceof GroupWork work ? work.meter() : null;
+            long progress = meter == null ? 0 : meter.bytes();
             if (now == null || now != seen || progress != seenProgress) {
                 seen = now;
                 seenNs = nowNs;

@@ -10,14 +10,12 @@ import java.util.concurrent.atomic.AtomicInteger;
  * starts immediately and its group never waits for another group's snapshot. Thread safe.
  */
 public final class SnapshotThreads {
-    /** A snapshot counts as stuck after this long without a written byte. A large state can take long. */
-    private static final long STUCK_NS = 600_000_000_000L;
 
     private final ApplyPool pool;
     private final AtomicInteger free;
 
     public SnapshotThreads(int count, Clock clock) {
-        this.pool = new ApplyPool("snapshot", count, STUCK_NS, clock);
+        this.pool = ApplyPool.forSnapshots("snapshot", count, clock, "saving a snapshot");
         this.free = new AtomicInteger(count);
     }
 
@@ -29,9 +27,13 @@ public final class SnapshotThreads {
         pool.start(by, listener);
     }
 
-    /** Reserves a thread until {@link #release}; false if none is free. */
-    public boolean tryReserve() {
-        if (free.getAndDecrement() > 0) {
+    /**
+     * Reserves a thread until {@link #release}; false if none is free.
+     *
+     * @param urgent whether the task takes the next free thread instead, because its group has no quorum without it
+     */
+    public boolean tryReserve(boolean urgent) {
+        if (free.getAndDecrement() > 0 || urgent) {
             return true;
         }
         free.incrementAndGet();

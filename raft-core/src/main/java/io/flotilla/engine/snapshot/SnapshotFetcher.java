@@ -17,6 +17,7 @@ import io.flotilla.request.ChunkRequest;
 import io.flotilla.snapshot.CorruptSnapshotException;
 import io.flotilla.snapshot.IncomingSnapshot;
 import io.flotilla.snapshot.SnapshotHeader;
+import io.flotilla.snapshot.SnapshotSlots;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,9 +37,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class SnapshotFetcher {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotFetcher.class);
-
-    /** The timeout for one chunk. After it, the transfer waits for the leader's next offer. */
-    private static final long CHUNK_TIMEOUT_NS = 10_000_000_000L;
 
     /** A transfer that is paused for this long is deleted. */
     private static final long MAX_PAUSE_NS = 600_000_000_000L;
@@ -96,11 +94,7 @@ public final class SnapshotFetcher {
                     sent.term(),
                     sent.file().length,
                     sent.checksum());
-            begin(
-                    replica,
-                    offer,
-                    fromHost,
-                    download -> transfers.submitFileIo(() -> storeChunks(download, List.of(sent.file()))));
+            begin(replica, offer, fromHost, download -> tryStore(download, List.of(sent.file())));
         }
     }
 
@@ -111,7 +105,7 @@ public final class SnapshotFetcher {
                 || (known != null && (known.isInFlight() || known.isBackingOff(timers.nowNs())))) {
             return;
         }
-        if (!transfers.incoming().take(slotOf(replica), timers.nowNs())) {
+        if (!takeSlot(replica, fromHost)) {
             if (known != null && !known.isFailing()) {
                 // Placement would take a long wait with an old failure for a blocked move.
                 replica.handle().publishSnapshotFailure(null);
@@ -124,7 +118,7 @@ public final class SnapshotFetcher {
             return;
         }
         String name = offer.groupId() + "-" + replica.key().replicaId() + "-" + offer.index() + "-"
-                + Long.toHexString(offer.checksum()) + (replica.isOnDisk() ? SnapshotRecord.TRANSFER_SUFFIX : "");
+                + Long.toHexString(timers.nowNs()) + (replica.isOnDisk() ? SnapshotRecord.TRANSFER_SUFFIX : "");
         Download download = new Download(
                 replica,
                 offer,
@@ -158,8 +152,7 @@ public final class SnapshotFetcher {
             return;
         }
         List<byte[]> arrived = window.takeArrived();
-        if (!arrived.isEmpty() && !transfers.submitFileIo(() -> storeChunks(download, arrived))) {
-            pause(download, false, "too many chunks wait for the disk");
+        if (!arrived.isEmpty() && !tryStore(download, arrived)) {
             return;
         }
         String failure = window.failure();
@@ -168,6 +161,7 @@ public final class SnapshotFetcher {
                 postpone(download, failure);
             } else {
                 pause(download, false, failure);
+                reportSupplier(download);
             }
         }
         // An older host has no flow control, and would fill the link with all requested chunks at once.
@@ -199,10 +193,18 @@ public final class SnapshotFetcher {
     private ChunkRequest requestChunk(Download download, long offset) {
         SnapshotOffer offer = download.offer();
         ChunkRequest chunk = new ChunkRequest(
-                offer.groupId(), offer.from(), offer.index(), offer.checksum(), offset, CHUNK_TIMEOUT_NS);
+                offer.groupId(), offer.from(), offer.index(), offer.checksum(), offset, SnapshotSlots.CHUNK_TIMEOUT_NS);
         chunk.start(timers.nowNs());
         router.forward(chunk, download.fromHost(), download.replica.groupUid());
         return chunk;
+    }
+
+    private boolean tryStore(Download download, List<byte[]> chunks) {
+        boolean queued = transfers.submitFileIo(() -> storeChunks(download, chunks));
+        if (!queued) {
+            postpone(download, "too many chunks wait for the disk");
+        }
+        return queued;
     }
 
     /** Runs on a file I/O thread. */
@@ -215,7 +217,7 @@ public final class SnapshotFetcher {
             }
         } catch (IOException e) {
             failure = e;
-        } catch (RuntimeException e) { // from a user-supplied storage
+        } catch (Throwable e) { // a user-supplied storage may throw anything, and memory may be short
             failure = new IOException(e);
         }
         inbox.post(new WorkerEvent.ChunkStored(download, failure));
@@ -230,12 +232,16 @@ public final class SnapshotFetcher {
             pause(download, true, failure.toString());
             if (failure instanceof CorruptSnapshotException) {
                 var unused = requestChunk(download, download.offer().length()); // makes the sender verify its file
+                reportSupplier(download);
             }
         } else if (download.file.header() == null) {
             download.onProgress();
             replica.handle().publishSnapshotFailure(null);
-            var unused = transfers.incoming().take(slotOf(replica), timers.nowNs());
-            continueTransfer(download);
+            if (takeSlot(replica, download.fromHost())) {
+                continueTransfer(download);
+            } else {
+                postpone(download, "another transfer has taken its slot");
+            }
         } else {
             onComplete(download, download.file.header());
         }
@@ -255,7 +261,7 @@ public final class SnapshotFetcher {
         } else {
             byGroup.remove(offer.groupId());
             replica.handle().publishSnapshotFailure(null);
-            transfers.incoming().release(slotOf(replica));
+            transfers.incoming().release(replica);
             SnapshotRecord record = new SnapshotRecord(
                     header.groupId(),
                     header.groupUid(),
@@ -282,7 +288,7 @@ public final class SnapshotFetcher {
     /** Lets other transfers go first. A busy sender is not a failure, so health and placement are not notified. */
     private void postpone(Download download, String why) {
         download.postpone(timers.nowNs());
-        transfers.incoming().release(slotOf(download.replica));
+        transfers.incoming().release(download.replica);
         download.replica.overrideStatus("needs a snapshot; waiting for host " + download.fromHost() + ": " + why);
         if (!download.isFailing()) {
             download.replica.handle().publishSnapshotFailure(null);
@@ -295,10 +301,17 @@ public final class SnapshotFetcher {
         }
         Replica replica = download.replica;
         download.pause(damaged, timers.nowNs());
-        transfers.incoming().release(slotOf(replica));
+        transfers.incoming().release(replica);
         replica.overrideStatus("needs a snapshot; retrying the transfer: " + why);
         replica.handle().publishSnapshotFailure("the snapshot cannot be fetched: " + why);
         LOG.warn("{} snapshot transfer failed and will be retried: {}", replica.key(), why);
+    }
+
+    /** Lets the leader choose another supplier, if this one keeps failing. */
+    private static void reportSupplier(Download download) {
+        if (download.keepsFailing()) {
+            download.replica.offers().onSupplierFailed(download.offer().from());
+        }
     }
 
     /** Deletes the paused transfers that are too old or no longer needed. */
@@ -322,7 +335,7 @@ public final class SnapshotFetcher {
 
     private void discard(Download download) {
         if (byGroup.remove(download.offer().groupId(), download)) {
-            transfers.incoming().release(slotOf(download.replica));
+            transfers.incoming().release(download.replica);
             download.replica.overrideStatus(null);
             download.replica.handle().publishSnapshotFailure(null);
         }
@@ -337,7 +350,7 @@ public final class SnapshotFetcher {
         byGroup.clear();
     }
 
-    private static String slotOf(Replica replica) {
-        return replica.key().toString();
+    private boolean takeSlot(Replica replica, String fromHost) {
+        return transfers.incoming().take(replica, fromHost, replica.offers().isNeeded(), timers.nowNs());
     }
 }

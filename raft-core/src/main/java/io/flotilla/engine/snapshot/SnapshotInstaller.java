@@ -23,6 +23,7 @@ import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaServices;
 import io.flotilla.snapshot.SnapshotHeader;
+import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.spi.WriteBatch;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  *   4 The state machine finishes restoring the snapshot, and the replica resumes.
  * </pre>
  *
- * <p>The temporary replica votes and accepts entries, which the group may need if other members fail. It never leads,
- * applies entries or takes snapshots. After a crash before step 2, the replica restarts from its old log. After a later
+ * <p>The temporary replica votes and accepts entries, which the group may need if other members fail. It applies no
+ * entries and takes no snapshots. It leads only if no other voter can, and then hands over. After a crash before step 2, the replica restarts from its old log. After a later
  * crash, the snapshot is restored again, regardless of the state machine's own data.
  */
 public final class SnapshotInstaller {
@@ -184,7 +185,7 @@ public final class SnapshotInstaller {
         ReplicaHandle handle = install.replica.handle();
         SnapshotRecord before = handle.snapshot();
         handle.publishSnapshot(install.record);
-        if (before != null) {
+        if (before != null && before.hasFile()) {
             snapshotScheduler.delete(before.name());
         }
         Control.Stop stop = install.stop;
@@ -199,14 +200,16 @@ public final class SnapshotInstaller {
     }
 
     private void recover(Install install, InitialState next) {
-        install.failed = !transfers.submitRecovery(new Recovery(install.replica.handle(), next, events));
+        install.failed =
+                !transfers.submitRecovery(new Recovery(install.replica.handle(), next, events, new SnapshotMeter()));
     }
 
     /** Restores a state machine from the snapshot. */
-    private record Recovery(ReplicaHandle handle, InitialState next, GroupEvents events) implements GroupWork {
+    private record Recovery(ReplicaHandle handle, InitialState next, GroupEvents events, SnapshotMeter meter)
+            implements GroupWork {
         @Override
         public void run() {
-            events.onInstalling(handle, next);
+            events.onInstalling(handle, next, meter);
         }
 
         @Override

@@ -10,16 +10,12 @@ import io.flotilla.engine.worker.Counters;
 import io.flotilla.engine.worker.Gauges;
 import io.flotilla.engine.worker.Inbox;
 import io.flotilla.engine.worker.SnapshotWork;
-import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.model.LocalInput;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.Scheduled.WorkList;
 import io.flotilla.replica.SnapshotTask;
-import io.flotilla.snapshot.SnapshotHeader;
-import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.WriteBatch;
-import java.io.IOException;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,41 +29,38 @@ public final class SnapshotScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotScheduler.class);
 
     private final SnapshotThreads threads;
-    private final SnapshotStorage snapshotStorage;
+    private final SnapshotTransfers transfers;
     private final Inbox inbox;
     private final ActiveReplicas groups;
     private final PendingWrites writes;
     private final Counters counters;
-    private final TransferFiles transferFiles;
+    private final TransferWatch transferWatch;
     /** Replicas that wait for a thread. */
     private final ArrayDeque<Replica> waiting = new ArrayDeque<>(1);
 
-    /** Files that wait for a thread to delete them. */
-    private final ArrayDeque<String> obsoleteFiles = new ArrayDeque<>(1);
-
     public SnapshotScheduler(
             SnapshotThreads threads,
-            SnapshotStorage snapshotStorage,
+            SnapshotTransfers transfers,
             Inbox inbox,
             ActiveReplicas groups,
             PendingWrites writes,
             Counters counters) {
         this.threads = threads;
-        this.snapshotStorage = snapshotStorage;
+        this.transfers = transfers;
         this.inbox = inbox;
         this.groups = groups;
         this.writes = writes;
         this.counters = counters;
-        this.transferFiles = new TransferFiles(groups, writes, this::delete);
+        this.transferWatch = new TransferWatch(groups, writes, transfers);
     }
 
-    public TransferFiles transferFiles() {
-        return transferFiles;
+    public TransferWatch transferWatch() {
+        return transferWatch;
     }
 
     /** Reserves a thread for the replica. If none is free, returns false, and the replica is processed again later. */
     public boolean tryReserveThread(Replica replica) {
-        if (threads.tryReserve()) {
+        if (threads.tryReserve(replica.snapshots().isNeededForQuorum())) {
             replica.setListed(WorkList.SNAPSHOT, false);
             return true;
         }
@@ -88,26 +81,16 @@ public final class SnapshotScheduler {
     }
 
     /** Called when a snapshot task has finished. */
-    public void onSaved(SnapshotWork work, long nowNs) {
+    public void onSaved(SnapshotWork work) {
         SnapshotTask task = work.task();
         Replica replica = task.replica();
-        boolean good = replica.snapshots().onSaved(task, nowNs);
+        boolean good = replica.snapshots().onSaved(task);
         groups.touchIfPresent(replica);
         if (!good) {
-            finishTask(work, task.failure() == null ? task.name() : null);
+            finishTask(work, task.name());
             return;
         }
-        SnapshotHeader header = task.header();
-        SnapshotRecord record = new SnapshotRecord(
-                header.groupId(),
-                header.groupUid(),
-                task.name(),
-                header.index(),
-                header.term(),
-                header.commandIndex(),
-                task.length(),
-                task.checksum(),
-                false);
+        SnapshotRecord record = task.record();
         writes.add(new WriteBatch.RecordWrite(RecordKeys.snapshotKey(record.groupId()), RecordCodec.encode(record)));
         writes.whenDurable(() -> onRecorded(work, record));
     }
@@ -118,51 +101,36 @@ public final class SnapshotScheduler {
         replica.snapshots().onRecorded(work.task(), record);
         counters.onSnapshot();
         if (record.isOnlyForTransfer() && groups.contains(replica)) {
-            transferFiles.add(replica);
+            transferWatch.add(replica);
         }
         LOG.debug("{} took a snapshot: {}", replica.key(), record);
         groups.touchIfPresent(replica);
         if (groups.contains(replica) && replica.raft().role() == RoleKind.LEADER) {
             groups.input(replica, new LocalInput.MatchDue()); // lets the members compact their logs
         }
-        finishTask(work, before == null || before.name().equals(record.name()) ? null : before.name());
+        finishTask(work, before == null || !before.hasFile() ? null : before.name());
     }
 
-    /** Releases the task's thread, after deleting {@code obsolete} unless that is null. */
+    /** Releases the task's thread, and deletes {@code obsolete} unless that is null or names the recorded file. */
     private void finishTask(SnapshotWork work, @Nullable String obsolete) {
-        if (obsolete == null) {
-            work.releaseThread();
-            onThreadFreed();
-            return;
+        SnapshotRecord recorded = work.handle().snapshot();
+        if (obsolete != null && (recorded == null || !recorded.name().equals(obsolete))) {
+            delete(obsolete);
         }
-        deleteThen(obsolete, work::releaseThread);
+        work.releaseThread();
+        onThreadFreed();
     }
 
-    /** Deletes a snapshot file that no record refers to any more, as soon as a thread is free. */
+    /** Deletes a snapshot file that no record refers to any more. */
     public void delete(String obsolete) {
-        obsoleteFiles.add(obsolete);
-        deleteNext();
+        transfers.delete(obsolete);
     }
 
-    private void deleteNext() {
-        if (!obsoleteFiles.isEmpty() && threads.tryReserve()) {
-            deleteThen(obsoleteFiles.remove(), threads::release);
+    /** Takes the places of slow and hung saves if others wait for them. Call several times a second. */
+    public void replaceSlowSaves(long nowNs) {
+        if (threads.pool().replaceSlowThreads(nowNs, !waiting.isEmpty())) {
+            onThreadFreed();
         }
-    }
-
-    private void deleteThen(String obsolete, Runnable releaseThread) {
-        threads.run(() -> {
-            try {
-                snapshotStorage.delete(obsolete);
-            } catch (IOException | RuntimeException e) {
-                LOG.warn(
-                        "cannot delete obsolete snapshot {}; it stays until the next start: {}",
-                        obsolete,
-                        e.toString());
-            }
-            releaseThread.run();
-            inbox.post(new WorkerEvent.SnapshotThreadFreed());
-        });
     }
 
     /**
@@ -170,10 +138,12 @@ public final class SnapshotScheduler {
      * when their task ends.
      */
     public void onThreadFreed() {
-        deleteNext();
         for (Replica replica = waiting.poll(); replica != null; replica = waiting.poll()) {
-            // Skip a replica that has taken a thread since it was queued, or the rest would wait for the next period.
-            if (replica.setListed(WorkList.SNAPSHOT, false) && groups.contains(replica) && replica.failure() == null) {
+            // Skip a replica that no longer waits, or the rest would wait for the next period.
+            if (replica.setListed(WorkList.SNAPSHOT, false)
+                    && groups.contains(replica)
+                    && replica.failure() == null
+                    && replica.snapshots().isWaiting()) {
                 groups.touch(replica);
                 if (!replica.isBusy()) {
                     return;

@@ -15,70 +15,68 @@ import io.flotilla.engine.worker.Inbox;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.engine.worker.WorkerEvent;
+import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.Replica;
+import io.flotilla.replica.SnapshotTransfer;
 import io.flotilla.snapshot.OutgoingSnapshot;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Serves the snapshots of one step worker's replicas to other hosts. A requested chunk is read only when the link
- * has credit for it, so waiting chunks take no memory, and groups take turns. A transfer
- * can finish even after a newer snapshot has replaced its file. Owned by the step worker.
+ * Reads and sends the chunks that other hosts request of one step worker's replicas. Their {@link SnapshotTransfer}
+ * admits each request. A chunk is read only when the link has credit for it, so waiting chunks take no memory, and groups
+ * take turns. Owned by the step worker.
  */
 public final class SnapshotSender {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
+    /** A read that takes this long gives its credit back, because all groups share the link. */
+    private static final long SLOW_READ_NS = 1_000_000_000L;
 
-    /** How long a paused transfer keeps its file open. */
-    private static final long MAX_PAUSE_NS = 60_000_000_000L;
+    private record Key(long groupId, String toHost) {}
 
-    /** After its last chunk, a receiver has this long to install the snapshot before it is offered another. */
-    private static final long INSTALL_NS = 5_000_000_000L;
+    /** An admitted request. */
+    private record Chunk(
+            SnapshotChunk request,
+            Replica replica,
+            SnapshotTransfer transfer,
+            SnapshotRecord snapshot,
+            OutgoingSnapshot file) {}
 
-    private static final class Upload {
-        final Replica replica;
-        final String toHost;
-        final SnapshotRecord record;
-        final OutgoingSnapshot file;
-        long usedNs;
-        /** Whether the last chunk was sent. If so, {@link #usedNs} is the time of sending. */
-        boolean ended;
-        /** The requested chunks that have not been read yet, in order. */
-        final ArrayDeque<SnapshotChunk> requested = new ArrayDeque<>();
+    private record Read(PeerSender.Reservation credit, long beganNs) {}
+
+    /** The requests of one member that are not answered yet. */
+    private static final class Requests {
+        final Key key;
+        final ChunkReads reads;
+        /** The chunks whose read has not begun, in order. */
+        final ArrayDeque<Chunk> queued = new ArrayDeque<>();
+        /** The reads in progress that hold credit, in order. */
+        final ArrayDeque<Read> reading = new ArrayDeque<>();
+        /** The number of reads in progress that have given their credit back. No read begins until they end. */
+        int slowReads;
         /** Whether the next chunk waits for the rate limit or for credit. */
         boolean scheduled;
 
-        volatile boolean closed;
-
-        Upload(Replica replica, String toHost, SnapshotRecord record, OutgoingSnapshot file) {
-            this.replica = replica;
-            this.toHost = toHost;
-            this.record = record;
-            this.file = file;
-        }
-
-        boolean isFor(Replica other, String host) {
-            return replica == other && toHost.equals(host);
-        }
-
-        String slot() {
-            return slotOf(replica, toHost);
+        Requests(Key key, ChunkReads reads) {
+            this.key = key;
+            this.reads = reads;
         }
     }
 
     /** A chunk that is delayed by the rate limit. */
-    private record Waiting(Upload upload, long untilNs) {}
+    private record Waiting(Requests requests, long untilNs) {}
 
     private final SnapshotTransfers transfers;
     private final Inbox inbox;
     private final Timers timers;
     private final ActiveReplicas groups;
     private final Outbound outbound;
-    private final List<Upload> uploads = new ArrayList<>(0);
+    private final Map<Key, Requests> byMember = new LinkedHashMap<>();
     private final List<Waiting> waiting = new ArrayList<>(0);
 
     public SnapshotSender(
@@ -90,150 +88,126 @@ public final class SnapshotSender {
         this.groups = groups;
     }
 
-    /** Whether that host has just received the last chunk, and is given time to install the snapshot. */
-    public boolean isInstallingSnapshot(Replica replica, String toHost) {
-        for (Upload upload : uploads) {
-            if (upload.isFor(replica, toHost) && upload.ended && timers.nowNs() - upload.usedNs < INSTALL_NS) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /**
-     * Whether a transfer to that host may start or continue. If not, the transfer keeps its place in the queue as long
-     * as this call is repeated.
-     */
-    public boolean mayOffer(Replica replica, String toHost) {
-        return transfers.outgoing().take(slotOf(replica, toHost), timers.nowNs());
-    }
-
-    /** The snapshot that the host has begun to fetch; null for none. */
-    public @Nullable SnapshotRecord snapshotInTransfer(Replica replica, String toHost) {
-        for (Upload upload : uploads) {
-            if (upload.isFor(replica, toHost)) {
-                return upload.record;
-            }
-        }
-        return null;
-    }
-
     /** Serves the request for a chunk. */
-    public void serveChunk(SnapshotChunk chunk, String toHost, Replica replica) {
-        Upload upload = find(chunk, toHost, replica);
-        if (upload == null || chunk.offset() < 0) {
-            refuse(chunk, toHost, replica.key() + " is not currently offering this snapshot");
-        } else if (chunk.offset() >= upload.record.length()) {
-            transfers.submitFileIo(() -> verify(upload, chunk));
-        } else if (!transfers.outgoing().takeAhead(upload.slot(), timers.nowNs())) {
-            FlotillaException busy = new FlotillaException.Busy(
-                    "the host has reached its limit of concurrent snapshot transfers; try again");
-            outbound.send(toHost, ForwardedFailure.toResponse(chunk.requestId(), busy));
-        } else if (upload.requested.size() >= 2 * ChunkWindow.MAX_CHUNKS) {
-            refuse(chunk, toHost, "too many chunks are requested at once");
-        } else {
-            // A receiver that goes back has given up its earlier requests.
-            upload.requested.removeIf(earlier -> earlier.offset() >= chunk.offset());
-            upload.requested.add(chunk);
-            upload.usedNs = timers.nowNs();
-            scheduleNext(upload);
-        }
-    }
-
-    private void scheduleNext(Upload upload) {
-        if (upload.scheduled || upload.requested.isEmpty()) {
+    public void serveChunk(SnapshotChunk request, String toHost, Replica replica) {
+        SnapshotRecord snapshot = find(request, toHost, replica);
+        if (snapshot == null || request.offset() < 0) {
+            refuse(request, toHost, replica.key() + " is not currently offering this snapshot");
             return;
         }
-        upload.scheduled = true;
-        long waitNs = transfers.rate().waitNs(length(upload, upload.requested.element()), timers.nowNs());
+        Requests requests = byMember.computeIfAbsent(
+                new Key(replica.groupId(), toHost), key -> new Requests(key, new ChunkReads(transfers)));
+        if (request.offset() >= snapshot.length()) {
+            recheck(requests, request, replica, snapshot);
+            return;
+        }
+        // A receiver that goes back has given up its earlier requests.
+        requests.queued.removeIf(earlier -> earlier.request.offset() >= request.offset());
+        if (requests.queued.size() >= 2 * ChunkWindow.MAX_CHUNKS) {
+            refuse(request, toHost, "too many chunks are requested at once");
+            return;
+        }
+        SnapshotTransfer transfer = replica.snapshots().transfers().tryAdmit(toHost, snapshot, request.offset());
+        OutgoingSnapshot file = transfer == null ? null : transfer.file();
+        if (transfer == null || file == null) {
+            FlotillaException busy = new FlotillaException.Busy(
+                    "the host has reached its limit of concurrent snapshot transfers; try again");
+            outbound.send(toHost, ForwardedFailure.toResponse(request.requestId(), busy));
+            return;
+        }
+        requests.queued.add(new Chunk(request, replica, transfer, snapshot, file));
+        scheduleNext(requests);
+    }
+
+    /** The requested snapshot; null if it is not offered. A transfer can finish after a newer snapshot has replaced its file. */
+    private static @Nullable SnapshotRecord find(SnapshotChunk request, String toHost, Replica replica) {
+        if (replica.failure() != null
+                || request.source() != replica.key().replicaId()
+                || !replica.raft().membership().hasHost(toHost)
+                || (replica.raft().role() == RoleKind.LEADER
+                        && request.index() < replica.raft().firstIndex() - 1)) {
+            return null;
+        }
+        SnapshotRecord begun = replica.snapshots().snapshotInTransfer(toHost);
+        if (matches(begun, request)) {
+            return begun;
+        }
+        SnapshotRecord newest = replica.snapshots().readableSnapshot();
+        return matches(newest, request) ? newest : null;
+    }
+
+    private static boolean matches(@Nullable SnapshotRecord snapshot, SnapshotChunk request) {
+        return snapshot != null && snapshot.index() == request.index() && snapshot.checksum() == request.checksum();
+    }
+
+    private void scheduleNext(Requests requests) {
+        if (requests.scheduled || requests.queued.isEmpty() || requests.slowReads > 0) {
+            return;
+        }
+        requests.scheduled = true;
+        long waitNs = transfers.rate().waitNs(length(requests.queued.element()), timers.nowNs());
         if (waitNs == 0) {
-            awaitCredit(upload);
+            awaitCredit(requests);
         } else {
-            waiting.add(new Waiting(upload, timers.nowNs() + waitNs));
+            waiting.add(new Waiting(requests, timers.nowNs() + waitNs));
         }
     }
 
-    private void awaitCredit(Upload upload) {
-        outbound.sender(upload.toHost)
+    private void awaitCredit(Requests requests) {
+        outbound.sender(requests.key.toHost)
                 .awaitToRespond(
                         Priority.BULK,
-                        upload.replica.key().groupId(),
+                        requests.key.groupId,
                         transfers.rate().chunkBytes(),
-                        Waiter.of(() -> !upload.requested.isEmpty(), () -> readNext(upload)));
+                        Waiter.of(() -> !requests.queued.isEmpty(), () -> readNext(requests), () -> {
+                            requests.scheduled = false;
+                            scheduleNext(requests);
+                        }));
     }
 
-    private void readNext(Upload upload) {
-        SnapshotChunk chunk = upload.requested.remove();
-        upload.scheduled = false;
-        upload.usedNs = timers.nowNs();
-        upload.replica.snapshots().onServed(upload.toHost, upload.record, timers.protocolNowNs());
-        upload.ended = chunk.offset() + length(upload, chunk) == upload.record.length();
-        if (upload.ended) {
-            transfers.outgoing().release(upload.slot());
+    private void readNext(Requests requests) {
+        Chunk chunk = requests.queued.remove();
+        String toHost = requests.key.toHost;
+        requests.scheduled = false;
+        if (chunk.request.offset() + length(chunk) == chunk.snapshot.length()) {
+            chunk.transfer.onSent(chunk.snapshot);
         }
-        PeerSender.Reservation credit = outbound.sender(upload.toHost).reserve(length(upload, chunk));
-        if (!transfers.submitFileIo(
-                () -> inbox.post(new WorkerEvent.ChunkRead(upload.toHost, read(upload, chunk), credit)))) {
-            credit.release(0);
-            refuse(chunk, upload.toHost, "too many chunks wait for the disk; try again");
+        if (requests.reads.submit(
+                () -> inbox.post(new WorkerEvent.ChunkRead(requests.key.groupId, toHost, read(chunk))))) {
+            requests.reading.add(new Read(outbound.sender(toHost).reserve(length(chunk)), timers.nowNs()));
+        } else {
+            refuse(chunk.request, toHost, "too many chunks wait for the disk; try again");
         }
-        scheduleNext(upload);
+        scheduleNext(requests);
     }
 
     /** Sends a chunk that has been read. */
     public void onRead(WorkerEvent.ChunkRead read) {
-        read.credit().release(read.credit().bytes());
+        Requests requests = Objects.requireNonNull(byMember.get(new Key(read.groupId(), read.toHost())));
+        if (requests.slowReads > 0) {
+            requests.slowReads--;
+        } else {
+            PeerSender.Reservation credit = requests.reading.remove().credit;
+            credit.release(credit.bytes());
+        }
         outbound.send(read.toHost(), read.response());
+        scheduleNext(requests);
     }
 
-    private @Nullable Upload find(SnapshotChunk chunk, String toHost, Replica replica) {
-        Upload known = null;
-        for (Upload upload : uploads) {
-            known = upload.isFor(replica, toHost) ? upload : known;
-        }
-        if (known != null && isWanted(known.record, chunk)) {
-            return known;
-        }
-        SnapshotRecord newest = replica.handle().snapshot();
-        if (newest == null
-                || !newest.hasFile()
-                || chunk.source() != replica.key().replicaId()
-                || !isWanted(newest, chunk)
-                || !isMember(replica, toHost)) {
-            return null;
-        }
-        if (known != null) {
-            closeUpload(known);
-        }
-        Upload begun = new Upload(replica, toHost, newest, new OutgoingSnapshot(transfers.storage(), newest.name()));
-        begun.usedNs = timers.nowNs();
-        uploads.add(begun);
-        return begun;
-    }
-
-    private static boolean isMember(Replica replica, String host) {
-        return replica.raft().membership().members().values().stream()
-                .anyMatch(member -> member.hostId().equals(host));
-    }
-
-    private static boolean isWanted(SnapshotRecord record, SnapshotChunk chunk) {
-        return record.index() == chunk.index() && record.checksum() == chunk.checksum();
-    }
-
-    private int length(Upload upload, SnapshotChunk chunk) {
-        return (int) Math.min(transfers.rate().chunkBytes(), upload.record.length() - chunk.offset());
+    private int length(Chunk chunk) {
+        return (int) Math.min(transfers.rate().chunkBytes(), chunk.snapshot.length() - chunk.request.offset());
     }
 
     /** Runs on a file I/O thread. */
-    private HostResponse read(Upload upload, SnapshotChunk chunk) {
+    private HostResponse read(Chunk chunk) {
         try {
             return new HostResponse.SnapshotChunkOk(
-                    chunk.requestId(), upload.file.read(chunk.offset(), length(upload, chunk)));
-        } catch (IOException | RuntimeException e) {
-            if (!upload.closed) {
-                onDamaged(upload, e);
+                    chunk.request.requestId(), chunk.file.read(chunk.request.offset(), length(chunk)));
+        } catch (Throwable e) { // a user-supplied storage may throw anything
+            if (!chunk.file.isClosed()) {
+                onReadFailed(chunk.replica, chunk.snapshot, e);
             }
-            return refusal(chunk, upload.replica.key() + " cannot read its snapshot: " + e);
+            return refusal(chunk.request, chunk.replica.key() + " cannot read its snapshot: " + e);
         }
     }
 
@@ -241,38 +215,46 @@ public final class SnapshotSender {
      * Called when the receiver found the snapshot damaged, although frames have checksums. Verifies the local file,
      * which a restart may need.
      */
-    private void verify(Upload upload, SnapshotChunk chunk) {
-        try {
-            upload.file.verify(upload.record.checksum());
-        } catch (IOException | RuntimeException e) {
-            onDamaged(upload, e);
+    private void recheck(Requests requests, SnapshotChunk request, Replica replica, SnapshotRecord snapshot) {
+        String toHost = requests.key.toHost;
+        if (!requests.reads.isIdle() || !requests.reads.submit(() -> verify(request, toHost, replica, snapshot))) {
+            refuse(request, toHost, "the sender is still reading its snapshot file");
         }
-        refuse(chunk, upload.toHost, "the sender has rechecked its snapshot file");
     }
 
-    private void onDamaged(Upload upload, Exception cause) {
-        LOG.error("{} snapshot is unusable; taking a new one: {}", upload.replica.key(), cause.toString());
-        inbox.post(new WorkerEvent.Damaged(upload.replica, upload.record));
+    /** Runs on a file I/O thread. */
+    private void verify(SnapshotChunk request, String toHost, Replica replica, SnapshotRecord snapshot) {
+        OutgoingSnapshot file = transfers.open(snapshot.name());
+        try {
+            file.verify(snapshot.checksum());
+        } catch (Throwable e) { // a user-supplied storage may throw anything
+            onReadFailed(replica, snapshot, e);
+        } finally {
+            file.close();
+        }
+        refuse(request, toHost, "the sender has rechecked its snapshot file");
     }
 
-    private void refuse(SnapshotChunk chunk, String toHost, String text) {
-        inbox.post(new WorkerEvent.Response(toHost, chunk, refusal(chunk, text), 0));
+    /** An error, such as a shortage of memory, says nothing about the file. */
+    private void onReadFailed(Replica replica, SnapshotRecord snapshot, Throwable cause) {
+        if (cause instanceof IOException || cause instanceof RuntimeException) {
+            inbox.post(new WorkerEvent.Damaged(replica, snapshot, cause));
+        }
     }
 
-    private static HostResponse refusal(SnapshotChunk chunk, String text) {
+    private void refuse(SnapshotChunk request, String toHost, String text) {
+        inbox.post(new WorkerEvent.Response(toHost, request, refusal(request, text), 0));
+    }
+
+    private static HostResponse refusal(SnapshotChunk request, String text) {
         return ForwardedFailure.toResponse(
-                chunk.requestId(), new FlotillaException.Unavailable(Outcome.NOT_APPLIED, text, null));
+                request.requestId(), new FlotillaException.Unavailable(Outcome.NOT_APPLIED, text, null));
     }
 
     /** Ends all transfers of a damaged snapshot. */
-    public void onDamaged(Replica replica, SnapshotRecord record) {
-        for (Upload upload : new ArrayList<>(uploads)) {
-            if (upload.replica == replica && upload.record.equals(record)) {
-                closeUpload(upload);
-            }
-        }
-        replica.snapshots().onDamaged(record);
-        groups.touchIfPresent(replica);
+    public void onDamaged(WorkerEvent.Damaged damaged) {
+        damaged.replica().snapshots().onDamaged(damaged.snapshot(), damaged.cause());
+        groups.touchIfPresent(damaged.replica());
     }
 
     /** Whether chunks are delayed by the rate limit. */
@@ -282,41 +264,28 @@ public final class SnapshotSender {
 
     /** Sends the delayed chunks that are due. */
     public void sendDue() {
-        waiting.removeIf(next -> {
-            boolean due = next.untilNs - timers.nowNs() <= 0;
-            if (due) {
-                awaitCredit(next.upload);
-            }
-            return due;
-        });
-    }
-
-    /** Closes the files of transfers that have timed out, or whose replica has stopped. */
-    public void runHousekeeping() {
-        for (Upload upload : new ArrayList<>(uploads)) {
-            if (timers.nowNs() - upload.usedNs > MAX_PAUSE_NS || !groups.contains(upload.replica)) {
-                closeUpload(upload);
+        for (Waiting next : List.copyOf(waiting)) {
+            if (next.untilNs - timers.nowNs() <= 0) {
+                waiting.remove(next);
+                awaitCredit(next.requests);
             }
         }
     }
 
-    private void closeUpload(Upload upload) {
-        uploads.remove(upload);
-        upload.closed = true;
-        upload.requested.forEach(chunk -> refuse(chunk, upload.toHost, "the transfer has ended"));
-        upload.requested.clear();
-        transfers.outgoing().release(upload.slot());
-        transfers.submitFileIo(upload.file::close);
-    }
-
-    /** Called when the worker has stopped. */
-    public void close() {
-        uploads.forEach(upload -> upload.file.close());
-        uploads.clear();
-        waiting.clear();
-    }
-
-    private static String slotOf(Replica replica, String toHost) {
-        return replica.key().groupId() + " " + toHost;
+    /** Drops the requests of transfers that have ended, and takes the credit from slow reads. */
+    public void runHousekeeping() {
+        for (Requests requests : byMember.values()) {
+            requests.queued.removeIf(chunk -> chunk.file.isClosed());
+            if (!requests.reading.isEmpty() && timers.nowNs() - requests.reading.element().beganNs > SLOW_READ_NS) {
+                requests.slowReads += requests.reading.size();
+                requests.reading.forEach(read -> read.credit.release(0));
+                requests.reading.clear();
+            }
+        }
+        byMember.values()
+                .removeIf(requests -> requests.queued.isEmpty()
+                        && requests.reading.isEmpty()
+                        && requests.slowReads == 0
+                        && requests.reads.isIdle());
     }
 }

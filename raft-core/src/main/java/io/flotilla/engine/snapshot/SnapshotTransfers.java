@@ -3,48 +3,64 @@ package io.flotilla.engine.snapshot;
 import io.flotilla.FlotillaException;
 import io.flotilla.config.SnapshotLimits;
 import io.flotilla.engine.runtime.ApplyPool;
+import io.flotilla.snapshot.OutgoingSnapshot;
+import io.flotilla.snapshot.SnapshotSaver;
+import io.flotilla.snapshot.SnapshotSlots;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.SnapshotStorage;
+import java.nio.file.Path;
 import java.util.List;
+import org.agrona.IoUtil;
 
 /**
  * The resources shared by a host's snapshot transfers: storage, concurrency and rate limits, and the threads that read,
- * write and restore snapshots. Thread safe.
+ * write and restore snapshots. Replicas without a snapshot open on threads of their own, so they never wait for a restore. Thread safe.
  */
 public final class SnapshotTransfers {
-    /** A task counts as stuck after this long. The limit is high because a large state machine is slow to restore. */
+    /** A task counts as stuck after this long. The limit is high because a large file is slow to verify. */
     private static final long STUCK_NS = 600_000_000_000L;
 
+    private static final int OPENING_THREADS = 2;
+
     private final SnapshotStorage storage;
-    private final TransferSlots outgoing;
-    private final TransferSlots incoming;
+    private final Path scratch;
+    private final SnapshotSlots outgoing;
+    private final SnapshotSlots incoming;
     private final SendRate rate;
     private final long maxChunkBytes;
     private final ApplyPool files;
     private final ApplyPool recoveries;
+    private final ApplyPool openings;
+    private final ObsoleteFiles obsolete;
 
-    public SnapshotTransfers(SnapshotLimits limits, long maxChunkBytes, SnapshotStorage storage, Clock clock) {
+    /** @param scratch a directory for the files that state machines add to snapshots; what it holds is deleted */
+    public SnapshotTransfers(
+            SnapshotLimits limits, long maxChunkBytes, SnapshotStorage storage, Path scratch, Clock clock) {
+        this.scratch = scratch;
+        IoUtil.delete(scratch.toFile(), true);
         this.storage = storage;
         this.maxChunkBytes = maxChunkBytes;
-        this.outgoing = new TransferSlots(limits.sent());
-        this.incoming = new TransferSlots(limits.taken());
+        this.outgoing = new SnapshotSlots(limits.sent());
+        this.incoming = new SnapshotSlots(limits.taken());
         this.rate = new SendRate(limits.bytesPerSecond());
         // One thread per incoming transfer, plus one so that chunks are still sent while the others verify received
         // files.
-        this.files = new ApplyPool("transfer", limits.taken() + 1, STUCK_NS, clock);
-        this.recoveries = new ApplyPool("recovery", limits.taken(), STUCK_NS, clock);
+        this.files = new ApplyPool("transfer", limits.taken() + 1, STUCK_NS, clock, "a call of the snapshot storage");
+        this.recoveries = ApplyPool.forSnapshots("recovery", limits.taken(), clock, "restoring a snapshot");
+        this.openings = new ApplyPool("open", OPENING_THREADS, STUCK_NS, clock, "the start of a new replica");
+        this.obsolete = new ObsoleteFiles(storage, files::offer, clock.nanoTime());
     }
 
     SnapshotStorage storage() {
         return storage;
     }
 
-    TransferSlots outgoing() {
+    public SnapshotSlots outgoing() {
         return outgoing;
     }
 
-    TransferSlots incoming() {
+    SnapshotSlots incoming() {
         return incoming;
     }
 
@@ -62,36 +78,73 @@ public final class SnapshotTransfers {
         return files.offer(work);
     }
 
-    /** Queues the opening or recovery of a state machine; false if the queue is full or the host is closing. */
-    public boolean submitRecovery(Runnable recovery) {
+    public SnapshotSaver newSaver() {
+        return new SnapshotSaver(storage, scratch);
+    }
+
+    public OutgoingSnapshot open(String name) {
+        return new OutgoingSnapshot(storage, name);
+    }
+
+    public void close(OutgoingSnapshot file) {
+        if (!files.offer(file::close)) {
+            file.close();
+        }
+    }
+
+    /** See {@link ObsoleteFiles#delete}. */
+    void delete(String name) {
+        obsolete.delete(name);
+    }
+
+    /** Queues the restore of a state machine; false if the queue is full or the host is closing. */
+    boolean submitRecovery(Runnable recovery) {
         return recoveries.offer(recovery);
+    }
+
+    /** Queues the start of a new, empty replica; false if the queue is full or the host is closing. */
+    public boolean submitOpening(Runnable opening) {
+        return openings.offer(opening);
     }
 
     public void start(AgentRunner by, AgentRunner.FailureListener listener) {
         files.start(by, listener);
         recoveries.start(by, listener);
+        openings.start(by, listener);
     }
 
-    /** Looks for tasks that hang. */
-    public void checkForStuckTasks(long nowNs) {
+    /** Replaces the threads whose task keeps others waiting. Call several times a second. */
+    public void replaceBlockedThreads(long nowNs) {
+        files.replaceBlockedThreads(nowNs);
+        openings.replaceBlockedThreads(nowNs);
+        recoveries.replaceSlowThreads(nowNs, false);
+    }
+
+    /** Looks for tasks that hang, and repeats failed deletions. Call about once a second. */
+    public void runHousekeeping(long nowNs) {
+        obsolete.retry(nowNs);
+        openings.checkForStuckTasks(nowNs);
         files.checkForStuckTasks(nowNs);
         recoveries.checkForStuckTasks(nowNs);
     }
 
-    /** Describes each task that hangs. */
-    public List<String> describeStuckTasks() {
+    /** Describes each task that hangs, and each restore without progress for {@code stalledNs}. */
+    public List<String> describeStuckTasks(long stalledNs) {
         List<String> text = files.describeStuckTasks();
         text.addAll(recoveries.describeStuckTasks());
+        text.addAll(recoveries.describeStalledTasks(stalledNs));
+        text.addAll(openings.describeStuckTasks());
         return text;
     }
 
     public boolean stop(long timeoutMs, FlotillaException cause) {
         boolean ended = recoveries.stop(timeoutMs, cause);
+        ended &= openings.stop(timeoutMs, cause);
         return files.stop(timeoutMs, cause) && ended;
     }
 
-    /** Whether restores or invitations wait for a thread. */
-    public boolean hasQueuedRecoveries() {
-        return recoveries.queuedCount() > 0;
+    /** Whether invitations wait for a thread. */
+    public boolean hasQueuedOpenings() {
+        return openings.queuedCount() > 0;
     }
 }

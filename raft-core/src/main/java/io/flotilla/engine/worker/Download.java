@@ -15,6 +15,7 @@ public final class Download {
     private static final long PAUSE_NS = 1_000_000_000L;
 
     private static final int MAX_DOUBLINGS = 6;
+    private static final int FAILURES_PER_SUPPLIER = 3;
 
     public final Replica replica;
     public final IncomingSnapshot file;
@@ -104,14 +105,20 @@ public final class Download {
         return spoiled || failures > 1;
     }
 
+    /** Whether so many attempts have failed that another supplier is worth the loss of the received chunks. */
+    public boolean keepsFailing() {
+        return failures >= FAILURES_PER_SUPPLIER;
+    }
+
     /** Called when a chunk has arrived. */
     public void onProgress() {
         progressed = true;
     }
 
-    /** Whether it is too early for another attempt. */
+    /** Whether it is too early for another attempt. The pause stays short while the group has no quorum. */
     public boolean isBackingOff(long nowNs) {
-        return nowNs - pausedSinceNs < PAUSE_NS << Math.min(Math.max(0, failures - 1), MAX_DOUBLINGS);
+        int doublings = Math.min(Math.max(0, failures - 1), replica.offers().isNeeded() ? 2 : MAX_DOUBLINGS);
+        return nowNs - pausedSinceNs < PAUSE_NS << doublings;
     }
 
     /** How long the transfer has been paused; 0 if it is in flight. */

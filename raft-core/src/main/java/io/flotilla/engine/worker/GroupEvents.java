@@ -6,6 +6,7 @@ import io.flotilla.model.Membership;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.snapshot.SnapshotMeter;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +19,7 @@ public interface GroupEvents {
         public void onInvited(Invitation invitation) {}
 
         @Override
-        public void onInstalling(ReplicaHandle handle, InitialState next) {}
+        public void onInstalling(ReplicaHandle handle, InitialState next, SnapshotMeter meter) {}
 
         @Override
         public void onRemoved(ReplicaKey key) {}
@@ -33,8 +34,9 @@ public interface GroupEvents {
      * on a recovery thread, which may block.
      *
      * @param next the state of the log after the snapshot
+     * @param meter receives the progress of the restore
      */
-    void onInstalling(ReplicaHandle handle, InitialState next);
+    void onInstalling(ReplicaHandle handle, InitialState next, SnapshotMeter meter);
 
     /** Called when the group has removed its local replica. The log is deleted, and the tombstone is durable. */
     void onRemoved(ReplicaKey key);

@@ -5,6 +5,7 @@ import io.flotilla.engine.runtime.SnapshotThreads;
 import io.flotilla.replica.GroupWork;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.SnapshotTask;
+import io.flotilla.snapshot.SnapshotMeter;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** A snapshot task that runs on a snapshot thread and then returns to the step worker that submitted it. */
@@ -37,11 +38,11 @@ public final class SnapshotWork implements GroupWork {
     }
 
     @Override
-    public long progress() {
-        return task.written();
+    public SnapshotMeter meter() {
+        return task.meter();
     }
 
-    /** Releases the reservation once: when the task ends, or when it hangs. */
+    /** Releases the reservation once: when the task ends, or when it gives up its place. */
     @Override
     public void releaseThread() {
         if (threadReleased.compareAndSet(false, true)) {

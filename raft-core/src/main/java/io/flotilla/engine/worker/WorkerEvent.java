@@ -4,7 +4,6 @@ import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
-import io.flotilla.engine.flow.PeerSender;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.Message;
 import io.flotilla.replica.ApplyTask;
@@ -41,13 +40,10 @@ public sealed interface WorkerEvent {
     record ChunkStored(Download download, @Nullable IOException failure) implements WorkerEvent {}
 
     /** The read of a snapshot chunk for a peer has ended. */
-    record ChunkRead(String toHost, HostResponse response, PeerSender.Reservation credit) implements WorkerEvent {}
+    record ChunkRead(long groupId, String toHost, HostResponse response) implements WorkerEvent {}
 
     /** The snapshot of a local replica is damaged. */
-    record Damaged(Replica replica, SnapshotRecord snapshot) implements WorkerEvent {}
-
-    /** A snapshot thread is free. */
-    record SnapshotThreadFreed() implements WorkerEvent {}
+    record Damaged(Replica replica, SnapshotRecord snapshot, Throwable cause) implements WorkerEvent {}
 
     /** The read of a log range has ended. {@code failure} is null on success. */
     record Range(

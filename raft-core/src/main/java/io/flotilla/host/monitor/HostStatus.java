@@ -150,6 +150,10 @@ public final class HostStatus {
             } else if (handle.status().isReady() && isCatchingUp(handle)) {
                 lines.add(handle.key() + " is catching up after its start");
             }
+            String saveProblem = handle.saveProblem();
+            if (saveProblem != null && !handle.isRemoved() && !handle.status().hasFailed()) {
+                lines.add(handle.key() + " " + saveProblem);
+            }
         });
         return lines;
     }

@@ -38,7 +38,7 @@ public record StoredLog(RecoveredLog log, LogDb store, Map<String, byte[]> recor
             next = blocks.get(blocks.size() - 1).lastIndex() + 1;
         }
         StoredRecord.SnapshotRecord snapshot = snapshot();
-        if (snapshot != null && snapshot.hasFile()) {
+        if (snapshot != null && hasFile(snapshot)) {
             try (SnapshotStorage.StoredFile file = snapshots.open(snapshot.name())) {
                 new SnapshotReader(file).verify();
             }
@@ -56,7 +56,7 @@ public record StoredLog(RecoveredLog log, LogDb store, Map<String, byte[]> recor
         }
         long applied = MachineOpener.appliedIndex(openedIndex, snapshot);
         if (snapshot != null
-                && snapshot.hasFile()
+                && hasFile(snapshot)
                 && snapshot.index() >= log.terms().firstIndex() - 1) {
             // If the state machine is behind, the next start restores it from this snapshot.
             return MachineOpener.replayProblem(Math.max(applied, snapshot.index()), log.terms());
@@ -68,6 +68,16 @@ public record StoredLog(RecoveredLog log, LogDb store, Map<String, byte[]> recor
                     + ": state machine data is missing; restore it from a backup";
         }
         return MachineOpener.replayProblem(applied, log.terms());
+    }
+
+    /** A disposable file is deleted before its record changes. */
+    private boolean hasFile(StoredRecord.SnapshotRecord snapshot) {
+        try {
+            return snapshot.hasFile()
+                    && (!snapshot.isDisposable() || snapshots.names().contains(snapshot.name()));
+        } catch (IOException e) {
+            return true; // reading the file reports the failure
+        }
     }
 
     public StoredRecord.@Nullable SnapshotRecord snapshot() {

@@ -133,7 +133,7 @@ final class HostReport {
                 leaderProblems.put(handle.config().groupId(), snapshotFailure);
             }
         }
-        boolean backlog = host.engine().hasQueuedRecoveries()
+        boolean backlog = host.engine().hasQueuedOpenings()
                 && !host.lifecycle().failures().handlesInvitations();
         out.writeBoolean(problems.size() <= MAX_PROBLEMS && !backlog);
         write(out, problems);

@@ -11,6 +11,7 @@ import io.flotilla.model.TermRuns;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.snapshot.SnapshotHeader;
+import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.snapshot.SnapshotReader;
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.SnapshotStorage.StoredFile;
@@ -61,11 +62,21 @@ public final class MachineOpener {
      */
     ReplicaMachine open(
             ReplicaKey key, StateMachineFactory factory, @Nullable SnapshotRecord snapshot, StopSignal stop) {
+        return open(key, factory, snapshot, new SnapshotMeter(), stop);
+    }
+
+    /** As the other {@code open}, and reports the progress of a restore to {@code meter}. */
+    ReplicaMachine open(
+            ReplicaKey key,
+            StateMachineFactory factory,
+            @Nullable SnapshotRecord snapshot,
+            SnapshotMeter meter,
+            StopSignal stop) {
         ManagedStateMachine machine = null;
         try {
             machine = source.wrap(factory.make(key.groupId(), key.replicaId()));
             if (snapshot != null && (machine.kind() != StateMachineKind.ON_DISK || snapshot.installing())) {
-                return recover(key, machine, snapshot, stop);
+                return recover(key, machine, snapshot, meter, stop);
             }
             long commandIndex = machine.open(stop);
             return new ReplicaMachine(
@@ -103,11 +114,12 @@ public final class MachineOpener {
         }
     }
 
-    private ReplicaMachine recover(ReplicaKey key, ManagedStateMachine machine, SnapshotRecord record, StopSignal stop)
+    private ReplicaMachine recover(
+            ReplicaKey key, ManagedStateMachine machine, SnapshotRecord record, SnapshotMeter meter, StopSignal stop)
             throws Exception {
         machine.open(stop);
         String which = key + " needs snapshot \"" + record.name() + "\" of index " + record.index() + ", which ";
-        try (StoredFile file = snapshots.open(record.name())) {
+        try (StoredFile file = meter.measure(snapshots.open(record.name()))) {
             SnapshotHeader header;
             SnapshotReader reader;
             try {
@@ -123,7 +135,7 @@ public final class MachineOpener {
                     || header.kindCode() != machine.kind().code()) {
                 throw unavailable(which + "does not match the stored file: " + header, null);
             }
-            recover(key, machine, reader, stop);
+            recover(key, machine, reader, meter, stop);
             ReplicaMachine recovered =
                     new ReplicaMachine(machine, header.index(), header.commandIndex(), maxSessions, resultMemory);
             if (header.membership().membership().features().supports(GroupFeatures.SESSIONS)) {
@@ -135,12 +147,13 @@ public final class MachineOpener {
         }
     }
 
-    private void recover(ReplicaKey key, ManagedStateMachine machine, SnapshotReader reader, StopSignal stop)
+    private void recover(
+            ReplicaKey key, ManagedStateMachine machine, SnapshotReader reader, SnapshotMeter meter, StopSignal stop)
             throws IOException {
         Path directory = scratch.resolve(key.groupId() + "-" + key.replicaId());
         List<SnapshotFile> files = reader.files(directory);
         try {
-            machine.recoverFromSnapshot(reader.state(), files, stop);
+            machine.recoverFromSnapshot(meter.measure(reader.state()), files, stop);
         } catch (Throwable e) { // user code may throw anything
             throw unavailable(key + " state machine cannot recover from its snapshot: " + e, e);
         } finally {

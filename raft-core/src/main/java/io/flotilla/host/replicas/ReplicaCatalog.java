@@ -218,7 +218,15 @@ public final class ReplicaCatalog {
             }
         }
         try {
-            for (String name : storage.names()) {
+            Set<String> stored = new TreeSet<>(storage.names());
+            for (Entry entry : entries.values()) {
+                if (entry.snapshot != null
+                        && entry.snapshot.isDisposable()
+                        && !stored.contains(entry.snapshot.name())) {
+                    entry.snapshot = entry.snapshot.withoutFile(); // the file is deleted before its record changes
+                }
+            }
+            for (String name : stored) {
                 if (!recorded.contains(name)) {
                     storage.delete(name);
                 }

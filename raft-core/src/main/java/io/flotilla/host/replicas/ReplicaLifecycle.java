@@ -18,6 +18,7 @@ import io.flotilla.replica.Completions;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.Futures;
 import io.flotilla.rsm.WitnessMachine;
+import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StopSignal;
@@ -334,7 +335,7 @@ public final class ReplicaLifecycle {
         return !isVacant(groupId) || catalog.highestRemovedReplicaId(groupId) != 0;
     }
 
-    public void onInstalling(ReplicaHandle handle, InitialState next) {
+    public void onInstalling(ReplicaHandle handle, InitialState next, SnapshotMeter meter) {
         long groupId = handle.config().groupId();
         CompletableFuture<@Nullable Void> released = MachineOpener.release(handle);
         if (!released.isDone()) {
@@ -354,7 +355,7 @@ public final class ReplicaLifecycle {
             opened = slot.beginOpening();
         }
         try {
-            activate(slot, starter.prepareInstalled(entry, handle, slot.factory, next, () -> isCancelled(slot)));
+            activate(slot, starter.prepareInstalled(entry, handle, slot.factory, next, meter, () -> isCancelled(slot)));
             LOG.info("{} installed a snapshot", handle.key());
         } catch (FlotillaException e) {
             if (!isCancelled(slot)) {

@@ -38,6 +38,7 @@ import io.flotilla.rsm.NoMachine;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.rsm.TimerState;
 import io.flotilla.rsm.WitnessMachine;
+import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
@@ -388,10 +389,11 @@ public final class ReplicaStarter {
             ReplicaHandle before,
             StateMachineFactory factory,
             InitialState next,
+            SnapshotMeter meter,
             StopSignal stop) {
         entry.snapshot = before.snapshot();
-        ReplicaMachine machine =
-                machines.open(before.key(), entry.isWitness() ? WitnessMachine.FACTORY : factory, entry.snapshot, stop);
+        ReplicaMachine machine = machines.open(
+                before.key(), entry.isWitness() ? WitnessMachine.FACTORY : factory, entry.snapshot, meter, stop);
         // A handle learns from its first membership whether the replica is a witness. The snapshot's membership cannot
         // be used for that, because it may predate this replica.
         Membership known = entry.isWitness() ? entry.group.initialMembership() : before.membership();

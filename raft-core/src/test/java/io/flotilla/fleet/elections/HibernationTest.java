@@ -157,7 +157,7 @@ class HibernationTest {
 
     @Test
     void quarantinedLeaderWakesItsGroup() {
-        fleet.disk("h1", 1).failSnapshots();
+        fleet.disk("h1", 1).failPreparingSnapshots();
         fleet.assertFails(fleet.host(1).snapshot(1, TIMEOUT), FlotillaException.Unavailable.class, Outcome.NOT_APPLIED);
 
         assertThat(fleet.stage.runUntil(this::hasNewLeader, 3_000)).isTrue();

@@ -48,11 +48,12 @@ class CatchUpFaultsTest {
         NodeHost third = late.thirdReturns();
         late.stage.setDelay("h1", "h3", 100);
         late.stage.setDelay("h2", "h3", 100);
-        late.await(() -> late.stage.snapshots("h3").names().stream().anyMatch(name -> name.split("-").length > 3));
+        List<String> own = late.stage.snapshots("h3").names();
+        late.await(() -> !own.containsAll(late.stage.snapshots("h3").names()));
         long before = third.info(1).firstIndex();
         NodeHost again = thirdRestarts(late);
         assertThat(again.info(1).firstIndex()).isIn(0L, before);
-        assertThat(late.stage.snapshots("h3").names()).allMatch(name -> name.split("-").length == 3);
+        assertThat(late.stage.snapshots("h3").names()).isEqualTo(own);
         late.stage.heal();
         late.awaitCaughtUp(3);
     }
@@ -169,12 +170,14 @@ class CatchUpFaultsTest {
     }
 
     @Test
-    void aLeaderWithoutSpaceForASnapshotMakesItWhenThereIsSome() {
+    void memberCatchesUpOnceTheGroupHasSpaceForASnapshot() {
         CatchUpFixture late = new CatchUpFixture(StateMachineKind.ON_DISK, 10).started();
         late.forget();
         long leader = late.leader();
-        late.stage.snapshots("h" + leader).lose("");
-        late.stage.snapshots("h" + leader).setFull(true);
+        for (String host : List.of("h1", "h2", "h3")) {
+            late.stage.snapshots(host).lose("");
+            late.stage.snapshots(host).setFull(true);
+        }
         NodeHost fourth = late.fourthJoins();
         late.stage.runFor(10_000);
         assertThat(fourth.info(1).appliedIndex()).isZero();
@@ -204,14 +207,12 @@ class CatchUpFaultsTest {
     }
 
     @Test
-    void nextLeaderSendsTheSnapshotIfSavingFails() {
+    void nextLeaderSendsTheSnapshotIfPreparingFails() {
         CatchUpFixture late = new CatchUpFixture(StateMachineKind.ON_DISK, 10).started();
         late.forget();
         long leader = late.leader();
         late.stage.snapshots("h" + leader).lose("");
-        late.machine(leader).beforeSave = (files, stop) -> {
-            throw new IllegalStateException("a bug");
-        };
+        late.machine(leader).failPreparingSnapshots();
         late.propose(1, 1);
         late.fourthJoins();
         late.await(() -> late.info(leader).role().equals("quarantined"));

@@ -141,13 +141,13 @@ class SnapshotTest {
         propose(1, 1);
         long index = save(1).index();
         await().atMost(TIMEOUT).until(() -> snapshots.names().size() == 1);
-        assertThat(snapshots.names()).containsExactly("1-1-" + index);
+        assertThat(snapshots.names()).singleElement().asString().startsWith("1-1-" + index + "-");
         host.close();
         try (var stray = snapshots.open().create("stray")) {
             stray.commit();
         }
         host = open();
-        assertThat(snapshots.names()).containsExactly("1-1-" + index);
+        assertThat(snapshots.names()).singleElement().asString().startsWith("1-1-" + index + "-");
     }
 
     @Test
@@ -279,8 +279,8 @@ class SnapshotTest {
         host = open();
         assertThatThrownBy(() -> host.startReplica(config(1), HostCounter.fresh(IN_MEMORY, NOTHING)))
                 .isInstanceOf(FlotillaException.Unavailable.class)
-                .hasMessageContaining(
-                        "needs snapshot \"1-1-" + damaged + "\" of index " + damaged + ", which is damaged");
+                .hasMessageContaining("needs snapshot \"" + snapshots.names().get(0) + "\" of index " + damaged
+                        + ", which is damaged");
         start(2, HostCounter.fresh(IN_MEMORY, NOTHING));
         save(2);
         host.close();
@@ -326,14 +326,16 @@ class SnapshotTest {
     }
 
     @Test
-    void aMachineThatFailsWhileItIsSavedIsQuarantinedAlone() {
+    void exceptionInSaveSnapshotFailsOnlyThatSnapshot() {
         start(1, HostCounter.fresh(IN_MEMORY, (files, stop) -> {
             throw new IllegalStateException("a bug");
         }));
         start(2, HostCounter.fresh(IN_MEMORY, NOTHING));
         propose(1, 1);
-        assertFailsWith(FlotillaException.Unavailable.class, "a bug");
-        await().atMost(TIMEOUT).until(() -> host.info(1).role().equals("quarantined"));
+        assertFailsWith(FlotillaException.SnapshotFailed.class, "a bug");
+        assertThat(host.health().problems())
+                .contains("[1:1] cannot take a snapshot: java.lang.IllegalStateException: a bug");
+        propose(1, 1);
         propose(2, 1);
         save(2);
     }

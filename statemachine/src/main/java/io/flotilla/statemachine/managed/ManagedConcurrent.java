@@ -11,7 +11,6 @@ import io.flotilla.statemachine.TimedStateMachine;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;
 
@@ -90,13 +89,13 @@ public final class ManagedConcurrent<C> implements ManagedStateMachine {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // the engine hands back what prepareSnapshot returned
+    @SuppressWarnings({"unchecked", "NullAway"}) // the engine hands back what prepareSnapshot returned
     public void saveSnapshot(@Nullable Object context, OutputStream out, SnapshotFiles files, StopSignal stop)
             throws Exception {
         long stamp = saving.readLock();
         try {
             requireOpen();
-            machine.saveSnapshot((C) Objects.requireNonNull(context, "context"), out, files, stop);
+            machine.saveSnapshot((C) context, out, files, stop);
         } finally {
             saving.unlockRead(stamp);
         }

@@ -1,0 +1,198 @@
+package io.flotilla.replica;
+
+import io.flotilla.codec.HostRequest.SnapshotNotice;
+import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.raft.RaftNode;
+import io.flotilla.raft.RoleKind;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@link SnapshotTransfer transfers} of one replica: on a leader to every member that needs a snapshot, and on a
+ * follower to those that it supplies. A follower reports its progress to the leader, whose log the member will need.
+ * Owned by the step worker.
+ */
+public final class OutgoingTransfers {
+    private final Replica replica;
+    private final RaftNode raft;
+    private final SnapshotServices services;
+    private final TreeMap<String, SnapshotTransfer> byHost = new TreeMap<>();
+
+    /** When the newest snapshot was last offered to a member, or asked for by the leader. */
+    private long wantedNs;
+
+    /** The bytes that the running save had written at the last check. */
+    private long savedBytes;
+
+    /** The commit index at the last check. A member that has reached it has caught up. */
+    private long checkedCommit;
+
+    OutgoingTransfers(Replica replica, SnapshotServices services) {
+        this.replica = replica;
+        this.raft = replica.raft();
+        this.services = services;
+        this.wantedNs = services.nowNs() - SnapshotTransfer.STALL_NS;
+        this.checkedCommit = raft.commitIndex();
+    }
+
+    /** Returns the transfer to a host, which is new if there was none. */
+    SnapshotTransfer to(String host) {
+        return byHost.computeIfAbsent(host, unused -> new SnapshotTransfer(host, services));
+    }
+
+    public @Nullable SnapshotTransfer find(String host) {
+        return byHost.get(host);
+    }
+
+    Collection<SnapshotTransfer> all() {
+        return byHost.values();
+    }
+
+    /** Admits a member's request for a chunk. Returns its transfer; null if the host's slots are taken. */
+    public @Nullable SnapshotTransfer tryAdmit(String host, SnapshotRecord snapshot, long offset) {
+        SnapshotTransfer transfer = to(host);
+        boolean begins = !snapshot.equals(transfer.snapshot());
+        onWanted();
+        if (!transfer.tryAdmit(snapshot, offset)) {
+            return null;
+        }
+        transfer.expire(raft.firstIndex() - 1);
+        if (begins) {
+            reportProgress(transfer);
+        }
+        return transfer;
+    }
+
+    void onWanted() {
+        wantedNs = services.nowNs();
+    }
+
+    private boolean isWanted() {
+        return services.nowNs() - wantedNs < SnapshotTransfer.STALL_NS;
+    }
+
+    /** Whether a member fetches the newest snapshot, or waits for its turn to do so. */
+    boolean needsFile() {
+        return all().stream().anyMatch(transfer -> transfer.file() != null)
+                || (isWanted() && (!leads() || all().stream().anyMatch(transfer -> !transfer.isCatchingUp())));
+    }
+
+    boolean isAnyNeeded() {
+        return all().stream().anyMatch(SnapshotTransfer::isNeeded);
+    }
+
+    /** Called when a local save for the waiting members has begun, advanced or ended. */
+    void onSaveProgress(long index) {
+        onWanted();
+        if (leads()) {
+            onSaveProgress(SnapshotSupplier.LEADER, index);
+        } else {
+            replica.offers().notifyLeader(SnapshotNotice.Kind.PROGRESS, 0, index);
+        }
+    }
+
+    /** Called on the leader when a supplier's save has advanced. */
+    void onSaveProgress(long supplierId, long index) {
+        for (SnapshotTransfer transfer : all()) {
+            SnapshotSupplier supplier = transfer.supplier();
+            if (supplier.replicaId() == supplierId
+                    && supplier.held() == null
+                    && !transfer.isCatchingUp()
+                    && index >= raft.firstIndex() - 1) {
+                supplier.onAvailable(supplierId, services.nowNs());
+                transfer.onSaveProgress(index);
+            }
+        }
+    }
+
+    /**
+     * Advances and ends the transfers. Returns whether anything is left to watch.
+     *
+     * @param save the running save, if it is for a member
+     */
+    boolean update(@Nullable SnapshotTask save) {
+        long written = save == null ? 0 : save.meter().bytes();
+        if (save != null && written != savedBytes) {
+            onSaveProgress(save.header().index());
+        }
+        savedBytes = written;
+        Map<Long, Long> matched = raft.matched();
+        for (SnapshotTransfer transfer : List.copyOf(all())) {
+            long member = replica.memberOn(transfer.host());
+            if (!raft.membership().contains(member) || !advance(transfer, matched.get(member))) {
+                transfer.release();
+                byHost.remove(transfer.host());
+            }
+        }
+        checkedCommit = raft.commitIndex();
+        return !byHost.isEmpty() || save != null || needsFile();
+    }
+
+    /** Returns whether the transfer continues. {@code match} is null unless this replica leads. */
+    private boolean advance(SnapshotTransfer transfer, @Nullable Long match) {
+        long compacted = raft.firstIndex() - 1;
+        if (match != null && match >= compacted) {
+            transfer.onCatchingUp(match, raft.commitIndex());
+            return match < checkedCommit;
+        }
+
+        transfer.onMemberBehind();
+        transfer.expire(compacted);
+        if (match != null) {
+            return true;
+        }
+        reportProgress(transfer);
+        return transfer.isNeeded() || (transfer.file() != null && raft.matchedByAll() <= transfer.pinnedIndex());
+    }
+
+    private void reportProgress(SnapshotTransfer transfer) {
+        SnapshotRecord snapshot = transfer.snapshot();
+        if (!leads() && snapshot != null && transfer.hasProgressedWithin(2 * SnapshotSupplier.REPEAT_NS)) {
+            replica.offers()
+                    .notifyLeader(SnapshotNotice.Kind.PROGRESS, replica.memberOn(transfer.host()), snapshot.index());
+        }
+    }
+
+    /** The index after which the log is pinned; {@link SnapshotTransfer#NO_PIN} for none. Only a leader sends its log. */
+    long pinnedIndex() {
+        long lowest = SnapshotTransfer.NO_PIN;
+        if (!leads()) {
+            return lowest;
+        }
+        for (SnapshotTransfer transfer : all()) {
+            lowest = Math.min(lowest, transfer.pinnedIndex());
+        }
+        return lowest;
+    }
+
+    /** Gives up the pins at the lowest index. */
+    void unpinOldest(String reason) {
+        long lowest = pinnedIndex();
+        for (SnapshotTransfer transfer : all()) {
+            if (lowest != SnapshotTransfer.NO_PIN && transfer.pinnedIndex() == lowest) {
+                transfer.unpin(reason);
+            }
+        }
+    }
+
+    /** Ends the use of a file that is damaged. */
+    void close(SnapshotRecord snapshot) {
+        all().stream().filter(transfer -> snapshot.equals(transfer.snapshot())).forEach(SnapshotTransfer::release);
+    }
+
+    void describeProblems(List<String> lines) {
+        for (SnapshotTransfer transfer : all()) {
+            if (transfer.problem() != null) {
+                lines.add(replica.key() + " the member on host " + transfer.host() + " cannot catch up: "
+                        + transfer.problem());
+            }
+        }
+    }
+
+    private boolean leads() {
+        return raft.role() == RoleKind.LEADER;
+    }
+}

@@ -1,0 +1,38 @@
+package io.flotilla.replica;
+
+import io.flotilla.model.KnownStores;
+import io.flotilla.model.Membership;
+import io.flotilla.raft.RaftNode;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** What a host knows about its peers. Called on a step worker's thread, within an iteration. */
+public interface PeerStatus {
+    /** Whether the last handshake of that host lacked a feature bit; false for a host that has not connected yet. */
+    boolean lacksFeature(String hostId, long feature);
+
+    /** The store incarnations of the peers, as far as this host knows them. */
+    KnownStores stores(RaftNode raft, Membership membership);
+
+    /** A host that must be upgraded before a group can change its members to {@code members}; null if there is none. */
+    @Nullable
+    String olderHost(Set<String> members);
+
+    /** The feature bits that a host is known to support; 0 if it has never connected. */
+    long featuresOf(String hostId);
+
+    /** Whether that host has asked not to be given leaderships. */
+    boolean isDraining(String hostId);
+
+    /** False if that host is draining, or has announced that its log store is full or stalled. */
+    boolean acceptsLeaders(String hostId);
+
+    /** Whether that host sends and answers lag reports. */
+    boolean exchangesLagWith(String hostId);
+
+    /** Whether that host is another one, and has sent nothing for several seconds. */
+    boolean isHostDown(String hostId);
+
+    /** Whether the host was draining a moment ago, and has been silent for a third of an election timeout. */
+    boolean hasShutDown(String hostId);
+}
