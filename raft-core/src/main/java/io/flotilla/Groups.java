@@ -370,8 +370,9 @@ public interface Groups {
      * automatically, as set in {@link GroupConfig}; on-disk ones do so only on demand. Entries covered by the snapshot
      * are compacted once every member has them.
      *
-     * <p>Fails with {@link FlotillaException.SnapshotFailed} if the state machine aborts the snapshot or the storage
-     * fails, for example because it is full. Fails with {@link FlotillaException.DeadlineExceeded} after
+     * <p>Fails with {@link FlotillaException.SnapshotFailed} if {@code saveSnapshot} throws or the storage
+     * fails, for example because it is full. If nothing was applied since the newest snapshot, its file is verified, and
+     * replaced if it is missing or damaged. Fails with {@link FlotillaException.DeadlineExceeded} after
      * {@code timeout}; the snapshot may still finish later.
      */
     default CompletableFuture<SnapshotInfo> snapshot(long groupId, Duration timeout) {

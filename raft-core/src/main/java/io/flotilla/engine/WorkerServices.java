@@ -177,6 +177,11 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
+    public String newSnapshotName(ReplicaKey key, long index, boolean onlyForTransfer) {
+        return context.transfers().newFileName(key, index, onlyForTransfer);
+    }
+
+    @Override
     public SnapshotSaver newSnapshotSaver() {
         return context.transfers().newSaver();
     }

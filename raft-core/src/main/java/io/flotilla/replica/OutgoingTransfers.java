@@ -180,7 +180,12 @@ public final class OutgoingTransfers {
 
     /** Ends the use of a file that is damaged. */
     void close(SnapshotRecord snapshot) {
-        all().stream().filter(transfer -> snapshot.equals(transfer.snapshot())).forEach(SnapshotTransfer::release);
+        for (SnapshotTransfer transfer : all()) {
+            if (snapshot.equals(transfer.snapshot())) {
+                transfer.release();
+                transfer.supplier().onFailed(SnapshotSupplier.LEADER);
+            }
+        }
     }
 
     void describeProblems(List<String> lines) {

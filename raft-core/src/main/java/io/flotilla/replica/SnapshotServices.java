@@ -1,6 +1,7 @@
 package io.flotilla.replica;
 
 import io.flotilla.model.Message;
+import io.flotilla.model.ReplicaKey;
 import io.flotilla.snapshot.OutgoingSnapshot;
 import io.flotilla.snapshot.SnapshotSaver;
 import io.flotilla.snapshot.SnapshotSlots;
@@ -21,6 +22,9 @@ public interface SnapshotServices {
      * Snapshots#onRecorded} follow.
      */
     void save(SnapshotTask task);
+
+    /** Returns a file name that is not in use. */
+    String newSnapshotName(ReplicaKey key, long index, boolean onlyForTransfer);
 
     SnapshotSaver newSnapshotSaver();
 

@@ -356,13 +356,10 @@ public final class Snapshots implements RetainedLog.Owner {
         if (membership == null || handle.machine().isStopping() || !services.tryReserveSnapshotThread(replica)) {
             return;
         }
-        // The time makes the name unique: an earlier file at this index may still wait for its deletion.
-        String name = replica.groupId() + "-" + replica.key().replicaId() + "-" + index + "-"
-                + Long.toHexString(services.clockNs()) + (keepsFile ? "" : SnapshotRecord.TRANSFER_SUFFIX);
         SnapshotTask task = new SnapshotTask(
                 replica,
                 header(index, membership),
-                name,
+                services.newSnapshotName(replica.key(), index, !keepsFile),
                 reuses ? last : null,
                 services.newSnapshotSaver(),
                 feed.appliedBytes(),

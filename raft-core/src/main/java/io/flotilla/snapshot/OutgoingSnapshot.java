@@ -3,7 +3,6 @@ package io.flotilla.snapshot;
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.SnapshotStorage.StoredFile;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -25,13 +24,19 @@ public final class OutgoingSnapshot {
         this.name = name;
     }
 
-    /** Reads up to {@code length} bytes at {@code offset}, which must lie before the recorded end. Blocks. */
+    /** Reads {@code length} bytes at {@code offset}, which must lie within the recorded length. Blocks. */
     public byte[] read(long offset, int length) throws IOException {
         byte[] bytes = new byte[length];
         lock.lock();
         try {
-            int read = openIfNeeded().read(offset, bytes, 0, length);
-            return read == length ? bytes : Arrays.copyOf(bytes, Math.max(read, 0));
+            for (int filled = 0; filled < length; ) {
+                int read = openIfNeeded().read(offset + filled, bytes, filled, length - filled);
+                if (read <= 0) {
+                    throw new CorruptSnapshotException("the snapshot is truncated at byte " + (offset + filled));
+                }
+                filled += read;
+            }
+            return bytes;
         } finally {
             unlock();
         }

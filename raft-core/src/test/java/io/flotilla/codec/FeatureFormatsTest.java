@@ -116,6 +116,10 @@ class FeatureFormatsTest {
         return Stream.of(
                 request("Echo", new HostRequest.Echo(1, GROUP, true), 0),
                 request("Sleep", new HostRequest.Sleep(1, GROUP, UID, HostRequest.Sleep.Step.ACCEPT, 2, 3, 4), 0),
+                request(
+                        "SnapshotNotice",
+                        new HostRequest.SnapshotNotice(GROUP, UID, HostRequest.SnapshotNotice.Kind.FAILED, 2, 3),
+                        0),
                 request("Reconfigure", new HostRequest.Reconfigure(0, GROUP, UID, 0, target, 5), 0),
                 request(
                         "session entry",

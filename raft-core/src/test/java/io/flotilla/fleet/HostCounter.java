@@ -52,6 +52,7 @@ public final class HostCounter {
     public volatile First beforeRecovery = NOTHING;
     public volatile Runnable beforeClose = () -> {};
     public volatile First beforePrepare = NOTHING;
+    public volatile First beforeSync = NOTHING;
     public volatile First beforeLookup = NOTHING;
     private volatile Runnable beforeUpdate = () -> {};
     /** What is on disk: count, index of the last command. */
@@ -214,7 +215,8 @@ public final class HostCounter {
         }
 
         @Override
-        public void sync() {
+        public void sync() throws Exception {
+            beforeSync.run();
             Runnable flush = sharedFlush;
             if (flush == null) {
                 synced = state;

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A snapshot is read as it was written, or not at all. */
 class SnapshotFileTest {
-    private static final SnapshotHeader HEADER =
+    static final SnapshotHeader HEADER =
             new SnapshotHeader(7, 0xBEEF, 100, 3, 99, 1, new MembershipEntry(98, 2, joint()));
 
     /** In the middle of a change, with a member of every kind. */

@@ -24,10 +24,14 @@ public interface ConcurrentStateMachine<C> extends AutoCloseable {
     @Nullable
     Object lookup(Object query) throws Exception;
 
-    /** Captures a point-in-time view of the state. Blocks updates, so it should be fast. */
+    /** Captures a point-in-time view of the state. Blocks updates, so it should be fast. An exception fails only this snapshot. */
     C prepareSnapshot() throws Exception;
 
-    /** Writes the state captured in {@code context}, concurrently with updates. */
+    /**
+     * Writes the state captured in {@code context}, concurrently with updates. Free the view in a {@code finally}
+     * block: this call follows every {@link #prepareSnapshot}, even if the snapshot was abandoned. Then {@code stop} is
+     * raised and {@code out} fails. Whatever it throws fails only this snapshot.
+     */
     void saveSnapshot(C context, OutputStream out, SnapshotFiles files, StopSignal stop) throws Exception;
 
     /** Replaces the whole state with a snapshot written by {@link #saveSnapshot}. */

@@ -77,10 +77,17 @@ public interface OnDiskStateMachine<C> extends AutoCloseable {
         return -1;
     }
 
-    /** Captures a point-in-time view of the state. Blocks updates, so it should be fast. */
+    /**
+     * Captures a point-in-time view of the state. Blocks updates, so it should be fast. It may sync, so an exception other
+     * than {@link StorageFullException} and {@link SnapshotAbortedException} quarantines the replica.
+     */
     C prepareSnapshot() throws Exception;
 
-    /** Streams the state that {@code context} captured, for a replica that lags. */
+    /**
+     * Streams the state that {@code context} captured, for a lagging member or a backup. Free the view in a {@code finally}
+     * block: this call follows every {@link #prepareSnapshot}, even if the snapshot was abandoned. Then {@code stop} is
+     * raised and {@code out} fails. Whatever it throws fails only this snapshot.
+     */
     void saveSnapshot(C context, OutputStream out, StopSignal stop) throws Exception;
 
     /** Replaces the whole state, including the applied index, with a snapshot. The result must be durable on return. */

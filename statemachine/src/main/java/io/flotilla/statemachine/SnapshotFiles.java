@@ -8,13 +8,15 @@ import java.nio.file.Path;
  */
 public interface SnapshotFiles {
     /**
-     * Adds a file. It is opened now and copied after {@code saveSnapshot} returns, so its contents must not change.
+     * Adds a file. The caller may delete or replace it once this call returns, but must not write to it: it may be
+     * hard-linked now, and copied after {@code saveSnapshot} returns.
      *
      * @param fileId an id that is unique within the snapshot
      * @param file a regular file
      * @param metadata 0 to 1,048,568 bytes, copied and passed back at recovery
      * @throws IllegalArgumentException if the id is in use, the path is not a regular file, or the metadata is too
      *     large
+     * @throws java.io.UncheckedIOException if the file cannot be linked or copied; the snapshot then fails
      */
     void add(long fileId, Path file, byte[] metadata);
 }

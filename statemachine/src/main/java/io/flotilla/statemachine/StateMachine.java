@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The engine takes snapshots on request and as the group's settings specify. It then compacts the log, keeping a
  * tail for lagging members.
  *
- * <p>An exception from {@code update}, {@code saveSnapshot} or {@code recoverFromSnapshot} quarantines this replica,
- * unless the method says otherwise. Other groups are unaffected. Modelled on dragonboat's {@code IStateMachine}.
+ * <p>An exception from {@code update} quarantines this replica. One from {@code saveSnapshot} fails only that snapshot,
+ * and one from {@code recoverFromSnapshot} only that attempt to start. Other groups are unaffected.
+ * Modelled on dragonboat's {@code IStateMachine}.
  */
 public interface StateMachine extends AutoCloseable {
     /** Applies one committed command. Do not retain {@code command} or its buffer. */
@@ -29,11 +30,12 @@ public interface StateMachine extends AutoCloseable {
     Object lookup(Object query) throws Exception;
 
     /**
-     * Writes the whole state. Blocks updates, but not lookups.
+     * Writes the whole state, without changing it. Blocks updates, but not lookups. Whatever it throws fails only this
+     * snapshot, which the host's health reports and the engine retries.
      *
      * @throws StoppedException if {@code stop} was signalled
-     * @throws SnapshotAbortedException to abandon this snapshot without failing the replica
-     * @throws StorageFullException if the disk is full; the replica keeps running
+     * @throws SnapshotAbortedException to abandon this snapshot
+     * @throws StorageFullException if the disk is full
      */
     void saveSnapshot(OutputStream out, SnapshotFiles files, StopSignal stop) throws Exception;
 

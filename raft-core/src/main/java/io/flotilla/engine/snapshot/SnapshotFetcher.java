@@ -102,7 +102,7 @@ public final class SnapshotFetcher {
         Download known = byGroup.get(offer.groupId());
         if (!groups.contains(replica)
                 || replica.isInstalling()
-                || (known != null && (known.isInFlight() || known.isBackingOff(timers.nowNs())))) {
+                || (known != null && (known.isInFlight() || known.isBackingOff(offer, timers.nowNs())))) {
             return;
         }
         if (!takeSlot(replica, fromHost)) {
@@ -117,8 +117,7 @@ public final class SnapshotFetcher {
             fetch.accept(known);
             return;
         }
-        String name = offer.groupId() + "-" + replica.key().replicaId() + "-" + offer.index() + "-"
-                + Long.toHexString(timers.nowNs()) + (replica.isOnDisk() ? SnapshotRecord.TRANSFER_SUFFIX : "");
+        String name = transfers.newFileName(replica.key(), offer.index(), replica.isOnDisk());
         Download download = new Download(
                 replica,
                 offer,

@@ -1,8 +1,10 @@
 package io.flotilla.engine.snapshot;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.SnapshotLimits;
 import io.flotilla.engine.runtime.ApplyPool;
+import io.flotilla.model.ReplicaKey;
 import io.flotilla.snapshot.OutgoingSnapshot;
 import io.flotilla.snapshot.SnapshotSaver;
 import io.flotilla.snapshot.SnapshotSlots;
@@ -11,6 +13,7 @@ import io.flotilla.spi.Clock;
 import io.flotilla.spi.SnapshotStorage;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.IoUtil;
 
 /**
@@ -25,6 +28,7 @@ public final class SnapshotTransfers {
 
     private final SnapshotStorage storage;
     private final Path scratch;
+    private final AtomicLong fileNumbers;
     private final SnapshotSlots outgoing;
     private final SnapshotSlots incoming;
     private final SendRate rate;
@@ -38,6 +42,7 @@ public final class SnapshotTransfers {
     public SnapshotTransfers(
             SnapshotLimits limits, long maxChunkBytes, SnapshotStorage storage, Path scratch, Clock clock) {
         this.scratch = scratch;
+        this.fileNumbers = new AtomicLong(clock.nanoTime());
         IoUtil.delete(scratch.toFile(), true);
         this.storage = storage;
         this.maxChunkBytes = maxChunkBytes;
@@ -76,6 +81,13 @@ public final class SnapshotTransfers {
     /** Queues file I/O for chunks, or the verification of one file; false if the queue is full or the host is closing. */
     boolean submitFileIo(Runnable work) {
         return files.offer(work);
+    }
+
+    /** Returns a name that this process uses only once, because an earlier file may still wait for its deletion. */
+    public String newFileName(ReplicaKey key, long index, boolean onlyForTransfer) {
+        return key.groupId() + "-" + key.replicaId() + "-" + index + "-"
+                + Long.toHexString(fileNumbers.getAndIncrement())
+                + (onlyForTransfer ? SnapshotRecord.TRANSFER_SUFFIX : "");
     }
 
     public SnapshotSaver newSaver() {

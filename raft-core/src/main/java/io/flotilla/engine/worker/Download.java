@@ -115,9 +115,14 @@ public final class Download {
         progressed = true;
     }
 
-    /** Whether it is too early for another attempt. The pause stays short while the group has no quorum. */
-    public boolean isBackingOff(long nowNs) {
-        int doublings = Math.min(Math.max(0, failures - 1), replica.offers().isNeeded() ? 2 : MAX_DOUBLINGS);
+    /**
+     * Whether it is too early for another attempt. The pause stays short while the group has no quorum, and for the first
+     * other suppliers, which may not share the fault.
+     */
+    public boolean isBackingOff(SnapshotOffer next, long nowNs) {
+        boolean hurries =
+                replica.offers().isNeeded() || (next.from() != offer.from() && failures < 3 * FAILURES_PER_SUPPLIER);
+        int doublings = Math.min(Math.max(0, failures - 1), hurries ? 1 : MAX_DOUBLINGS);
         return nowNs - pausedSinceNs < PAUSE_NS << doublings;
     }
 

@@ -30,6 +30,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -46,18 +47,28 @@ final class Episode implements AutoCloseable {
     /** By group: how long each command or lookup takes, in milliseconds. */
     final Map<Long, Long> costMs = new TreeMap<>();
 
+    /** By host: the factory of its state machines. Replace it before the first host opens. */
+    Function<String, StateMachineFactory> machines =
+            hostId -> StateMachineFactory.concurrent((group, replica) -> new Counter(hostId, group));
+
     long cleanupMs;
     int cleanups;
 
     private final Invariant invariant;
 
     Episode(long seed, Invariant invariant, boolean registry) {
+        this(seed, invariant, registry, 0);
+    }
+
+    /** @param logBudgetBytes 0 for the default */
+    Episode(long seed, Invariant invariant, boolean registry, long logBudgetBytes) {
         this.invariant = invariant;
         numbers = new SeededNumbers(seed ^ 0xE915_0DE0L);
         engine = EngineConfig.DEFAULT
                 .withWorkers((int) numbers.pick(1, 2, 4), (int) numbers.pick(1, 2))
                 .withHibernation(numbers.chance(80))
-                .withMaxBytesInMemory(MEMORY_BYTES);
+                .withMaxBytesInMemory(MEMORY_BYTES)
+                .withLogBudgetBytes(logBudgetBytes);
         Shape shape = Shape.plain()
                 .with(Setting.HOSTS, HOSTS.size())
                 .with(Setting.TCP, 1)
@@ -132,7 +143,7 @@ final class Episode implements AutoCloseable {
 
         @Override
         public StateMachineFactory factory(long groupId) {
-            return StateMachineFactory.concurrent((group, replica) -> new Counter(hostId, group));
+            return machines.apply(hostId);
         }
 
         @Override

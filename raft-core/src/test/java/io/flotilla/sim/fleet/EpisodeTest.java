@@ -3,6 +3,7 @@ package io.flotilla.sim.fleet;
 import io.flotilla.sim.Quiet;
 import java.nio.file.Path;
 import java.util.function.LongConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -23,8 +24,20 @@ class EpisodeTest {
         forEachSeed(seed -> Histories.run(seed, kind, directory));
     }
 
+    @Tag("long")
+    @ParameterizedTest
+    @EnumSource
+    void snapshotFaultStaysContained(SnapshotFaults.Kind kind) {
+        // These episodes take a second each.
+        forEachSeed((SEEDS + 2) / 3, seed -> SnapshotFaults.run(seed, kind));
+    }
+
     private static void forEachSeed(LongConsumer episode) {
-        for (long seed = 1; seed <= SEEDS; seed++) {
+        forEachSeed(SEEDS, episode);
+    }
+
+    private static void forEachSeed(int seeds, LongConsumer episode) {
+        for (long seed = 1; seed <= seeds; seed++) {
             try (Quiet quiet = new Quiet()) {
                 episode.accept(seed);
             } catch (RuntimeException | AssertionError e) {

@@ -65,6 +65,7 @@ public final class FleetCoverage {
 
     public FleetCoverage() {
         List.of(Neighbours.Kind.values()).forEach(kind -> missing.add("episode " + kind));
+        List.of(SnapshotFaults.Kind.values()).forEach(kind -> missing.add("episode " + kind));
         List.of(Histories.Kind.values()).forEach(kind -> missing.add("episode " + kind));
     }
 

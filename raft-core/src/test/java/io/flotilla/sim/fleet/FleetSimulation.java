@@ -102,6 +102,9 @@ public final class FleetSimulation {
         }
         cluster.hosts.forEach(FleetHost::close);
         runEpisode(exports);
+        if (cluster.numbers.chance(25)) {
+            runSnapshotFault();
+        }
         World world = cluster.world;
         return new RunReport(
                 seed, world.events(), generator.performed(), world.passedNs(), calls.succeeded(), true, world.hash());
@@ -120,6 +123,13 @@ public final class FleetSimulation {
         } else {
             Histories.run(seed, histories[number - neighbours.length], exports);
         }
+    }
+
+    private void runSnapshotFault() {
+        SnapshotFaults.Kind kind = cluster.pick(List.of(SnapshotFaults.Kind.values()));
+        cluster.log("episode " + kind);
+        cluster.reach("episode " + kind);
+        SnapshotFaults.run(seed, kind);
     }
 
     private void runLastingFault() {

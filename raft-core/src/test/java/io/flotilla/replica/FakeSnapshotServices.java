@@ -1,0 +1,79 @@
+package io.flotilla.replica;
+
+import io.flotilla.model.Message;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.snapshot.OutgoingSnapshot;
+import io.flotilla.snapshot.SnapshotSaver;
+import io.flotilla.snapshot.SnapshotSlots;
+import io.flotilla.testkit.SnapshotDisk;
+
+/** A host with one outgoing slot and a manual clock, which takes and fetches no snapshots. */
+final class FakeSnapshotServices implements SnapshotServices {
+    final SnapshotSlots slots = new SnapshotSlots(1);
+    int openFiles;
+    long laggingLogBytes;
+    private long nowNs = -5_000_000_000L; // the real clock can be negative
+
+    void advanceSeconds(long seconds) {
+        nowNs += seconds * 1_000_000_000L;
+    }
+
+    @Override
+    public long nowNs() {
+        return nowNs;
+    }
+
+    @Override
+    public SnapshotSlots outgoingSlots() {
+        return slots;
+    }
+
+    @Override
+    public OutgoingSnapshot openSnapshot(String name) {
+        openFiles++;
+        return new OutgoingSnapshot(new SnapshotDisk().open(), name);
+    }
+
+    @Override
+    public void closeSnapshot(OutgoingSnapshot file) {
+        openFiles--;
+    }
+
+    @Override
+    public long laggingLogBytes() {
+        return laggingLogBytes;
+    }
+
+    @Override
+    public void onLogApplied(long bytes, long blocks) {}
+
+    @Override
+    public boolean tryReserveSnapshotThread(Replica replica) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void save(SnapshotTask task) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public String newSnapshotName(ReplicaKey key, long index, boolean onlyForTransfer) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public SnapshotSaver newSnapshotSaver() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void watchTransfers(Replica replica) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public void fetch(Replica replica, Message.SnapshotOffer offer, String fromHost) {
+        throw new UnsupportedOperationException();
+    }
+}
