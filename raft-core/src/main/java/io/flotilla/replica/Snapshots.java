@@ -217,13 +217,14 @@ public final class Snapshots implements RetainedLog.Owner {
 
     /**
      * Whether a member, an export or a recovery needs the file of an on-disk replica's newest snapshot. A recovery does
-     * unless the durable state reaches that snapshot, or the start of the log.
+     * unless the state was restored from it, or the durable state reaches that snapshot or the start of the log.
      */
     public boolean needsFile(SnapshotRecord newest) {
         return (inProgress != null && (!saving || inProgress.existing != null))
                 || handle.isExporting()
                 || (transfers != null && transfers.needsFile())
-                || feed.syncedIndex() < Math.min(newest.commandIndex(), raft.firstIndex() - 1);
+                || (newest.index() != handle.machine().restoredIndex()
+                        && feed.syncedIndex() < Math.min(newest.commandIndex(), raft.firstIndex() - 1));
     }
 
     // ---- taking snapshots -------------------------------------------------------------------------------------------

@@ -84,6 +84,9 @@ public final class ReplicaMachine {
     /** The index of the last command applied. An on-disk state machine returns it when it is opened again. */
     private volatile long commandIndex;
 
+    /** The index of the snapshot that the state was restored from; 0 for none. Set before the replica starts. */
+    private long restoredIndex;
+
     private volatile boolean busy;
     private volatile boolean saving;
     private volatile boolean stopping;
@@ -119,6 +122,15 @@ public final class ReplicaMachine {
         this.timers = timedMachine == null ? null : new TimerState(timedMachine);
         this.appliedIndex = appliedIndex;
         this.commandIndex = commandIndex;
+    }
+
+    /** Records that the state is that of a snapshot, and so is durable if it is on disk. Call before the first apply. */
+    public void onRestored() {
+        restoredIndex = appliedIndex;
+    }
+
+    public long restoredIndex() {
+        return restoredIndex;
     }
 
     public StateMachineKind kind() {

@@ -141,6 +141,7 @@ public final class MachineOpener {
             if (header.membership().membership().features().supports(GroupFeatures.SESSIONS)) {
                 recovered.restoreSessions(recovered.decodeSessions(header.sessions(), header.index()), header.index());
             }
+            recovered.onRestored();
             return recovered;
         } catch (IOException e) {
             throw unavailable(which + "cannot be read: " + e + "; restore it from a backup", e);

@@ -12,6 +12,7 @@ import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StorageFullException;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -61,7 +62,7 @@ class SnapshotFailureTest {
     void failedPrepareQuarantinesOnlyAStateOnDisk(StateMachineKind kind) {
         Fleet fleet = written(kind, 1);
         fleet.disk("h1", 1).beforePrepare = () -> {
-            throw new StorageFullException("full", null);
+            throw new StorageFullException("full", new IOException("No space left on device"));
         };
         assertSnapshotFails(fleet);
 
@@ -165,13 +166,13 @@ class SnapshotFailureTest {
     void fileStaysUntilTheDurableStateCanDoWithoutIt() {
         Fleet fleet = written(ON_DISK, 1);
         fleet.until(() -> fleet.host(1).info(1).firstIndex() > 2);
+        HostCounter second = fleet.disk("h2", 1);
+        second.beforeSync = () -> {
+            throw new StorageFullException("full", new IOException("No space left on device"));
+        };
         fleet.await(fleet.host(1).addMember(1, "h2", "", TIMEOUT));
         fleet.await(fleet.host(1).transferLeadership(1, "h2", TIMEOUT));
         fleet.until(() -> files(fleet, 2).isEmpty());
-        HostCounter second = fleet.disk("h2", 1);
-        second.beforeSync = () -> {
-            throw new StorageFullException("full", null);
-        };
         fleet.write(2);
         fleet.await(fleet.host(2).addMember(1, "h3", "", TIMEOUT));
         fleet.stage.runFor(60_000);

@@ -72,7 +72,8 @@ final class SnapshotFaults {
     private SnapshotFaults(Episode episode, Kind kind) {
         this.episode = episode;
         this.kind = kind;
-        this.machineKind = StateMachineKind.values()[(int) episode.numbers.below(StateMachineKind.values().length)];
+        this.machineKind =
+                List.of(StateMachineKind.values()).get((int) episode.numbers.below(StateMachineKind.values().length));
         this.affected =
                 LongStream.range(0, episode.numbers.pick(2, 4, 6)).boxed().toList();
         this.machines = new FragileMachine.Shared(episode, this::faultOf);
