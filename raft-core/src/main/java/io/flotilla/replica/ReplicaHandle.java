@@ -226,6 +226,12 @@ public final class ReplicaHandle {
 
     /** The error for a lookup that threw {@code cause}. */
     public FlotillaException lookupFailure(Throwable cause) {
+        if (machine.hasFailed()) {
+            return new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED,
+                    key() + " serves no reads, because its state machine has failed; read on another host",
+                    cause);
+        }
         return machine.isClosed()
                 ? new FlotillaException.Unavailable(
                         Outcome.NOT_APPLIED, key() + " the state machine is closed: " + statusText(), cause)

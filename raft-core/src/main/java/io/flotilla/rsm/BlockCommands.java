@@ -110,6 +110,11 @@ final class BlockCommands implements CommandBatch, Command {
         timeMs = lastTimeMs;
     }
 
+    /** Whether {@link #next} was called for this batch. */
+    boolean hasBegun() {
+        return nextBlock > 0;
+    }
+
     /** Drops the references to the blocks. */
     void release() {
         blocks = List.of();

@@ -91,6 +91,11 @@ public final class ReplicaMachine {
     private volatile boolean saving;
     private volatile boolean stopping;
     private volatile boolean syncFailed;
+    /** Whether applying has thrown, so that the state may be half updated. */
+    private volatile boolean failed;
+    /** Whether {@code update} has ever called {@code next}. Owned by the thread that applies entries. */
+    private boolean readsBatches;
+
     private final AtomicBoolean closed = new AtomicBoolean();
     /** The pending close, which runs once no call is in progress; null if there is none. */
     private final AtomicReference<@Nullable Runnable> closing = new AtomicReference<>();
@@ -327,6 +332,9 @@ public final class ReplicaMachine {
             busy = true;
             try {
                 execute(commands, isTimer(blocks.get(0)));
+            } catch (Throwable e) {
+                failed = true;
+                throw e;
             } finally {
                 busy = false;
                 onReturn();
@@ -350,7 +358,7 @@ public final class ReplicaMachine {
                 throw new IllegalStateException(
                         "the log has a timer entry, but this state machine does not implement TimedStateMachine; deploy the leader's version of it");
             }
-            machine.update(commands);
+            update(commands);
             return;
         }
         commands.startTimeAt(TimerState.storedTimeMs(timed));
@@ -359,9 +367,24 @@ public final class ReplicaMachine {
                 timed.onTimer(commands);
             }
         } else if (commands.count() > 0) {
-            machine.update(commands);
+            update(commands);
         }
         timers.update(timed, commands);
+    }
+
+    /**
+     * Fails if the state machine leaves commands unread, which would otherwise be acknowledged. They cannot be passed again, because
+     * an on-disk state machine may have stored the batch's last index. A state machine that never reads a batch ignores all commands
+     * on every replica, and is exempt.
+     */
+    private void update(BlockCommands commands) throws Exception {
+        machine.update(commands);
+        readsBatches |= commands.hasBegun();
+        if (readsBatches && commands.next()) {
+            throw new IllegalStateException("update returned before the command at index " + commands.index()
+                    + ", in a batch that ends at index " + commands.lastIndex()
+                    + "; call CommandBatch.next until it returns false");
+        }
     }
 
     private @Nullable SessionFilter filterSessions(List<EntryBlock> blocks, long low, long high) {
@@ -443,6 +466,9 @@ public final class ReplicaMachine {
     public @Nullable Object lookup(Object query) throws Exception {
         if (APPLIED_INDEX_QUERY.equals(query)) {
             return appliedIndex;
+        }
+        if (failed) {
+            throw new IllegalStateException("the state machine has failed in an update");
         }
         users.incrementAndGet();
         try {
@@ -598,6 +624,11 @@ public final class ReplicaMachine {
         if (users.decrementAndGet() == 0) {
             released.complete(null);
         }
+    }
+
+    /** Whether an update has failed, so that lookups are refused. Thread safe. */
+    public boolean hasFailed() {
+        return failed || machine.hasFailed();
     }
 
     /** Whether {@link #close} was called. Thread safe. */

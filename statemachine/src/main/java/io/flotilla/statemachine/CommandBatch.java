@@ -11,6 +11,8 @@ package io.flotilla.statemachine;
  * }
  * }</pre>
  *
+ * <p>Read every command: an {@code update} that returns before the last one fails its replica, like an exception.
+ *
  * <p>Owned by the engine and valid only during the call that received it. Not thread safe.
  */
 public interface CommandBatch {

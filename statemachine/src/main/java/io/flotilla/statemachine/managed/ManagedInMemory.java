@@ -26,6 +26,8 @@ public final class ManagedInMemory implements ManagedStateMachine {
 
     /** Guarded by {@link #lock}. */
     private boolean closed;
+    /** Set before the write lock is released, so that no waiting lookup sees a half-applied command. */
+    private volatile boolean failed;
 
     public ManagedInMemory(StateMachine machine) {
         this.machine = machine;
@@ -50,6 +52,9 @@ public final class ManagedInMemory implements ManagedStateMachine {
             while (batch.next()) {
                 batch.result(machine.update(batch.command()));
             }
+        } catch (Throwable e) {
+            failed = true;
+            throw e;
         } finally {
             lock.writeLock().unlock();
         }
@@ -60,10 +65,18 @@ public final class ManagedInMemory implements ManagedStateMachine {
         lock.readLock().lock();
         try {
             requireOpen();
+            if (failed) {
+                throw new IllegalStateException("the state machine has failed in an update");
+            }
             return machine.lookup(query);
         } finally {
             lock.readLock().unlock();
         }
+    }
+
+    @Override
+    public boolean hasFailed() {
+        return failed;
     }
 
     @Override
@@ -81,6 +94,9 @@ public final class ManagedInMemory implements ManagedStateMachine {
         try {
             requireOpen();
             return call.run();
+        } catch (Throwable e) {
+            failed = true;
+            throw e;
         } finally {
             lock.writeLock().unlock();
         }

@@ -30,6 +30,11 @@ public interface ManagedStateMachine extends AutoCloseable {
     @Nullable
     Object lookup(Object query) throws Exception;
 
+    /** Whether a call that excludes lookups has thrown, so that {@link #lookup} refuses all queries. Thread safe; does not block. */
+    default boolean hasFailed() {
+        return false;
+    }
+
     /** Whether {@link #update} might block now. Does not block. */
     default boolean updateMayBlock() {
         return false;

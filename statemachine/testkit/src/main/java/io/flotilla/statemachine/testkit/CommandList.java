@@ -78,6 +78,11 @@ public final class CommandList implements CommandBatch {
         return new ArrayList<>(Arrays.asList(results));
     }
 
+    /** Whether the batch was begun, and has commands that were not read. */
+    boolean isLeftEarly() {
+        return cursor >= 0 && cursor < payloads.size() - 1;
+    }
+
     private void requireCursor() {
         if (cursor < 0 || cursor >= payloads.size()) {
             throw new IllegalStateException("the cursor is on no command; next() must have returned true");

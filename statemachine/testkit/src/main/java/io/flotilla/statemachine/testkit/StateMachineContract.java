@@ -2,6 +2,7 @@ package io.flotilla.statemachine.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.flotilla.statemachine.Result;
@@ -13,6 +14,7 @@ import io.flotilla.statemachine.managed.ManagedStateMachine;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -61,6 +63,30 @@ public abstract class StateMachineContract {
      */
     protected CrashDisk crashDisk(Path scratch) throws Exception {
         return CrashDisk.processKill(scratch);
+    }
+
+    /**
+     * Returns commands that the state machine rejects. The default is an empty command and two of arbitrary bytes; add
+     * one for each way in which {@code update} rejects a command.
+     */
+    protected List<byte[]> invalidCommands() {
+        byte[] ones = new byte[64];
+        Arrays.fill(ones, (byte) -1);
+        return List.of(new byte[0], new byte[] {-1}, ones);
+    }
+
+    @Test
+    void invalidCommandDoesNotEndItsBatch() throws Exception {
+        int number = 0;
+        for (byte[] invalid : invalidCommands()) {
+            try (ManagedStateMachine machine = opened("invalid-" + number++)) {
+                CommandList batch = new CommandList(1, List.of(command(0), invalid, command(1)));
+                // An exception stops the replica, so unlike a return it loses no acknowledged command.
+                if (catchThrowable(() -> machine.update(batch)) == null) {
+                    assertReadToTheEnd(batch);
+                }
+            }
+        }
     }
 
     @Test
@@ -324,7 +350,14 @@ public abstract class StateMachineContract {
         }
         CommandList batch = new CommandList(firstIndex, payloads);
         machine.update(batch);
+        assertReadToTheEnd(batch);
         return batch.results();
+    }
+
+    private static void assertReadToTheEnd(CommandList batch) {
+        assertThat(batch.isLeftEarly())
+                .as("update returned before the end of its batch; call next() until it returns false")
+                .isFalse();
     }
 
     private void assertSameAnswers(ManagedStateMachine actual, ManagedStateMachine expected) throws Exception {
