@@ -378,7 +378,7 @@ public final class NodeHost implements AutoCloseable {
 
     /**
      * {@linkplain #drain Drains} for up to 2 s, then stops the replicas, workers and transport, and closes the log
-     * store. Blocks. Each shutdown step that hangs is abandoned after 5 s. Idempotent: a concurrent call waits for the
+     * store. Blocks. It waits for as long as state machines keep closing, and abandons a step that makes no progress for 5 s. Idempotent: a concurrent call waits for the
      * first one.
      *
      * <p>Calls that are in flight complete, or fail with a {@link FlotillaException}. Later requests fail with

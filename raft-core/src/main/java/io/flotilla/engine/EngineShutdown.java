@@ -11,13 +11,15 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The steps of {@link Engine#close}. Every wait is bounded and ignores interrupts. A step that throws is logged and the
+ * The steps of {@link Engine#close}. Every wait ends once its step makes no progress, and ignores interrupts. A step that throws is logged and the
  * next one runs, so that callers are still answered and the log store is closed. Used by the closing thread.
  */
 final class EngineShutdown {
@@ -25,6 +27,7 @@ final class EngineShutdown {
 
     private static final long STOP_TIMEOUT_MS = 5_000;
     private static final long DRAIN_TIMEOUT_MS = 2_000;
+    private static final long PROGRESS_CHECK_MS = 100;
     private static final int CLOSING_TASKS = 256;
 
     private final EngineContext context;
@@ -54,10 +57,14 @@ final class EngineShutdown {
     boolean stopAgents(List<AgentRunner.Running> agents) {
         boolean ended = true;
         for (AgentRunner.Running agent : agents) {
-            ended &= tryStep(
-                    "stop a thread", () -> Uninterruptible.await(context.clock(), STOP_TIMEOUT_MS, agent::stop));
+            ended &= stopThread(agent::stop);
         }
         return ended;
+    }
+
+    /** Returns false if the thread may still be running. {@code stop} takes a timeout in milliseconds. */
+    boolean stopThread(LongPredicate stop) {
+        return tryStep("stop a thread", () -> Uninterruptible.await(context.clock(), STOP_TIMEOUT_MS, stop::test));
     }
 
     void closeTransport() {
@@ -74,9 +81,7 @@ final class EngineShutdown {
         ended &= tryStep("stop snapshot transfers", () -> context.transfers().stop(STOP_TIMEOUT_MS, cause));
         ended &= tryStep("stop hashes", () -> context.hashThreads().stop(STOP_TIMEOUT_MS, cause));
         ended &= tryStep("stop lookups", () -> context.readPool().stop(STOP_TIMEOUT_MS, cause));
-        if (!await(submitCloseTasks(closeMachines, context.applyPool()), STOP_TIMEOUT_MS)) {
-            LOG.error("not every state machine was closed in time");
-        }
+        closeStateMachines(closeMachines);
         ended &= tryStep("stop the apply threads", () -> context.applyPool().stop(STOP_TIMEOUT_MS, cause));
         ended &= tryStep("stop callbacks", () -> context.callbackPool().stop(STOP_TIMEOUT_MS, cause));
         ended &= tryStep("stop cleanups", () -> context.cleanupThreads().stop(STOP_TIMEOUT_MS, cause));
@@ -85,11 +90,32 @@ final class EngineShutdown {
         }
     }
 
+    /** Waits for as long as state machines keep closing, and gives up once none has closed for the stop timeout. */
+    private void closeStateMachines(List<Runnable> closeMachines) {
+        ApplyPool pool = context.applyPool();
+        AtomicInteger open = new AtomicInteger(closeMachines.size());
+        CompletableFuture<?> closed = submitCloseTasks(closeMachines, pool, open);
+        int fewest = Integer.MAX_VALUE;
+        long idleMs = 0;
+        while (idleMs < STOP_TIMEOUT_MS) {
+            // The queue may still hold the state machines of replicas that were stopped earlier.
+            int left = open.get() + pool.queuedCount();
+            idleMs = left < fewest ? 0 : idleMs;
+            fewest = Math.min(fewest, left);
+            if (await(closed, PROGRESS_CHECK_MS)) {
+                return;
+            }
+            idleMs += PROGRESS_CHECK_MS;
+        }
+        LOG.error("no state machine has closed for {} ms; {} are left open", STOP_TIMEOUT_MS, open.get());
+    }
+
     /**
      * Closes the state machines in a few shared tasks, because the pool's queue may be too small for one task per
      * replica.
      */
-    private static CompletableFuture<?> submitCloseTasks(List<Runnable> closeMachines, ApplyPool pool) {
+    private static CompletableFuture<?> submitCloseTasks(
+            List<Runnable> closeMachines, ApplyPool pool, AtomicInteger open) {
         List<CompletableFuture<@Nullable Void>> tasks = new ArrayList<>();
         Queue<Runnable> remaining = new ConcurrentLinkedQueue<>(closeMachines);
         for (int i = 0; i < Math.min(closeMachines.size(), CLOSING_TASKS); i++) {
@@ -98,6 +124,7 @@ final class EngineShutdown {
             boolean accepted = pool.offer(() -> {
                 for (Runnable work = remaining.poll(); work != null; work = remaining.poll()) {
                     work.run();
+                    open.decrementAndGet();
                 }
                 done.complete(null);
             });
