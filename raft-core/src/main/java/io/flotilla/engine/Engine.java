@@ -28,7 +28,6 @@ import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.Gauges;
 import io.flotilla.engine.worker.GroupEvents;
-import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.replica.Completions;
 import io.flotilla.replica.RequestMemory;
 import io.flotilla.request.Measurements;
@@ -53,6 +52,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,7 +61,8 @@ import org.slf4j.LoggerFactory;
 public final class Engine {
     private static final Logger LOG = LoggerFactory.getLogger(Engine.class);
 
-    private final Map<String, String> deadAgents = new ConcurrentSkipListMap<>();
+    /** By role: why an agent from {@link #startAgent} has died. The holders exist in advance, because the heap may be full then. */
+    private final Map<String, AtomicReference<@Nullable Throwable>> agentFailures = new ConcurrentSkipListMap<>();
 
     private static final long SLOW_STORE_MS = 1_000;
 
@@ -99,7 +100,7 @@ public final class Engine {
     private final boolean joinsUntilBootstrap;
 
     private final JoinRecord joinRecord;
-    private volatile @Nullable String failure;
+    private final ThreadWatch watch;
 
     /**
      * Creates and starts all parts. Blocks for the first commit of a new store, and to bind the address.
@@ -159,6 +160,7 @@ public final class Engine {
         this.links = new PeerLinks(transport, clock, MemoryShares.inboundFrames(engine), processIncarnation);
         this.context = createContext(config, random, events);
         workers.create(context);
+        this.watch = new ThreadWatch(context, workers.all(), stepRuns);
         this.dispatcher = new InboundDispatcher(
                 this, new PeerRecords(incarnations, addresses, rollbackDetector, workers), processIncarnation);
         rollbackDetector.persistOpening(store);
@@ -202,55 +204,48 @@ public final class Engine {
 
     private void startAgents(EngineConfig config, boolean mayHost) {
         AgentRunner loop = config.hostOnEventLoop() && mayHost ? transport.eventLoopRunner() : null;
-        AgentRunner.Running writer = threads.start(logWriter, this::onAgentFailure);
+        AgentRunner.Running writer = threads.start(logWriter, watch);
         logWriter.setAgentHandle(writer);
-        AgentRunner.Running reader = threads.start(logReader, this::onAgentFailure);
+        AgentRunner.Running reader = threads.start(logReader, watch);
         logReader.setAgentHandle(reader);
         storeRuns.add(writer);
         storeRuns.add(reader);
-        applyPool.start(threads, this::onAgentFailure);
+        applyPool.start(threads, watch);
         if (hasApplyThreads) {
-            readPool.start(threads, this::onAgentFailure);
-            callbackPool.start(threads, this::onAgentFailure);
+            readPool.start(threads, watch);
+            callbackPool.start(threads, watch);
         }
-        snapshotThreads.start(threads, this::onAgentFailure);
-        context.hashThreads().start(threads, this::onAgentFailure);
-        context.cleanupThreads().start(threads, this::onAgentFailure);
-        transfers.start(threads, this::onAgentFailure);
+        snapshotThreads.start(threads, watch);
+        context.hashThreads().start(threads, watch);
+        context.cleanupThreads().start(threads, watch);
+        transfers.start(threads, watch);
         for (StepWorker worker : workers.all()) {
-            AgentRunner.Running run = (loop != null ? loop : threads).start(worker, this::onAgentFailure);
+            AgentRunner.Running run = (loop != null ? loop : threads).start(worker, watch);
             stepRuns.add(run);
             worker.setAgentHandle(run::wake);
+        }
+        if (mayHost) {
+            watch.start(threads);
         }
     }
 
     /** Starts an agent that the engine does not depend on. Its failure is only logged and reported in health. */
     public AgentRunner.Running startAgent(EngineAgent agent) {
+        AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+        agentFailures.put(agent.roleName(), failure);
         return threads.start(agent, (dead, cause) -> {
+            failure.set(cause);
             LOG.error("agent {} died", dead.roleName(), cause);
-            deadAgents.put(dead.roleName(), cause.toString());
         });
     }
 
     /** Describes each agent from {@link #startAgent} that has died. The replicas continue without it. */
     public List<String> describeDeadAgents() {
-        return deadAgents.entrySet().stream()
-                .map(dead -> "the " + dead.getKey() + " thread died (" + dead.getValue() + "); restart this host")
+        return agentFailures.entrySet().stream()
+                .filter(agent -> agent.getValue().get() != null)
+                .map(dead -> "the " + dead.getKey() + " thread died ("
+                        + dead.getValue().get() + "); restart this host")
                 .toList();
-    }
-
-    /** Disables the whole host, because the host needs every one of its agents. */
-    private void onAgentFailure(EngineAgent agent, Throwable cause) {
-        String text = "agent " + agent.roleName() + " died: " + cause;
-        LOG.error("{}; all replicas on this host are disabled", text, cause);
-        failure = text;
-        for (StepWorker worker : workers.all()) {
-            if (worker != agent) {
-                worker.post(new WorkerEvent.Fenced(text));
-            } else {
-                worker.onCrash(text, new FlotillaException.Unavailable(Outcome.UNKNOWN, text, cause));
-            }
-        }
     }
 
     /** Records that this host waits for an invitation to the group. */
@@ -397,6 +392,7 @@ public final class Engine {
      * replicas start, but stay disabled.
      */
     public @Nullable String fatalFailure() {
+        String failure = watch.failure();
         return failure != null ? failure : logWriter.fenceReason();
     }
 
@@ -498,7 +494,7 @@ public final class Engine {
 
     /**
      * Transfers the leaderships, closes the state machines with {@code lastWork}, fails pending calls, and closes the
-     * store. Blocks for a bounded time: a step that hangs is abandoned.
+     * store. Blocks while state machines keep closing; a step that hangs is abandoned.
      *
      * @return false if a thread that uses the store did not stop; the store then stays open, and the directory must
      *     stay locked
@@ -509,7 +505,8 @@ public final class Engine {
         shutdown.awaitStarts(starts);
         shutdown.awaitDrain(
                 CompletableFuture.allOf(workers.saveClocks(), workers.drain(Limits.MAX_TIMEOUT.toNanos(), false)));
-        boolean ended = shutdown.stopAgents(stepRuns);
+        boolean ended = shutdown.stopThread(watch::stop);
+        ended &= shutdown.stopAgents(stepRuns);
         shutdown.closeTransport();
         shutdown.stopUserCode(lastWork);
         shutdown.failCalls(workers.all());

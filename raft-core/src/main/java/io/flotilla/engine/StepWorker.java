@@ -55,6 +55,10 @@ public final class StepWorker implements EngineAgent {
     private final FrameDelivery frames;
     private final EventDelivery events;
     private final PeriodicWork periodic;
+    /** The request that is being routed. No queue has it then, so a crash would lose it. */
+    private @Nullable Request routing;
+
+    private volatile boolean ended;
 
     /** Creates a worker without replicas. {@code number} is its index among the host's step workers. */
     StepWorker(int number, EngineContext context) {
@@ -187,12 +191,14 @@ public final class StepWorker implements EngineAgent {
             if (request == null) {
                 break;
             }
+            routing = request;
             if (groups.find(request.groupId()) == null) {
                 drainControls(Integer.MAX_VALUE); // the command that starts the replica may still be queued
             }
             parts.router.submit(request);
             count++;
         }
+        routing = null;
         parts.admission.endIteration();
         return count;
     }
@@ -266,9 +272,22 @@ public final class StepWorker implements EngineAgent {
         }
     }
 
-    /** Handles a crash of the worker: disables its replicas and fails all pending requests. */
+    /** Records that the worker has died, and will not run again. Allocates nothing. Thread safe. */
+    void onEnded() {
+        ended = true;
+    }
+
+    boolean hasEnded() {
+        return ended;
+    }
+
+    /** Handles a crash of the worker: disables its replicas and fails all pending requests. Repeat the call if it throws. */
     void onCrash(String reason, FlotillaException cause) {
         try {
+            if (routing != null) {
+                routing.reject(cause);
+                routing = null;
+            }
             events.disableAll(reason);
             parts.records.onFenced(reason);
         } finally {

@@ -35,7 +35,7 @@ public interface AgentRunner {
         return future.isDone();
     }
 
-    /** Notified, on the agent's thread, when an agent fails. */
+    /** Notified when an agent fails: on the agent's thread, or on a thread that could not schedule it. The agent no longer runs. */
     @FunctionalInterface
     interface FailureListener {
         void onFailure(EngineAgent agent, Throwable cause);
@@ -51,5 +51,10 @@ public interface AgentRunner {
          * finish within {@code timeoutMs}.
          */
         boolean stop(long timeoutMs);
+
+        /** Whether the agent's thread has ended without a call of the failure listener. Must neither block nor allocate. */
+        default boolean hasEnded() {
+            return false;
+        }
     }
 }

@@ -81,6 +81,14 @@ public interface Transport extends AutoCloseable {
         return List.of();
     }
 
+    /**
+     * Returns why the transport has stopped working permanently, which disables its host; null while it works. Thread safe. It must
+     * neither block nor allocate, because the cause may be a full heap.
+     */
+    default @Nullable String failure() {
+        return null;
+    }
+
     /** Stops listening and closes all connections, in bounded time. */
     @Override
     void close();

@@ -25,12 +25,26 @@ final class EventLoops {
     private final MultiThreadIoEventLoopGroup group;
     private final List<EventLoop> loops = new ArrayList<>();
     private final boolean isNative;
+    private volatile boolean anyEnded;
 
     EventLoops(String hostId, int threads) {
         isNative = Epoll.isAvailable();
         IoHandlerFactory factory = isNative ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         group = new MultiThreadIoEventLoopGroup(
-                threads, new DefaultThreadFactory("flotilla-net-" + hostId, true), factory);
+                threads,
+                new DefaultThreadFactory("flotilla-net-" + hostId, true) {
+                    @Override
+                    public Thread newThread(Runnable loop) {
+                        return super.newThread(() -> {
+                            try {
+                                loop.run();
+                            } finally {
+                                anyEnded = true;
+                            }
+                        });
+                    }
+                },
+                factory);
         group.forEach(executor -> loops.add((EventLoop) executor));
     }
 
@@ -42,6 +56,11 @@ final class EventLoops {
     /** True if sockets take the options of native epoll. */
     boolean isNative() {
         return isNative;
+    }
+
+    /** Whether the thread of some loop has ended. Netty ends a loop that throws, for example on a full heap, and only logs that. */
+    boolean hasEndedThread() {
+        return anyEnded;
     }
 
     /** The loop that carries all connections. */

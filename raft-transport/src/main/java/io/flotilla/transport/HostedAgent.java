@@ -51,6 +51,9 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
     private final Runnable later = this::runLater;
     private final Runnable onTimer = this::onTimer;
     private volatile boolean stopping;
+    /** The thread of the loop; null until the agent has run. */
+    private volatile @Nullable Thread thread;
+
     private boolean started;
     private boolean inIteration;
     private long deadlineNs = Long.MAX_VALUE;
@@ -98,6 +101,9 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
             }
             return ended.isDone();
         }
+        if (hasEnded()) {
+            return true;
+        }
         try {
             loop.execute(this::end);
         } catch (RejectedExecutionException e) {
@@ -106,11 +112,32 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
         return ended.awaitUninterruptibly(timeoutMs, TimeUnit.MILLISECONDS);
     }
 
+    @Override
+    public boolean hasEnded() {
+        Thread loopThread = thread;
+        return loopThread != null && !loopThread.isAlive();
+    }
+
     /** Runs a few iterations of the agent. Event loop only. */
     @Override
     public void run() {
+        try {
+            runIterations();
+        } catch (Throwable cause) {
+            // The next run could not be scheduled, so the agent would stop unnoticed.
+            stopping = true;
+            reportFailure(cause);
+            end();
+        }
+    }
+
+    private void runIterations() {
         for (int i = 0; i < MAX_ITERATIONS; i++) {
             if (state.get() == ENDED) {
+                return;
+            }
+            if (stopping) {
+                end();
                 return;
             }
             state.set(RUNNING);
@@ -141,6 +168,7 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
         inIteration = true;
         try {
             if (!started) {
+                thread = Thread.currentThread();
                 started = true;
                 agent.onStart();
             }
@@ -217,6 +245,10 @@ final class HostedAgent implements AgentRunner.Running, Runnable {
             loop.execute(task);
         } catch (RejectedExecutionException e) {
             LOGGER.debug("agent {} outlives its event loop", agent.roleName());
+        } catch (Throwable cause) {
+            // The agent stays SCHEDULED without a task, so nothing can run it again.
+            stopping = true;
+            reportFailure(cause);
         }
     }
 }

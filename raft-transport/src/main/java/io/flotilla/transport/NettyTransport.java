@@ -5,6 +5,7 @@ import static io.flotilla.transport.Unwatched.unwatched;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.FrameParts;
 import io.flotilla.spi.Transport;
+import io.flotilla.spi.Transport.ConnectionInfo;
 import io.flotilla.spi.TransportException;
 import io.flotilla.spi.TransportFactory;
 import io.flotilla.spi.TransportListener;
@@ -43,6 +44,7 @@ public final class NettyTransport implements Transport {
     private static final long TLS_RELOAD_INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
     private static final long CLOSE_SECONDS = 5;
     private static final long AGENT_STOP_MS = 2_000;
+    private static final String LOOP_ENDED = "an event loop of the transport has ended";
 
     private final TransportContext context;
     private final NettyTransportConfig config;
@@ -64,7 +66,7 @@ public final class NettyTransport implements Transport {
     private long tlsCheckedNs;
 
     private boolean started;
-    private boolean closed;
+    private volatile boolean closed;
 
     private NettyTransport(
             TransportContext context,
@@ -283,6 +285,11 @@ public final class NettyTransport implements Transport {
             warnings.add(listening);
         }
         return warnings;
+    }
+
+    @Override
+    public @Nullable String failure() {
+        return loops.hasEndedThread() && !closed ? LOOP_ENDED : null;
     }
 
     /** Connections closed since start, by reason. Thread safe. */

@@ -1,6 +1,7 @@
 package io.flotilla.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.EngineAgent;
@@ -8,11 +9,16 @@ import io.flotilla.spi.Transport;
 import io.flotilla.spi.TransportException;
 import io.flotilla.testkit.RecordingListener;
 import io.flotilla.testkit.TestFrames;
+import io.netty.channel.EventLoop;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
@@ -250,5 +256,58 @@ class HostedAgentTest {
         AgentRunner.Running running = runner.start(agent, (failed, cause) -> agent.events.add("failed " + cause));
         Waiting.until("it started", () -> agent.events.contains("start"));
         return running;
+    }
+
+    @Test
+    void agentWhoseTimerCannotBeSetIsReportedAsFailed() {
+        OutOfMemoryError full = new OutOfMemoryError("Java heap space");
+        EventLoops loops = new EventLoops("a", 1);
+        try {
+            TestAgent agent = new TestAgent();
+            agent.deadlineNs = FAR_NS;
+            CompletableFuture<Throwable> reported = new CompletableFuture<>();
+
+            new HostedAgent(agent, (failed, cause) -> reported.complete(cause), loops.network(), () -> {
+                        throw full;
+                    })
+                    .wake();
+
+            assertThat(reported).succeedsWithin(Duration.ofMillis(STOP_MS)).isSameAs(full);
+        } finally {
+            loops.close();
+        }
+    }
+
+    @Test
+    void agentThatCannotBeQueuedIsReportedAsFailed() {
+        OutOfMemoryError full = new OutOfMemoryError("Java heap space");
+        EventLoop loop = (EventLoop) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {EventLoop.class}, (proxy, method, args) -> {
+                    throw full;
+                });
+        List<Throwable> reported = new ArrayList<>();
+
+        new HostedAgent(new TestAgent(), (failed, cause) -> reported.add(cause), loop, System::nanoTime).wake();
+
+        assertThat(reported).containsExactly(full);
+    }
+
+    @Test
+    void endOfTheEventLoopIsVisible() {
+        TestAgent agent = new TestAgent();
+        AgentRunner.Running running = start(agent);
+        await().until(() -> agent.events.contains("start"));
+        assertThat(transport.failure()).isNull();
+        assertThat(running.hasEnded()).isFalse();
+
+        var unused = ((NettyTransport) transport)
+                .serverOnLoops()
+                .config()
+                .group()
+                .shutdownGracefully(0, 0, TimeUnit.SECONDS);
+
+        await().until(running::hasEnded);
+        assertThat(transport.failure()).contains("event loop");
+        assertThat(running.stop(STOP_MS)).isTrue();
     }
 }

@@ -192,6 +192,17 @@ public final class ApplyPool {
         }
     }
 
+    /** Gives each worker whose task has thrown a new thread, so that a failed host still completes its futures. */
+    public synchronized void restartDeadThreads() {
+        for (ApplyWorker worker : workers) {
+            if (worker.dead && !stopped && runner != null && onFailure != null) {
+                worker.current = null;
+                worker.running = runner.start(worker, onFailure);
+                worker.dead = false;
+            }
+        }
+    }
+
     /** Looks for tasks that have run for too long. Called periodically by step workers. */
     public synchronized void checkForStuckTasks(long nowNs) {
         for (ApplyWorker worker : workers) {
@@ -383,6 +394,8 @@ public final class ApplyPool {
         private volatile @Nullable String stuck;
         /** Whether a replacement thread was started. If so, this thread exits when its task returns. */
         private volatile boolean retired;
+        /** Whether the thread has ended with an exception. Guarded by the pool's lock. */
+        private boolean dead;
         /** The task that ran at the last check, with its start and progress. Guarded by the pool's lock. */
         private @Nullable Runnable seen;
 
@@ -400,6 +413,11 @@ public final class ApplyPool {
             EngineThreads.markCurrentThread();
             try {
                 return runIteration();
+            } catch (Throwable e) {
+                synchronized (ApplyPool.this) {
+                    dead = true;
+                }
+                throw e;
             } finally {
                 EngineThreads.unmarkCurrentThread();
             }
