@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>Groups: {@link #create(long, Duration) create}, {@link #state}, {@link #list}
  *   <li>Local replicas: {@link #startReplica(GroupConfig, StateMachineFactory) startReplica}, {@link #startAll}, {@link
- *       #ready}, {@link #info}, {@link #stopReplica}, {@link #resume}, {@link #deleteReplica}
+ *       #ready}, {@link #info}, {@link #stopReplica}, {@link #resume}, {@link #rebuild}, {@link #deleteReplica}
  *   <li>Members: {@link #membership}, {@link #addMember}, {@link #setMember}, {@link #removeMember}, {@link
  *       #reconfigure(long, Map, Duration) reconfigure}
  *   <li>Leaders: {@link #leader}, {@link #findLeader}, {@link #transferLeadership(long, String, Duration)
@@ -100,11 +100,11 @@ public interface Groups {
     List<RecordedReplica> recorded();
 
     /**
-     * Starts every recorded replica that is not started, with its recorded settings. Blocks while the state machines
+     * Starts every recorded replica that is stopped or was {@linkplain #resume resumed}, with its recorded settings, and continues unfinished {@linkplain #rebuild rebuilds}. Blocks while the state machines
      * open. A replica that fails to start does not keep the others from starting.
      *
      * @param factories returns the factory of a group, or null to leave it stopped
-     * @return the failures by group id; empty if all went well
+     * @return the failures by group id, including replicas that are quarantined; empty if all went well
      */
     SortedMap<Long, FlotillaException> startAll(LongFunction<@Nullable StateMachineFactory> factories);
 
@@ -125,7 +125,7 @@ public interface Groups {
     /**
      * Deletes the log and snapshots of a stopped replica, and calls {@link ReplicaResolver#deleteState}. A tombstone
      * keeps its replica id from being used again. The group counts the member as down until {@link #removeMember}
-     * removes it; after that this host can join again. A replica that is removed while it runs deletes itself.
+     * removes it; after that this host can join again. A replica that is removed while it runs, or after it has failed, deletes itself. To get a fresh copy, use {@link #rebuild}.
      *
      * @return fails with {@link FlotillaException.InvalidRequest} if the replica is not stopped, and with {@link
      *     FlotillaException.UnknownGroup} if none is recorded
@@ -244,10 +244,10 @@ public interface Groups {
 
     /**
      * Lifts the quarantine of the local replica. Call this after fixing the cause. Completes when the change is
-     * durable.
+     * durable. The failure of an in-memory state machine needs this call only while its replica stays started: any start clears it. After this call, one {@code startReplica} succeeds even if the replica already runs.
      *
      * <p>The replica becomes active at its next start, either immediately through
-     * {@link #startReplica(long, StateMachineFactory)} or after the host is reopened. That start creates a new state
+     * {@link #startReplica(long, StateMachineFactory)} or {@link #startAll}, or after the host is reopened. That start creates a new state
      * machine and reloads everything from disk. The host must be reopened if an on-disk state machine failed in
      * {@code sync}, or if the {@link LogDb} does not implement {@link LogDb#recover recover}.
      *
@@ -255,6 +255,27 @@ public interface Groups {
      *     stopped
      */
     default CompletableFuture<@Nullable Void> resume(long groupId) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Replaces the local replica with a fresh copy from its group, in the same role and under a new replica id. It works on a replica
+     * that runs, is quarantined or cannot open. Completes when the new replica can serve. Nothing is deleted before the group has
+     * committed the removal of the old replica.
+     *
+     * <p>A working replica needs two other full voters that can serve, and a failed one a serving quorum without it. The new state
+     * machine comes from the {@link ReplicaResolver}, or else from the factory of the last start. An on-disk state machine also needs
+     * {@link ReplicaResolver#deleteState}.
+     *
+     * <p>Once the removal was requested, the rebuild continues after a timeout, and after a restart when {@link #startAll} or {@code
+     * startReplica} is called. Another call meanwhile waits for the same rebuild. A call after it has ended starts a new one.
+     *
+     * @return fails with {@link FlotillaException.UnknownGroup} if no replica is recorded here, and with {@link
+     *     FlotillaException.InvalidRequest} if the group has too few voters, or the factory or {@code deleteState} is missing. Fails with
+     *     {@link FlotillaException.DeadlineExceeded}, which names the obstacle, at the timeout: its outcome is {@link Outcome#NOT_APPLIED}
+     *     if too few members could serve and nothing was changed. Fails with {@link FlotillaException.Unavailable} if the new replica fails too
+     */
+    default CompletableFuture<@Nullable Void> rebuild(long groupId, Duration timeout) {
         throw new UnsupportedOperationException();
     }
 

@@ -16,6 +16,7 @@ import io.flotilla.codec.StoredRecord.SeenRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.Limits;
+import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.spi.BadFrameException;
@@ -54,6 +55,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  *          16 FeatureReport name hostId, i64 storeIncarnation, i64 opening, i64 feature bits
  *          17 Clock      i64 groupId, i64 replicaId, i64 groupUid, i64 commandIndex, i64 timeMs, i64 elapsedMs,
  *                      i32 graceCount, i64 graceEndMs
+ *          18 Rebuild    i64 groupUid, u8 role (1 voter, 2 learner, 3 witness), then the fields of Settings
  * </pre>
  */
 public final class RecordCodec {
@@ -81,6 +83,9 @@ public final class RecordCodec {
     private static final int RETAINED_LOG = 15;
     private static final int FEATURE_REPORT = 16;
     private static final int CLOCK = 17;
+    private static final int REBUILD = 18;
+
+    private static final List<MemberRole> ROLES = List.of(MemberRole.VOTER, MemberRole.LEARNER, MemberRole.WITNESS);
 
     private RecordCodec() {}
 
@@ -207,6 +212,11 @@ public final class RecordCodec {
         } else if (value instanceof ClockRecord clock) {
             putClock(body, clock);
             return CLOCK;
+        } else if (value instanceof StoredRecord.RebuildRecord rebuild) {
+            body.appendLong(rebuild.groupUid());
+            body.appendByte(ROLES.indexOf(rebuild.role()) + 1);
+            putSettings(body, rebuild.settings());
+            return REBUILD;
         }
         throw new AssertionError("no encoding for record type " + value.getClass());
     }
@@ -248,7 +258,17 @@ public final class RecordCodec {
         }
     }
 
-    private static StoredRecord readSettings(PayloadReader body) throws BadFrameException {
+    private static StoredRecord readRebuild(PayloadReader body) throws BadFrameException {
+        long groupUid = body.readLong();
+        int role = body.readByte();
+        if (role < 1 || role > ROLES.size()) {
+            throw new BadFrameException("roles are 1.." + ROLES.size() + ", found " + role);
+        }
+        return new StoredRecord.RebuildRecord(
+                groupUid, ROLES.get(role - 1), readSettings(body).config());
+    }
+
+    private static StoredRecord.SettingsRecord readSettings(PayloadReader body) throws BadFrameException {
         try {
             GroupConfig config = new GroupConfig(
                     body.readLong(),
@@ -421,6 +441,7 @@ public final class RecordCodec {
             case SESSIONS ->
                 new StoredRecord.SessionsRecord(body.readLong(), body.readLong(), body.readBytes(body.remaining()));
             case CLOCK -> readClock(body);
+            case REBUILD -> readRebuild(body);
             case SETTINGS -> readSettings(body);
             case RETAINED_LOG -> readRetainedLog(body);
             case MEMBERSHIPS -> readMemberships(body, buffer);

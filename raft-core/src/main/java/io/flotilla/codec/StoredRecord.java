@@ -1,6 +1,7 @@
 package io.flotilla.codec;
 
 import io.flotilla.config.GroupConfig;
+import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.StorePoint;
@@ -54,6 +55,14 @@ public sealed interface StoredRecord {
 
     /** The settings with which a replica was last started, without initial members. Absent for the defaults. */
     record SettingsRecord(GroupConfig config) implements StoredRecord {}
+
+    /**
+     * This host is replacing a replica by a new one. The record outlives the old replica.
+     *
+     * @param settings those of the old replica, with its id
+     * @param role the role that the new replica gets: voter, learner or witness
+     */
+    record RebuildRecord(long groupUid, MemberRole role, GroupConfig settings) implements StoredRecord {}
 
     /** The feature bits of another host's last handshake. They stay valid while that host is down. */
     record FeaturesRecord(String hostId, long features) implements StoredRecord {}

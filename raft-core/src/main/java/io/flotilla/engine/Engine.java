@@ -355,6 +355,13 @@ public final class Engine {
         }
     }
 
+    /** Completes callers' futures on a thread for user code, or on the calling thread if there is none. */
+    public void runCallback(Runnable completing) {
+        if (!context.completions().trySubmit(completing) && !(hasApplyThreads && callbackPool.offer(completing))) {
+            completing.run();
+        }
+    }
+
     public HostIdentity identity() {
         return identity;
     }

@@ -60,6 +60,10 @@ record FrameDelivery(WorkerParts parts) {
 
     private void deliver(Message message, InboundBatch batch) {
         Replica replica = parts.groups.find(message.groupId(), message.groupUid());
+        if ((replica == null || replica.failure() != null)
+                && (message instanceof Message.Removed || message instanceof Message.Invite)) {
+            parts.context.events().onMessageForInactive(message);
+        }
         if (replica == null) {
             if (!parts.deletion.answerIfDestroyed(message.groupId(), batch.fromHost)) {
                 offerToMissingReplica(message, batch);

@@ -241,10 +241,13 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
-    public void onFailure(ReplicaKey key, String reason, @Nullable Throwable cause) {
+    public void onFailure(ReplicaKey key, String reason, @Nullable Throwable cause, boolean durable) {
         String thrown = String.valueOf(cause);
         LOG.error("{} is disabled: {}", key, reason, thrown.equals(lastTracedFailure) ? null : cause);
         lastTracedFailure = thrown;
+        if (!durable) {
+            return;
+        }
         byte[] record = RecordCodec.encode(new StoredRecord.QuarantineRecord(key.groupId(), key.replicaId(), reason));
         writes.add(new WriteBatch.RecordWrite(RecordKeys.quarantineKey(key.groupId()), record));
     }

@@ -11,6 +11,7 @@ import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaJoins;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.host.replicas.ReplicaRegistry;
+import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
@@ -18,6 +19,7 @@ import io.flotilla.snapshot.SnapshotMeter;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Passes the engine's events to the parts of the host, which are built after the engine. Thread safe. */
@@ -35,6 +37,7 @@ public final class HostEvents implements GroupEvents {
     private final CompletableFuture<HostCallRouter> hostCalls = new CompletableFuture<>();
     private final CompletableFuture<ReplicaCatalog> catalog = new CompletableFuture<>();
     private final CompletableFuture<Engine> engine = new CompletableFuture<>();
+    private volatile Consumer<Message> inactiveReplicas = message -> {};
 
     public HostEvents(boolean hasResolver, ReplicaRegistry registry) {
         this.registry = registry;
@@ -54,6 +57,16 @@ public final class HostEvents implements GroupEvents {
         catalog.complete(records);
         server.complete(calls);
         lifecycle.complete(replicas);
+    }
+
+    /** Sets the receiver of {@link #onMessageForInactive}. */
+    public void setInactiveReplicas(Consumer<Message> receiver) {
+        inactiveReplicas = receiver;
+    }
+
+    @Override
+    public void onMessageForInactive(Message message) {
+        inactiveReplicas.accept(message);
     }
 
     @Override

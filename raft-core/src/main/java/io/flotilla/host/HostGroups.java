@@ -17,6 +17,7 @@ import io.flotilla.host.bootstrap.ManualStarts;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.host.consistency.ConsistencyChecks;
+import io.flotilla.host.recovery.Rebuilds;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.host.replicas.ReplicaRegistry;
@@ -61,6 +62,7 @@ public final class HostGroups implements Groups {
     private final ConsistencyChecks checks;
     private final GroupCreator creator;
     private final ManualStarts starts;
+    private final Rebuilds rebuilds;
     /** Returns null on a host without placement. */
     private final Supplier<@Nullable GroupRegistry> registry;
 
@@ -74,7 +76,9 @@ public final class HostGroups implements Groups {
             InactiveMembers inactiveMembers,
             ConsistencyChecks checks,
             GroupCreator creator,
+            Rebuilds rebuilds,
             Supplier<@Nullable GroupRegistry> registry) {
+        this.rebuilds = rebuilds;
         this.creator = creator;
         this.registry = registry;
         this.starts = new ManualStarts(engine, lifecycle, registry);
@@ -149,13 +153,20 @@ public final class HostGroups implements Groups {
         for (ReplicaCatalog.Entry entry : catalog.all()) {
             long groupId = entry.group.groupId();
             try {
-                StateMachineFactory factory = replicas.get(groupId) == null ? factories.apply(groupId) : null;
-                if (factory != null) {
-                    lifecycle.start(entry.settings, factory);
-                }
+                lifecycle.startRecorded(entry, factories);
             } catch (RuntimeException e) {
                 failures.put(groupId, Futures.toFlotillaException(e));
                 lifecycle.onStartFailed(groupId, e);
+            }
+        }
+        for (long groupId : rebuilds.unfinishedGroups()) {
+            try {
+                StateMachineFactory factory = factories.apply(groupId);
+                if (factory != null) {
+                    rebuilds.onStarted(groupId, factory);
+                }
+            } catch (RuntimeException e) {
+                failures.put(groupId, Futures.toFlotillaException(e));
             }
         }
         return failures;
@@ -248,13 +259,21 @@ public final class HostGroups implements Groups {
         Objects.requireNonNull(group, "group");
         Objects.requireNonNull(factory, "factory");
         EngineThreads.requireNonEngineThread("startReplica");
-        starts.start(group, factory);
+        try {
+            if (!rebuilds.awaitsSuccessor(group.groupId()) && !lifecycle.absorbStartAfterResume(group, factory)) {
+                starts.start(group, factory);
+            }
+        } finally {
+            rebuilds.onStarted(group.groupId(), factory);
+        }
     }
 
     @Override
     public void startReplica(long groupId, StateMachineFactory factory) {
         lifecycle.requireOpen();
-        startReplica(lifecycle.recordedSettings(groupId), factory);
+        startReplica(
+                rebuilds.awaitsSuccessor(groupId) ? GroupConfig.joining(groupId) : lifecycle.recordedSettings(groupId),
+                factory);
     }
 
     @Override
@@ -268,6 +287,11 @@ public final class HostGroups implements Groups {
             lifecycle.requireOpen();
             return lifecycle.resume(groupId);
         });
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> rebuild(long groupId, Duration timeout) {
+        return catchIntoFuture(() -> rebuilds.rebuild(groupId, timeout));
     }
 
     @Override

@@ -66,7 +66,7 @@ public record PlacementConfig(
      * @param maxMoves groups that change their members at the same time, up to 10,000; 0 pauses moves
      * @param maxMovesPerHost replicas that one host gains or loses at the same time, at least 1
      * @param maxTransfers leadership transfers at the same time, up to 10,000; 0 turns leader balancing off
-     * @param replaceAfter how long a host is down before its replicas are rebuilt elsewhere, 1 s to 365 days; zero for never
+     * @param replaceAfter how long a host is down, or a replica has failed, before placement replaces the replicas, 1 s to 365 days; zero for never
      */
     public record Balancing(int maxMoves, int maxMovesPerHost, int maxTransfers, Duration replaceAfter) {
         /** 128 moves, 64 per host, 4 transfers, and no replacement. */

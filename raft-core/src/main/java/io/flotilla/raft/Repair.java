@@ -27,7 +27,7 @@ public final class Repair {
      * Whether a repair separates two terms, so that a replica in one may lack entries committed in the other. Term 0
      * belongs to every history.
      */
-    static boolean separatesTerms(long term, long other) {
+    public static boolean separatesTerms(long term, long other) {
         return term != 0 && other != 0 && historyOf(term) != historyOf(other);
     }
 

@@ -146,7 +146,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
         String where = leaderEvent != null ? "in " + leaderEvent : "at or after index " + low;
         return failure instanceof CorruptBlockException corrupt
                 ? "the log is corrupt " + where + ": " + corrupt.getMessage()
-                        + "; remove this member and add it again, or restore a backup if all replicas report this"
+                        + "; call Groups.rebuild on this host, or restore a backup if all replicas report this"
                 : "state machine failed " + where + ": " + failure;
     }
 

@@ -275,8 +275,10 @@ public final class Replica extends Scheduled {
         Throwable cause = task.failure();
         if (cause != null) {
             String reason = task.describeFailure();
+            // A start rebuilds an in-memory state from the snapshot and the log, so such a failure must not outlast it.
+            boolean durable = isOnDisk() || task.foundCorruptBlock();
             feed.onFailed(task);
-            fail(reason, cause);
+            quarantine(reason, cause, durable);
             stopLeadingIfDisabled();
             return;
         }
@@ -547,10 +549,14 @@ public final class Replica extends Scheduled {
      * acknowledges, even after a restart. Other groups are not affected.
      */
     public void fail(String reason, @Nullable Throwable cause) {
+        quarantine(reason, cause, true);
+    }
+
+    private void quarantine(String reason, @Nullable Throwable cause, boolean durable) {
         if (failure == null) {
             disable(reason, cause);
             handle.publishQuarantine(reason);
-            services.onFailure(key, reason, cause);
+            services.onFailure(key, reason, cause, durable);
         }
     }
 

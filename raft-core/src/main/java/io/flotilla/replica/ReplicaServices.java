@@ -65,8 +65,8 @@ public interface ReplicaServices extends PeerStatus, SnapshotServices {
     /** Fails a request at its deadline, unless the state machine has answered it by then. */
     void failAtDeadline(Request request);
 
-    /** Persists and logs the quarantine of a replica. */
-    void onFailure(ReplicaKey key, String reason, @Nullable Throwable cause);
+    /** Logs the quarantine of a replica, and persists it if it is {@code durable}. */
+    void onFailure(ReplicaKey key, String reason, @Nullable Throwable cause, boolean durable);
 
     /** Replaces the log of a removed replica with a tombstone. */
     void onRemoved(Replica replica);

@@ -36,6 +36,10 @@ public record ReplicaStatus(Membership membership, long membershipIndex, LeaderI
         return role.equals(FAILED) || role.equals(QUARANTINED);
     }
 
+    public boolean isQuarantined() {
+        return role.equals(QUARANTINED);
+    }
+
     public boolean isRemoved() {
         return role.equals(REMOVED);
     }

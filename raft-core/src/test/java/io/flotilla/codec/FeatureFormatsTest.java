@@ -147,6 +147,11 @@ class FeatureFormatsTest {
                         "Settings",
                         new StoredRecord.SettingsRecord(new GroupConfig(GROUP, 2, null, 1500, 1 << 24, 5000, 1 << 26)),
                         0),
+                stored(
+                        "Rebuild",
+                        new StoredRecord.RebuildRecord(
+                                UID, MemberRole.WITNESS, new GroupConfig(GROUP, 2, null, 1500, 1 << 24, 5000, 1 << 26)),
+                        0),
                 stored("Features", new StoredRecord.FeaturesRecord("b", 0xf35), 0),
                 stored(
                         "FeatureReport",
@@ -199,6 +204,7 @@ class FeatureFormatsTest {
         "call Query, lease flag, 1, 2",
         "call FindLeader, operation, 0, 8",
         "record Settings, election timeout, 27, -1",
+        "record Rebuild, role, 16, 4",
         "membership, version, 0, 4",
         "membership, lease, 11, 1",
         "membership, destroyed flag, 13, 2"

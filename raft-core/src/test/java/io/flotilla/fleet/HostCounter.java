@@ -80,6 +80,10 @@ public final class HostCounter {
         return factory(kind, Machine::new);
     }
 
+    public OnDiskStateMachine<?> newOnDiskMachine() {
+        return new Machine();
+    }
+
     private static StateMachineFactory factory(StateMachineKind kind, Supplier<Machine> machines) {
         return switch (kind) {
             case IN_MEMORY -> StateMachineFactory.inMemory((group, replica) -> machines.get());

@@ -16,6 +16,7 @@ public final class RecordKeys {
     static final String FEATURES_PREFIX = "features/";
     static final String DESTROYED_PREFIX = "destroyed/";
     private static final String CLEANUP_PREFIX = "cleanup/";
+    private static final String REBUILD_PREFIX = "rebuild/";
     static final String INITIAL_STORES_PREFIX = "initial-stores/";
 
     private RecordKeys() {}
@@ -138,5 +139,14 @@ public final class RecordKeys {
 
     public static boolean isCleanupKey(String key) {
         return key.startsWith(CLEANUP_PREFIX);
+    }
+
+    /** Key of the record of an unfinished rebuild. It is not among the {@link #replicaKeys}, because it outlives the replica. */
+    public static String rebuildKey(long groupId) {
+        return REBUILD_PREFIX + groupId;
+    }
+
+    public static boolean isRebuildKey(String key) {
+        return key.startsWith(REBUILD_PREFIX);
     }
 }

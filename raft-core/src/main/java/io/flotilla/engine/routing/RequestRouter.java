@@ -10,6 +10,7 @@ import static io.flotilla.engine.routing.RequestTable.State.WAITING_FOR_LEADER;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.Routing;
+import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
@@ -289,11 +290,20 @@ public final class RequestRouter {
 
     /** Whether this is a routed request for a group that has no member on this host. */
     private boolean needsLookup(Request request) {
-        if (!(request instanceof RoutedRequest) || starting.isInstalling(request.groupId())) {
+        if (!(request instanceof RoutedRequest)) {
             return false;
         }
         ReplicaHandle handle = localHandle(request.groupId());
-        return handle == null || handle.isRemoved();
+        if (handle != null && handle.status().isQuarantined()) {
+            return isMembershipCall(request);
+        }
+        return !starting.isInstalling(request.groupId()) && (handle == null || handle.isRemoved());
+    }
+
+    /** These calls bypass a quarantined replica, so that its host can replace it. */
+    private static boolean isMembershipCall(Request request) {
+        return request instanceof GroupCallRequest<?> call
+                && (call.call() instanceof GroupCall.ReadMembership || call.call() instanceof GroupCall.Change);
     }
 
     private @Nullable ReplicaHandle localHandle(long groupId) {
@@ -453,7 +463,9 @@ public final class RequestRouter {
         for (long groupId : lookup.groupsBeingLookedUp()) {
             endLookupIfUnused(groupId);
             Replica replica = groups.find(groupId);
-            if (replica != null && !replica.handle().isRemoved()) {
+            // A failed replica refuses the requests that wait here, except for membership calls.
+            Entry first = table.first(LOOKING_UP_LEADER, groupId);
+            if (replica != null && !replica.handle().isRemoved() && (first == null || !needsLookup(first.request()))) {
                 endLookup(groupId).forEach(entry -> dispatch(entry.request()));
             } else {
                 onLookup(groupId, lookup.poll(groupId));

@@ -3,6 +3,7 @@ package io.flotilla.engine.worker;
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.GroupCall;
 import io.flotilla.model.Membership;
+import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
@@ -72,6 +73,9 @@ public interface GroupEvents {
      * worker.
      */
     default void onStoreAccepted() {}
+
+    /** Reports a removal notice or an invitation for a group whose replica has failed or is not running. Called on the step worker. */
+    default void onMessageForInactive(Message message) {}
 
     /** Starts a group call for the local leader. Called on the step worker; must not block. */
     default <R extends @Nullable Object> CompletableFuture<R> onGroupCall(

@@ -35,6 +35,8 @@ import io.flotilla.host.monitor.HostStatus;
 import io.flotilla.host.placement.HostPlacement;
 import io.flotilla.host.placement.MetadataMachine;
 import io.flotilla.host.placement.PlacementContext;
+import io.flotilla.host.recovery.RecoveryContext;
+import io.flotilla.host.recovery.ReplicaRecovery;
 import io.flotilla.host.replicas.MachineOpener;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaJoins;
@@ -87,6 +89,7 @@ public final class HostAssembly {
     private final ReplicaCatalog catalog;
     private final HostSubscriptions subscriptions;
     private final ConditionReporter condition;
+    private final ReplicaRecovery recovery;
     private final List<AgentRunner.Running> agents = new ArrayList<>();
     private final CountDownLatch closed = new CountDownLatch(1);
     /** The thread that runs the shutdown; null until {@link #close} is called. */
@@ -122,6 +125,7 @@ public final class HostAssembly {
             BootstrapGuard guard = new BootstrapGuard(engine, transport, requests, lifecycle, hostCalls);
             hostCalls.register(BootstrapGuard.SERVICE, guard::serve);
             GroupCreator creator = new GroupCreator(engine, requests, lifecycle, calls, hostCalls, guard);
+            this.recovery = createRecovery(events, resolver);
             this.groups = new HostGroups(
                     engine,
                     requests,
@@ -132,12 +136,20 @@ public final class HostAssembly {
                     inactiveMembers,
                     new ConsistencyChecks(engine, requests, calls, hostCalls),
                     creator,
+                    recovery.rebuilds,
                     this::groupRegistry);
             this.subscriptions = new HostSubscriptions(engine, replicas, requests, calls, hostCalls, groups, store);
             this.reads = new HostReads(requests, calls, store, subscriptions);
             this.condition = new ConditionReporter(engine, replicas);
-            this.status =
-                    new HostStatus(config.hostId(), engine, transport, lifecycle, joins, replicas, this::agentProblems);
+            this.status = new HostStatus(
+                    config.hostId(),
+                    engine,
+                    transport,
+                    lifecycle,
+                    joins,
+                    replicas,
+                    recovery.rebuilds,
+                    this::agentProblems);
             events.connect(
                     engine, catalog, lifecycle, joins, new GroupCallServer(requests, config.placement()), hostCalls);
             this.placement = config.placement() ? new HostPlacement(placementContext(creator), store.records()) : null;
@@ -176,6 +188,15 @@ public final class HostAssembly {
         }
     }
 
+    private ReplicaRecovery createRecovery(HostEvents events, @Nullable ReplicaResolver resolver) {
+        boolean deletesState = RecoveryContext.implementsDeleteState(config.resolver());
+        ReplicaRecovery created = new ReplicaRecovery(
+                new RecoveryContext(engine, replicas, lifecycle, requests, calls, hostCalls, resolver, deletesState),
+                store.records());
+        events.setInactiveReplicas(created.failed::onMessage);
+        return created;
+    }
+
     private void startAgents(Clock clock) {
         // A custom runner, such as the simulator, observes the host directly and needs no log of its changes.
         if (config.agentRunner() == null || config.listener() != null) {
@@ -204,6 +225,7 @@ public final class HostAssembly {
                 hostCalls,
                 groups,
                 inactiveMembers,
+                recovery.failed,
                 catalog,
                 creator,
                 Objects.requireNonNullElse(config.leaderBalancing(), LeaderBalancing.DEFAULT));
@@ -215,6 +237,7 @@ public final class HostAssembly {
 
     private List<String> agentProblems() {
         List<String> lines = new ArrayList<>(condition.problems());
+        lines.addAll(recovery.rebuilds.problems());
         lines.addAll(placement == null ? List.of() : placement.problems());
         return lines;
     }
@@ -285,6 +308,7 @@ public final class HostAssembly {
         boolean interrupted = Thread.interrupted();
         try {
             agents.forEach(agent -> agent.stop(AGENT_STOP_MS));
+            recovery.close(AGENT_STOP_MS);
             subscriptions.close(AGENT_STOP_MS);
             if (catalog.isEmpty()) {
                 engine.announceLeaving();

@@ -210,7 +210,7 @@ public final class RequestIntake {
     }
 
     @Nullable
-    FlotillaException refusal(long timeoutNs) {
+    public FlotillaException refusal(long timeoutNs) {
         if (lifecycle.isClosed()) {
             return new FlotillaException.Stopped(Outcome.NOT_APPLIED, "host " + hostId + " is closed");
         }

@@ -3,6 +3,7 @@ package io.flotilla.host.monitor;
 import io.flotilla.HostHealth;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.flow.Timings;
+import io.flotilla.host.recovery.Rebuilds;
 import io.flotilla.host.replicas.ReplicaJoins;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.host.replicas.ReplicaRegistry;
@@ -32,6 +33,7 @@ public final class HostStatus {
     private final ReplicaLifecycle lifecycle;
     private final ReplicaJoins joins;
     private final ReplicaRegistry replicas;
+    private final Rebuilds rebuilds;
     private final Supplier<List<String>> agentProblems;
 
     public HostStatus(
@@ -41,7 +43,9 @@ public final class HostStatus {
             ReplicaLifecycle lifecycle,
             ReplicaJoins joins,
             ReplicaRegistry replicas,
+            Rebuilds rebuilds,
             Supplier<List<String>> agentProblems) {
+        this.rebuilds = rebuilds;
         this.agentProblems = agentProblems;
         this.hostId = hostId;
         this.engine = engine;
@@ -62,6 +66,7 @@ public final class HostStatus {
                 && engine.pendingWriteAgeMs() < TimeUnit.NANOSECONDS.toMillis(Timings.STORE_STALL_NS)
                 && lifecycle.failures().openFailures().isEmpty()
                 && joins.describePendingJoins().isEmpty()
+                && rebuilds.unfinishedGroups().isEmpty()
                 && unready.isEmpty();
         return new HostHealth(live, ready, problems(), Objects.requireNonNullElse(engine.fatalFailure(), ""), unready);
     }

@@ -94,6 +94,12 @@ public final class HostPlacement implements Placement {
         if (host.groups().isDeleted(key)) {
             return Survey.Absence.DELETED;
         }
+        PlacementConfig config = cached;
+        boolean failed = config != null
+                && host.failedReplicas().isOverdue(key, config.balancing().replaceAfter());
+        if (failed) {
+            return Survey.Absence.FAILED;
+        }
         return host.inactiveMembers().isOverdue(key) ? Survey.Absence.OVERDUE : Survey.Absence.TEMPORARY;
     }
 

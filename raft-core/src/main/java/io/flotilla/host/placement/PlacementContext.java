@@ -8,6 +8,7 @@ import io.flotilla.host.bootstrap.InactiveMembers;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.RequestIntake;
+import io.flotilla.host.recovery.FailedReplicas;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.host.replicas.ReplicaRegistry;
@@ -28,6 +29,7 @@ public record PlacementContext(
         HostCallRouter hostCalls,
         HostGroups groups,
         InactiveMembers inactiveMembers,
+        FailedReplicas failedReplicas,
         ReplicaCatalog catalog,
         GroupCreator creator,
         LeaderBalancing leaderBalancing) {}

@@ -38,13 +38,12 @@ final class Survey {
 
     /**
      * The service that tells whether replicas were deleted. The request holds pairs of a group id and a replica id.
-     * The answer has one byte per pair: 1 if the host has deleted that replica, 2 if the replica has been inactive for
-     * too long, otherwise 0.
+     * The answer has one byte per pair: 1 if the host has deleted that replica, 2 if the replica has been inactive for too long, 3 if it has been failed for too long, otherwise 0.
      */
     static final HostService<List<ReplicaKey>, List<Absence>> DELETED_SERVICE = new HostService<>(
             "flotilla.placement.deleted",
             ServiceCodec.REPLICA.repeated(),
-            ServiceCodec.oneOf(List.of(Absence.TEMPORARY, Absence.DELETED, Absence.OVERDUE))
+            ServiceCodec.oneOf(List.of(Absence.TEMPORARY, Absence.DELETED, Absence.OVERDUE, Absence.FAILED))
                     .repeated());
 
     record Poll(long version, long firstGroup) {}
@@ -52,7 +51,8 @@ final class Survey {
     enum Absence {
         TEMPORARY,
         DELETED,
-        OVERDUE
+        OVERDUE,
+        FAILED
     }
 
     private static final int MAX_MISSING = 16_384;
@@ -75,6 +75,10 @@ final class Survey {
             Comparator.comparingLong(ReplicaKey::groupId).thenComparingLong(ReplicaKey::replicaId));
     /** The initial members that have not become active in time. They are replaced like deleted ones. */
     private final Set<ReplicaKey> overdue = new ConcurrentSkipListSet<>(
+            Comparator.comparingLong(ReplicaKey::groupId).thenComparingLong(ReplicaKey::replicaId));
+
+    /** The members that have been quarantined, or unable to open, for {@code replaceAfter}. */
+    private final Set<ReplicaKey> failed = new ConcurrentSkipListSet<>(
             Comparator.comparingLong(ReplicaKey::groupId).thenComparingLong(ReplicaKey::replicaId));
 
     /** Decoding and merging run on {@code executor}, because they take long with many groups. */
@@ -139,9 +143,7 @@ final class Survey {
         groups.forEach((groupId, row) -> row.members().forEach(member -> {
             HostReport report = reports.get(member.hostId());
             HostReport.Row own = report == null ? null : report.rows.get(groupId);
-            if (report != null
-                    && member.role() == MemberRole.VOTER
-                    && (own == null || own.state() == ReplicaRole.WAITING)) {
+            if (report != null && member.role() == MemberRole.VOTER && (own == null || !isWorking(own))) {
 
                 missing.computeIfAbsent(member.hostId(), host -> new ArrayList<>())
                         .add(new ReplicaKey(groupId, member.replicaId()));
@@ -161,6 +163,8 @@ final class Survey {
                     deleted.add(keys.get(i));
                 } else if (absences.get(i) == Absence.OVERDUE) {
                     overdue.add(keys.get(i));
+                } else if (absences.get(i) == Absence.FAILED) {
+                    failed.add(keys.get(i));
                 }
             }
         });
@@ -194,7 +198,8 @@ final class Survey {
             own = own != null && own.replicaId() == member.replicaId() ? own : null;
             ReplicaKey key = new ReplicaKey(groupId, member.replicaId());
             boolean gone = deleted.contains(key)
-                    || (overdue.contains(key) && !member.lost() && best.state() == ReplicaRole.LEADER);
+                    || (overdue.contains(key) && !member.lost() && best.state() == ReplicaRole.LEADER)
+                    || (failed.contains(key) && hasServingQuorum(groupId, best));
             replicas.add(new ClusterView.Replica(
                     member.hostId(),
                     member.role(),
@@ -212,6 +217,31 @@ final class Survey {
         }
         return new ClusterView.Group(
                 groupId, leader, best.term(), best.membershipIndex(), best.commitIndex(), replicas);
+    }
+
+    private static boolean isWorking(HostReport.Row row) {
+        return row.state() != ReplicaRole.WAITING
+                && row.state() != ReplicaRole.INSTALLING
+                && row.state() != ReplicaRole.QUARANTINED
+                && row.state() != ReplicaRole.FAILED;
+    }
+
+    /** Whether a majority of the voters can serve. Otherwise a failed replica may hold needed data, or all fail on one command. */
+    private boolean hasServingQuorum(long groupId, HostReport.Row best) {
+        int margin = 0;
+        for (HostReport.Peer member : best.members()) {
+            HostReport report = reports.get(member.hostId());
+            HostReport.Row own = report == null ? null : report.rows.get(groupId);
+            boolean serves = report != null
+                    && own != null
+                    && own.replicaId() == member.replicaId()
+                    && isWorking(own)
+                    && report.problem(groupId, true).isEmpty();
+            if (member.role() != MemberRole.LEARNER) {
+                margin += serves ? 1 : -1;
+            }
+        }
+        return best.state() == ReplicaRole.LEADER && margin > 0;
     }
 
     private String problem(long groupId, HostReport.Row best, HostReport report, boolean running) {

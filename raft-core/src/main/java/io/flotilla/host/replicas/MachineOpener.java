@@ -37,6 +37,8 @@ import org.slf4j.LoggerFactory;
 public final class MachineOpener {
     private static final Logger LOG = LoggerFactory.getLogger(MachineOpener.class);
 
+    static final String REMEDY = "; call Groups.rebuild on this host to fetch a fresh copy from the group";
+
     private final SnapshotStorage snapshots;
     /** A directory for the extra files of a snapshot while it is restored. */
     private final Path scratch;
@@ -127,13 +129,13 @@ public final class MachineOpener {
                 reader.verify();
                 header = reader.header();
             } catch (IOException e) {
-                throw unavailable(which + "is damaged: " + e.getMessage() + "; restore it from a backup", e);
+                throw unavailable(which + "is damaged: " + e.getMessage() + REMEDY, e);
             }
             if (header.groupUid() != record.groupUid()
                     || header.index() != record.index()
                     || header.term() != record.term()
                     || header.kindCode() != machine.kind().code()) {
-                throw unavailable(which + "does not match the stored file: " + header, null);
+                throw unavailable(which + "does not match the stored file: " + header + REMEDY, null);
             }
             recover(key, machine, reader, meter, stop);
             ReplicaMachine recovered =
@@ -144,7 +146,7 @@ public final class MachineOpener {
             recovered.onRestored();
             return recovered;
         } catch (IOException e) {
-            throw unavailable(which + "cannot be read: " + e + "; restore it from a backup", e);
+            throw unavailable(which + "cannot be read: " + e + REMEDY, e);
         }
     }
 
@@ -191,11 +193,11 @@ public final class MachineOpener {
         long lastIndex = log == null ? 0 : log.lastIndex();
         if (appliedIndex > lastIndex) {
             return "state machine has applied index " + appliedIndex + ", but its log ends at " + lastIndex
-                    + ": log entries are missing, or the state machine's data belongs to another replica";
+                    + ": log entries are missing, or the state machine's data belongs to another replica" + REMEDY;
         }
         if (log != null && appliedIndex < log.firstIndex() - 1) {
             return "state machine has applied index " + appliedIndex + ", but its log begins at " + log.firstIndex()
-                    + ": synced state machine data is missing; restore it from a backup";
+                    + ": synced state machine data is missing" + REMEDY;
         }
         return null;
     }

@@ -26,6 +26,7 @@ import io.flotilla.spi.RecoveredLog;
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.StoredReplica;
 import io.flotilla.spi.WriteBatch;
+import io.flotilla.statemachine.StateMachineFactory;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -58,6 +59,12 @@ public final class ReplicaCatalog {
         InitialState restart;
         /** The quarantine reason last read from the log store; null if there is none, or once resumed. */
         volatile @Nullable String quarantine;
+        /** Whether {@code resume} was called, and no {@code startReplica} since. */
+        volatile boolean resumed;
+        /** The factory of the last start, if that failed; otherwise null. */
+        volatile @Nullable StateMachineFactory failedFactory;
+        /** The term at the last stop. It is known even if {@link #restart} is not. */
+        private volatile long stoppedTerm;
         /** Whether the replica failed in this process, so its state must be read from the log store again. */
         boolean failed;
         /** Whether the replica's on-disk state machine failed to sync in this process. */
@@ -75,7 +82,13 @@ public final class ReplicaCatalog {
             this.settings = GroupConfig.restart(group.groupId(), group.replicaId());
         }
 
-        ReplicaKey key() {
+        /** The latest term of a replica that is not running; 0 if it is unknown. */
+        public long term() {
+            InitialState state = restart;
+            return state == null ? stoppedTerm : state.hardState().term();
+        }
+
+        public ReplicaKey key() {
             return new ReplicaKey(group.groupId(), group.replicaId());
         }
 
@@ -263,7 +276,7 @@ public final class ReplicaCatalog {
         if (entry.quarantine != null) {
             throw unavailable(
                     failed + " and is quarantined: " + entry.quarantine
-                            + "; fix the cause, call NodeHost.resume, and start the replica again",
+                            + "; fix the cause, call NodeHost.resume, and start the replica again; or call Groups.rebuild",
                     null);
         }
         RecoveredLog log = stored.log();
@@ -378,6 +391,7 @@ public final class ReplicaCatalog {
             if (timers != null) {
                 entry.clock = timers.clockRecord();
             }
+            entry.stoppedTerm = handle.leader().term();
             entry.restart = restart;
             entry.failed = restart == null;
             entry.syncFailed = restart == null && handle.machine().hasFailedSync();

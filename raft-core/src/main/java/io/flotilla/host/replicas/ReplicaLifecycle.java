@@ -29,6 +29,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.LongFunction;
+import java.util.function.Predicate;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -206,11 +208,38 @@ public final class ReplicaLifecycle {
                 }
             }
             if (e instanceof FlotillaException.Unavailable) {
+                rememberFactory(groupId, factory);
                 onStartFailed(groupId, e);
             }
             throw e;
         } finally {
             endOpening(slot, opened);
+        }
+    }
+
+    private void rememberFactory(long groupId, StateMachineFactory factory) {
+        ReplicaCatalog.Entry entry = catalog.get(groupId);
+        if (entry != null) {
+            entry.failedFactory = factory;
+        }
+    }
+
+    /** The factory of the group's running replica, or of its last start if that failed; null if there is neither. */
+    public @Nullable StateMachineFactory factoryOf(long groupId) {
+        synchronized (lock) {
+            ReplicaSlot slot = slots.get(groupId);
+            ReplicaCatalog.Entry entry = catalog.get(groupId);
+            if (slot != null && slot.state() != State.STOPPING) {
+                return slot.factory;
+            }
+            return entry == null ? null : entry.failedFactory;
+        }
+    }
+
+    /** The group's recorded replica; null for none. Its records are written before any that the caller saves afterwards. */
+    public ReplicaCatalog.@Nullable Entry recorded(long groupId) {
+        synchronized (lock) {
+            return catalog.get(groupId);
         }
     }
 
@@ -271,7 +300,8 @@ public final class ReplicaLifecycle {
         } else if (handle == null) {
             state = "is already starting or joining; stop it first";
         } else if (handle.status().hasFailed()) {
-            state = "is disabled (" + handle.statusText() + "); NodeHost.resume ends a quarantine";
+            state = "is disabled (" + handle.statusText()
+                    + "); NodeHost.resume ends a quarantine, and Groups.rebuild replaces the replica";
         } else {
             state = "is already running; stop it first";
         }
@@ -288,6 +318,7 @@ public final class ReplicaLifecycle {
         synchronized (lock) {
             if (!isCancelled(slot)) {
                 prepared.entry().settings = handle.config();
+                prepared.entry().failedFactory = null;
                 catalog.put(prepared.entry());
                 replicas.put(handle);
                 engine.workers().get(handle.worker()).submit(prepared.command());
@@ -409,6 +440,7 @@ public final class ReplicaLifecycle {
                         ReplicaHandle handle = replicas.get(groupId);
                         if (entry != null) {
                             entry.quarantine = null;
+                            entry.resumed = true;
                         }
                         if (slot != null && handle != null) {
                             slot.resumed = handle.status().hasFailed();
@@ -416,6 +448,64 @@ public final class ReplicaLifecycle {
                     }
                 })
                 .copy();
+    }
+
+    /**
+     * Returns true for the first {@code startReplica} after a {@link #resume}, if the replica already runs. Programs written for
+     * earlier releases make both calls, although a start may now have cleared the failure.
+     */
+    public boolean absorbStartAfterResume(GroupConfig group, StateMachineFactory factory) {
+        ReplicaCatalog.Entry entry = catalog.get(group.groupId());
+        synchronized (lock) {
+            if (entry == null || !entry.resumed) {
+                return false;
+            }
+            entry.resumed = false;
+            ReplicaSlot slot = slots.get(group.groupId());
+            ReplicaHandle handle = replicas.member(group.groupId());
+            if (slot == null || handle == null || isCancelled(slot)) {
+                return false;
+            }
+            if (handle.status().hasFailed()) {
+                slot.resumed = true;
+                return false;
+            }
+        }
+        ReplicaStarter.requireMatchesRecord(
+                entry.group, group, (entry.isWitness() ? WitnessMachine.FACTORY : factory).kind());
+        return true;
+    }
+
+    /**
+     * Starts a recorded replica that is stopped or was resumed, unless {@code factories} returns null for it. Blocks.
+     *
+     * @throws FlotillaException if the replica cannot be started, or is quarantined
+     */
+    public void startRecorded(ReplicaCatalog.Entry entry, LongFunction<@Nullable StateMachineFactory> factories) {
+        long groupId = entry.group.groupId();
+        boolean startable;
+        String quarantine;
+        synchronized (lock) {
+            ReplicaSlot slot = slots.get(groupId);
+            ReplicaHandle handle = replicas.get(groupId);
+            startable = handle == null || (slot != null && slot.resumed);
+            quarantine = handle != null && handle.status().isQuarantined() ? handle.statusText() : null;
+        }
+        StateMachineFactory factory = startable || quarantine != null ? factories.apply(groupId) : null;
+        if (factory == null) {
+            return;
+        }
+        if (startable) {
+            start(entry.settings, factory);
+            quarantine = entry.quarantine == null ? null : "quarantined: " + entry.quarantine;
+        }
+        if (quarantine != null) {
+            throw new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED,
+                    entry.key() + " is " + quarantine
+                            + "; fix the cause and call Groups.resume, or call Groups.rebuild",
+                    null);
+        }
     }
 
     /** Stops a replica, or cancels its start or join. Completes when its state machine is released. */
@@ -496,15 +586,43 @@ public final class ReplicaLifecycle {
         return handle.isRemoved() && !workerStopped.isCompletedExceptionally() && engine.failure() == null;
     }
 
+    /** Deletes a failed or stopped replica whose removal is committed. A replica that runs learns of its removal by itself. */
+    public CompletableFuture<@Nullable Void> deleteRemoved(ReplicaKey key) {
+        long groupId = key.groupId();
+        CompletableFuture<@Nullable Void> stopped;
+        ReplicaHandle handle;
+        synchronized (lock) {
+            ReplicaCatalog.Entry entry = catalog.get(groupId);
+            ReplicaSlot slot = slots.get(groupId);
+            handle = replicas.get(groupId);
+            if (closed
+                    || entry == null
+                    || !entry.key().equals(key)
+                    || (slot != null && (handle == null || !handle.status().hasFailed()))) {
+                return DONE;
+            }
+            stopped = slot == null ? DONE : release(groupId, slot, handle);
+        }
+        return stopped.thenCompose(nothing -> delete(groupId, key::equals)).thenRun(() -> {
+            if (handle != null) {
+                handle.publishRemoval();
+            }
+        });
+    }
+
     /** Deletes a stopped replica. The group's slot stays occupied until that is done. */
     public CompletableFuture<@Nullable Void> delete(long groupId) {
+        return delete(groupId, key -> true);
+    }
+
+    private CompletableFuture<@Nullable Void> delete(long groupId, Predicate<ReplicaKey> isMeant) {
         requireOpen();
         CompletableFuture<@Nullable Void> deleted;
         ReplicaCatalog.Entry entry;
         synchronized (lock) {
             entry = catalog.get(groupId);
             ReplicaSlot before = slots.get(groupId);
-            if (entry == null || before != null) {
+            if (entry == null || before != null || !isMeant.test(entry.key())) {
                 return CompletableFuture.failedFuture(
                         before != null ? occupiedError(groupId, before) : new FlotillaException.UnknownGroup(groupId));
             }

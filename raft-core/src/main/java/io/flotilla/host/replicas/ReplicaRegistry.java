@@ -24,6 +24,12 @@ public final class ReplicaRegistry {
     private @Nullable LongHashSet changes;
 
     private final LongConsumer watcher = this::onChange;
+    private volatile LongConsumer failureListener = groupId -> {};
+
+    /** Sets the callback for a group whose replica has failed. It may be called repeatedly, on any thread, and must not block. */
+    public void setFailureListener(LongConsumer listener) {
+        failureListener = listener;
+    }
 
     public @Nullable ReplicaHandle get(long groupId) {
         return byGroup.get(groupId);
@@ -77,6 +83,10 @@ public final class ReplicaRegistry {
     }
 
     private void onChange(long groupId) {
+        ReplicaHandle handle = byGroup.get(groupId);
+        if (handle != null && handle.status().hasFailed()) {
+            failureListener.accept(groupId);
+        }
         synchronized (changesLock) {
             if (changes != null) {
                 changes.add(groupId);

@@ -254,7 +254,8 @@ public final class ReplicaStarter {
         if (state == null) {
             throw new FlotillaException.Unavailable(
                     Outcome.NOT_APPLIED,
-                    entry.key() + " is recorded, but its log is not in the store: the store is damaged",
+                    entry.key() + " is recorded, but its log is not in the store: the store is damaged"
+                            + MachineOpener.REMEDY,
                     null);
         }
         String quarantine = entry.quarantine;
@@ -310,7 +311,7 @@ public final class ReplicaStarter {
         return machines.open(entry.key(), factory, installing, stop);
     }
 
-    private static void requireMatchesRecord(GroupRecord record, GroupConfig group, StateMachineKind kind) {
+    static void requireMatchesRecord(GroupRecord record, GroupConfig group, StateMachineKind kind) {
         String which = "group " + group.groupId() + " is recorded on this host ";
         if (record.replicaId() != group.replicaId() && group.replicaId() != GroupConfig.JOINING) {
             throw new FlotillaException.InvalidRequest(which + "with replica " + record.replicaId()

@@ -39,7 +39,7 @@ public final class SessionRecovery {
                     key,
                     machine,
                     key + " state machine is at index " + machine.appliedIndex()
-                            + " and has lost data that it had synced; delete the replica and add it again");
+                            + " and has lost data that it had synced; call Groups.rebuild on this host");
         }
         SessionsRecord checkpoint = recorded == null || behind ? new SessionsRecord(0, 0, new byte[0]) : recorded;
         long high = machine.appliedIndex() + 1;

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.LongConsumer;
 
 /** Why replicas of this host failed to start, to join or to restore a snapshot. Also paces retries. Thread safe. */
 public final class StartFailures {
@@ -33,6 +34,7 @@ public final class StartFailures {
     private final SortedMap<Long, String> recorded = new TreeMap<>();
 
     private long lastInvitationNs;
+    private LongConsumer openFailureListener = groupId -> {};
 
     StartFailures(Clock clock) {
         this.clock = clock;
@@ -78,6 +80,16 @@ public final class StartFailures {
 
     synchronized void onOpenFailed(long groupId, String reason) {
         recorded.put(groupId, reason);
+        openFailureListener.accept(groupId);
+    }
+
+    /** Sets the callback for a group whose recorded replica has no state machine. It runs under locks, and must not block. */
+    public synchronized void setOpenFailureListener(LongConsumer listener) {
+        openFailureListener = listener;
+    }
+
+    public synchronized boolean hasFailedToOpen(long groupId) {
+        return recorded.containsKey(groupId);
     }
 
     /** Forgets the failures of a group whose replica has started or is no longer wanted. */

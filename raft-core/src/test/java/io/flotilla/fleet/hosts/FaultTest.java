@@ -7,6 +7,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.fleet.HostCounter;
 import io.flotilla.fleet.SimGroups;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
@@ -22,6 +23,7 @@ import io.flotilla.spi.WriteBatch;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.testkit.CounterMachine;
 import io.flotilla.testkit.InMemoryDisk;
 import io.flotilla.testkit.NoSnapshots;
@@ -29,6 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -236,15 +239,39 @@ public class FaultTest {
         return sim;
     }
 
+    /** As {@link #withPoisonedReplica}, with state machines on disk on host 1. */
+    public static SimGroups withPoisonedDisk(long seed) {
+        SimGroups sim = new SimGroups(seed, 2, true);
+        sim.startHost(1, onDisk(true, group -> {}));
+        sim.startHost(2, CounterMachine.factory());
+        sim.startHost(3, CounterMachine.factory());
+        sim.awaitReady();
+        sim.await(sim.propose(2, 1, "poison"));
+        sim.cluster.runFor(3_000);
+        assertThat(sim.host(1).info(1).role()).isEqualTo("quarantined");
+        return sim;
+    }
+
+    /** Makes empty on-disk state machines. If {@code poisoned} is set, that of group 1 throws at its first command. */
+    public static StateMachineFactory onDisk(boolean poisoned, LongConsumer onMade) {
+        return StateMachineFactory.onDisk((group, replica) -> {
+            onMade.accept(group);
+            HostCounter counter = new HostCounter(StateMachineKind.ON_DISK, 0);
+            if (poisoned && group == 1) {
+                counter.duringNextUpdate(() -> {
+                    throw new IllegalStateException("poison at the first command");
+                });
+            }
+            return counter.newOnDiskMachine();
+        });
+    }
+
     @Test
     void aQuarantinedReplicaStaysSoAfterARestartAndDoesNotVote() {
-        SimGroups sim = withPoisonedReplica(35);
+        SimGroups sim = withPoisonedDisk(35);
         sim.cluster.crash("h1");
         List<Long> made = new ArrayList<>();
-        sim.startHost(1, StateMachineFactory.inMemory((g, r) -> {
-            made.add(g);
-            return new CounterMachine();
-        }));
+        sim.startHost(1, onDisk(false, made::add));
         assertThat(made).containsExactly(2L);
         sim.cluster.runFor(3_000);
         assertThat(sim.host(1).status()).contains("[1:1] quarantined").contains("poison at");

@@ -58,12 +58,12 @@ class ResumeTest {
 
     @Test
     void aReplicaThatWasNotResumedDoesNotStart() {
-        SimGroups sim = FaultTest.withPoisonedReplica(37);
-        assertThatThrownBy(() -> sim.host(1).startReplica(1, CounterMachine.factory()))
+        SimGroups sim = FaultTest.withPoisonedDisk(37);
+        assertThatThrownBy(() -> sim.host(1).startReplica(1, FaultTest.onDisk(false, group -> {})))
                 .isInstanceOf(FlotillaException.InvalidRequest.class)
                 .hasMessageContaining("NodeHost.resume");
         sim.await(sim.host(1).stopReplica(1));
-        assertThatThrownBy(() -> sim.host(1).startReplica(1, CounterMachine.factory()))
+        assertThatThrownBy(() -> sim.host(1).startReplica(1, FaultTest.onDisk(false, group -> {})))
                 .isInstanceOf(FlotillaException.Unavailable.class)
                 .hasMessageContaining("poison at")
                 .hasMessageContaining("NodeHost.resume");
@@ -71,13 +71,13 @@ class ResumeTest {
 
     @Test
     void resumedReplicaFailsAgainIfTheCauseRemains() {
-        SimGroups sim = FaultTest.withPoisonedReplica(41);
+        SimGroups sim = FaultTest.withPoisonedDisk(41);
         sim.await(sim.host(1).resume(1));
-        sim.host(1).startReplica(1, FaultTest.poisonedBy('p'));
+        sim.host(1).startReplica(1, FaultTest.onDisk(true, group -> {}));
         sim.cluster.runFor(1_000);
         assertThat(sim.host(1).status()).contains("[1:1] quarantined").contains("poison at");
         sim.cluster.crash("h1");
-        sim.startHost(1, CounterMachine.factory());
+        sim.startHost(1, FaultTest.onDisk(false, group -> {}));
         sim.cluster.runFor(1_000);
         assertThat(sim.host(1).status()).contains("[1:1] quarantined").contains("poison at");
     }

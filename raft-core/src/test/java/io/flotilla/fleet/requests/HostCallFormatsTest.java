@@ -11,10 +11,12 @@ import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCallRecorder;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.statemachine.StateMachineKind;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
@@ -85,6 +87,27 @@ class HostCallFormatsTest {
         deleteThirdReplica();
         fleet.await(fleet.host(1).addMember(GROUP, "h3", "", TIMEOUT));
         assertSeen("flotilla.member.inactive", i64(GROUP) + i64(3), "01");
+    }
+
+    @Test
+    void servingMember() {
+        assertAnswer("h2", "flotilla.member.serving", i64(GROUP) + UID, i64(2));
+        assertAnswer("h2", "flotilla.member.serving", i64(GROUP) + i64(1), i64(0));
+    }
+
+    @Test
+    void failedReplica() {
+        enableRegistry();
+        PlacementConfig config =
+                Objects.requireNonNull(fleet.host(1).placement().cached());
+        fleet.await(fleet.host(1)
+                .placement()
+                .update(config.withBalancing(config.balancing().withReplaceAfter(Duration.ofSeconds(1))), TIMEOUT));
+        fleet.await(fleet.host(3).stopReplica(GROUP));
+        fleet.failingToOpen.add("h3");
+        assertThat(groups(3).startAll(group -> fleet.factory("h3", group))).containsOnlyKeys(GROUP);
+        fleet.stage.runFor(10_000);
+        assertSeen("flotilla.placement.deleted", i64(GROUP) + i64(3), "03");
     }
 
     @Test

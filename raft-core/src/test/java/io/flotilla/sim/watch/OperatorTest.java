@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.NodeHost;
 import io.flotilla.sim.Quiet;
+import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
 import io.flotilla.sim.SimHost;
 import io.flotilla.sim.Violation;
@@ -26,7 +27,7 @@ class OperatorTest {
     /** The delay from the exception to the process restart. The replica is stopped after half of it. */
     private static final long RESTART_NS = 4_000 * MS;
 
-    private final World world = World.still(Shape.plain());
+    private final World world = World.still(Shape.plain().with(Setting.MACHINE, Setting.ON_DISK));
     private final SimHost host = world.host(1);
     private final Quiet quiet = new Quiet();
 

@@ -7,6 +7,7 @@ import io.flotilla.sim.Setting;
 import io.flotilla.sim.SimHost;
 import io.flotilla.sim.World;
 import io.flotilla.sim.check.Invariant;
+import io.flotilla.statemachine.StateMachineKind;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -17,8 +18,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * The simulated operator of one host. Twice a second it checks the host's status, and resumes quarantined replicas.
  *
- * <p>A replica whose state machine threw must report that, must stop normally, and must not restart before it is
- * resumed. It is resumed either in the same process, or in the next one, where it must still be quarantined. A host
+ * <p>A replica whose state machine threw must report that, and must stop normally. An on-disk one must not restart before it is resumed. It is resumed either in the same process, or in the next one, where it must still be quarantined. A host
  * whose log store has failed must still complete its requests.
  */
 public final class Operator {
@@ -115,6 +115,12 @@ public final class Operator {
         }));
     }
 
+    /** Whether a failure of the group's state machine outlasts a start. An in-memory state is rebuilt by the start. */
+    private static boolean isDurable(NodeHost node, long group) {
+        return node.groups().recorded().stream()
+                .anyMatch(replica -> replica.groupId() == group && replica.kind() == StateMachineKind.ON_DISK);
+    }
+
     private static boolean isQuarantined(GroupInfo info) {
         return info.status().startsWith("quarantined");
     }
@@ -145,13 +151,23 @@ public final class Operator {
                         !goesOn,
                         Invariant.LOUD_DAMAGE,
                         host + " goes on with group " + group + " although its machine threw");
-                recorded.put(group, replica);
+                if (isDurable(node, group)) {
+                    recorded.put(group, replica);
+                }
             }
             var stopped = node.stopReplica(group);
             host.mustEnd(stopped, SETTLES_WITHIN_NS, "the stop of group " + group);
             var unused = stopped.whenComplete((nothing, cause) -> world.after(0, () -> {
                 if (cause == null && host.node() == node) {
+                    boolean durable = isDurable(node, group);
+                    if (!durable && !resumesInPlace) {
+                        return;
+                    }
                     boolean again = host.startReplica(group);
+                    if (again && !durable) {
+                        threw.remove(group);
+                        return;
+                    }
                     world.expect(
                             !again,
                             Invariant.LOUD_DAMAGE,

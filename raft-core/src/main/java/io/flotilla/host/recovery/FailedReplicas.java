@@ -1,0 +1,155 @@
+package io.flotilla.host.recovery;
+
+import io.flotilla.codec.HostMessage;
+import io.flotilla.host.replicas.ReplicaCatalog;
+import io.flotilla.model.Message;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.raft.Repair;
+import io.flotilla.replica.ReplicaHandle;
+import java.time.Duration;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Watches the replicas that are quarantined or cannot open. They process no messages, so this class asks the peers whether the group
+ * has removed them, and deletes them if so. It also tells placement which of them to replace. Thread safe.
+ */
+public final class FailedReplicas {
+    private static final Logger LOG = LoggerFactory.getLogger(FailedReplicas.class);
+    private static final long FIRST_PAUSE_NS = 1_000_000_000L;
+    /** Queries become rare, because each wakes the group's leader. A leader also announces a removal by itself. */
+    private static final long MAX_PAUSE_NS = 64 * FIRST_PAUSE_NS;
+
+    private static final int QUERIES_PER_POLL = 256;
+    private static final int MAX_DOUBLINGS = 6;
+
+    private static final class Watch {
+        final long sinceNs;
+        /** Whether a rebuild waits for the removal, so that the replica is deleted even if it is only stopped. */
+        volatile boolean rebuilding;
+        /** The replica whose removal a peer has reported; 0 for none. */
+        volatile long removedId;
+
+        volatile long askAtNs;
+        long pauseNs = FIRST_PAUSE_NS;
+
+        Watch(long nowNs) {
+            sinceNs = nowNs;
+            askAtNs = nowNs + FIRST_PAUSE_NS;
+        }
+    }
+
+    /** The last replica of a group that placement was told to replace, and how many came before it. */
+    private record Replaced(long replicaId, int earlier) {}
+
+    private final RecoveryContext host;
+    private final Runnable wake;
+    private final NavigableMap<Long, Watch> watches = new ConcurrentSkipListMap<>();
+    private final Map<Long, Replaced> replaced = new ConcurrentSkipListMap<>();
+
+    FailedReplicas(RecoveryContext host, Runnable wake) {
+        this.host = host;
+        this.wake = wake;
+    }
+
+    boolean isEmpty() {
+        return watches.isEmpty();
+    }
+
+    /** Called when a replica has failed. The replicas of a disabled host are ignored, because it can delete nothing. */
+    void watch(long groupId) {
+        if (host.engine().failure() == null && watches.putIfAbsent(groupId, new Watch(host.nowNs())) == null) {
+            wake.run();
+        }
+    }
+
+    /** Asks at once whether the replica that a rebuild replaces has been removed. */
+    void expectRemoval(long groupId) {
+        Watch watch = watches.computeIfAbsent(groupId, id -> new Watch(host.nowNs()));
+        watch.rebuilding = true;
+        watch.askAtNs = host.nowNs();
+    }
+
+    /** Handles a removal notice or an invitation for a group without an active replica. Called on a step worker. */
+    public void onMessage(Message message) {
+        long groupId = message.groupId();
+        Watch watch = watches.get(groupId);
+        ReplicaCatalog.Entry entry = watch == null ? null : host.lifecycle().recorded(groupId);
+        if (watch == null || entry == null || entry.group.groupUid() != message.groupUid()) {
+            return;
+        }
+        long replicaId = entry.group.replicaId();
+        ReplicaHandle handle = host.replicas().member(groupId);
+        long term = handle == null ? entry.term() : handle.leader().term();
+        if (message instanceof Message.Invite && message.to() > replicaId) {
+            watch.askAtNs = host.nowNs();
+        } else if (message instanceof Message.Removed
+                && message.to() == replicaId
+                && !Repair.separatesTerms(message.term(), term)) {
+            // After a repair the replica is kept, because its log may hold entries that the group has lost.
+            watch.removedId = replicaId;
+            wake.run();
+        }
+    }
+
+    /** Sends the queries that are due, and deletes the removed replicas. Called on the recovery thread. */
+    void poll() {
+        long nowNs = host.nowNs();
+        int queries = 0;
+        for (Map.Entry<Long, Watch> each : watches.entrySet()) {
+            long groupId = each.getKey();
+            Watch watch = each.getValue();
+            ReplicaCatalog.Entry entry = host.lifecycle().recorded(groupId);
+            if (entry == null
+                    || host.engine().failure() != null
+                    || !(host.hasFailed(groupId)
+                            || (watch.rebuilding && host.replicas().member(groupId) == null))) {
+                watches.remove(groupId);
+                if (entry != null && host.hasFailed(groupId)) {
+                    watch(groupId); // it has failed again since the check
+                }
+            } else if (watch.removedId == entry.group.replicaId()) {
+                watch.removedId = 0;
+                LOG.info("{} is not running and was removed from its group; deleting it", entry.key());
+                var unused =
+                        host.lifecycle().deleteRemoved(entry.key()); // after a failure, the next query leads here again
+            } else if (nowNs - watch.askAtNs >= 0 && queries++ < QUERIES_PER_POLL) {
+                watch.pauseNs = Math.min(2 * watch.pauseNs, MAX_PAUSE_NS);
+                watch.askAtNs = nowNs + watch.pauseNs;
+                host.engine()
+                        .workers()
+                        .broadcast(
+                                new HostMessage.RemovalQuery(groupId, entry.group.groupUid(), entry.group.replicaId()));
+            }
+        }
+    }
+
+    /**
+     * Whether placement should replace a replica, because it has been failed for {@code replaceAfter}. That time doubles with each
+     * replacement of the group's replica on this host.
+     *
+     * @param replaceAfter zero for never
+     */
+    public boolean isOverdue(ReplicaKey key, Duration replaceAfter) {
+        Watch watch = watches.get(key.groupId());
+        ReplicaCatalog.Entry entry = host.lifecycle().recorded(key.groupId());
+        if (replaceAfter.isZero()
+                || watch == null
+                || entry == null
+                || !entry.key().equals(key)
+                || !host.hasFailed(key.groupId())
+                || !host.canDeleteState(entry)) {
+            return false;
+        }
+        Replaced last = replaced.get(key.groupId());
+        int earlier = last == null ? 0 : last.replicaId == key.replicaId() ? last.earlier : last.earlier + 1;
+        if (host.nowNs() - watch.sinceNs < replaceAfter.toNanos() << Math.min(earlier, MAX_DOUBLINGS)) {
+            return false;
+        }
+        replaced.put(key.groupId(), new Replaced(key.replicaId(), earlier));
+        return true;
+    }
+}

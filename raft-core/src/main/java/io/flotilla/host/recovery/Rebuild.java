@@ -1,0 +1,286 @@
+package io.flotilla.host.recovery;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.ReplicaResolver;
+import io.flotilla.codec.RecordCodec;
+import io.flotilla.codec.StoredRecord;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.host.calls.Deadline;
+import io.flotilla.host.replicas.ReplicaCatalog;
+import io.flotilla.model.Member;
+import io.flotilla.model.MemberRole;
+import io.flotilla.model.MemberSpec;
+import io.flotilla.model.Membership;
+import io.flotilla.model.MembershipEdit;
+import io.flotilla.model.MembershipEntry;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.replica.ServingState;
+import io.flotilla.request.Futures;
+import io.flotilla.spi.WriteBatch;
+import io.flotilla.statemachine.StateMachineFactory;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The replacement of one local replica by a fresh copy from its group. The recovery thread runs one step at a time. Each step derives
+ * its work from the group's membership and the local records, so it can be repeated after any failure or crash.
+ *
+ * <pre>
+ *   1 Check the membership with the {@link RebuildGuard}, store the intent, and remove the replica if the membership is unchanged.
+ *   2 Wait until the replica is deleted. Only a removal notice does that, as for any removed replica.
+ *   3 Wait for an invitation, and add this host in its former role.
+ *   4 Delete the intent once the new replica is recorded, and wait until it can serve.
+ * </pre>
+ */
+final class Rebuild {
+    private static final Logger LOG = LoggerFactory.getLogger(Rebuild.class);
+
+    final ReplicaKey old;
+    final long groupUid;
+
+    private final RecoveryContext host;
+    private final RebuildGuard guard;
+    private final FailedReplicas failed;
+    private final GroupConfig settings;
+
+    /** The role of the new replica. Null until the intent is stored; from then on the rebuild continues without a caller. */
+    private volatile @Nullable MemberRole role;
+    /** Null until the resolver has been asked, or after a restart until the application starts its replicas. */
+    private volatile @Nullable StateMachineFactory factory;
+
+    private volatile boolean joinRequested;
+    private volatile boolean joined;
+    private boolean cancelled;
+
+    Rebuild(
+            RecoveryContext host,
+            RebuildGuard guard,
+            FailedReplicas failed,
+            GroupConfig settings,
+            long groupUid,
+            @Nullable MemberRole role) {
+        this.host = host;
+        this.guard = guard;
+        this.failed = failed;
+        this.settings = settings;
+        this.groupUid = groupUid;
+        this.role = role;
+        this.old = new ReplicaKey(settings.groupId(), settings.replicaId());
+    }
+
+    /** Sets the factory of the new replica, and renews a join that the application has stopped. */
+    void continueWith(@Nullable StateMachineFactory next) {
+        factory = next != null ? next : factory;
+        joinRequested = false;
+    }
+
+    /** Whether the group may have been changed. */
+    boolean hasBegun() {
+        return role != null;
+    }
+
+    /** Whether the new replica is recorded. It then needs no help to catch up. */
+    boolean hasJoined() {
+        return joined;
+    }
+
+    /** Whether the old replica is gone. */
+    boolean hasDeleted() {
+        ReplicaCatalog.Entry entry = host.lifecycle().recorded(old.groupId());
+        return hasBegun() && (entry == null || !entry.key().equals(old));
+    }
+
+    boolean hasFactory() {
+        return factory != null;
+    }
+
+    /** Ends a rebuild that has not begun. Returns false if it is too late for that. */
+    synchronized boolean tryCancel() {
+        cancelled = role == null;
+        return cancelled;
+    }
+
+    /** Takes the next step. The result is true if the rebuild is done. A {@code Busy} failure says what it waits for. */
+    CompletableFuture<Boolean> step() {
+        long groupId = old.groupId();
+        ReplicaCatalog.Entry entry = host.lifecycle().recorded(groupId);
+        if (host.engine().destroyedGroups().contains(groupId)) {
+            throw new FlotillaException.GroupDestroyed(hasBegun() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED, groupId);
+        }
+        boolean isOld = entry != null && entry.key().equals(old);
+        if ((entry != null && entry.group.groupUid() != groupUid)
+                || (!isOld && !hasBegun())
+                || (entry == null && joined)) {
+            throw removedByOthers();
+        }
+        if (entry != null && !isOld) {
+            return CompletableFuture.completedFuture(canServe());
+        }
+        CompletableFuture<?> work = factory == null
+                ? findFactory()
+                : host.calls()
+                        .membershipOnLeader(groupId, host.requests().attemptTimeout())
+                        .thenCompose(current -> advance(current, isOld));
+        return work.thenApply(result -> false);
+    }
+
+    private FlotillaException removedByOthers() {
+        return new FlotillaException.InvalidRequest(
+                old
+                        + " cannot be rebuilt, because another call has removed this host from the group; add it with Groups.addMember");
+    }
+
+    /** Prefers the resolver's factory, because that of the last start may be bound to the old replica's storage. */
+    private CompletableFuture<?> findFactory() {
+        ReplicaResolver resolver = host.resolver();
+        CompletableFuture<@Nullable StateMachineFactory> answer = new CompletableFuture<>();
+        boolean queued = host.engine().runBlocking(() -> {
+            try {
+                answer.complete(resolver == null ? null : resolver.factory(old.groupId()));
+            } catch (Throwable e) { // user code may throw anything
+                answer.completeExceptionally(Deadline.notYet("the resolver failed: " + e));
+            }
+        });
+        if (!queued) {
+            throw Deadline.notYet("too many replicas are being opened");
+        }
+        return answer.thenAccept(found -> {
+            if (found != null) {
+                factory = found;
+            } else if (factory == null) {
+                String problem = old
+                        + " has no state machine factory for its successor; start the replica first, or let a ReplicaResolver supply one";
+                throw hasBegun() ? Deadline.notYet(problem) : new FlotillaException.InvalidRequest(problem);
+            }
+        });
+    }
+
+    private CompletableFuture<?> advance(MembershipEntry current, boolean isRecorded) {
+        Member self = current.membership().members().get(old.replicaId());
+        if (self != null && self.target() != MemberRole.LEAVING) {
+            return remove(current, self, !isRecorded || host.hasFailed(old.groupId()));
+        }
+        if (!hasBegun()) {
+            throw removedByOthers();
+        }
+        if (self != null) {
+            throw Deadline.notYet(
+                    "the group has not yet committed the removal; a majority of the other voters must be current");
+        }
+        if (isRecorded) {
+            failed.expectRemoval(old.groupId());
+            throw Deadline.notYet("the removed replica is being deleted");
+        }
+        return join(current.membership());
+    }
+
+    private CompletableFuture<?> remove(MembershipEntry current, Member self, boolean hasFailed) {
+        Membership membership = current.membership();
+        if (membership.isJoint()) {
+            throw Deadline.notYet("another membership change is in joint consensus");
+        }
+        MembershipEdit removal = new MembershipEdit.Replace(
+                new MembershipEdit.OneHost(host.hostId(), null).targetOf(membership), current.index());
+        return guard.check(old, groupUid, membership, hasFailed)
+                .thenCompose(safe -> storeIntent(self.target()))
+                .thenCompose(stored -> host.calls()
+                        .changeOnLeader(old.groupId(), removal, host.requests().attemptTimeout()));
+    }
+
+    private CompletableFuture<?> storeIntent(MemberRole target) {
+        synchronized (this) {
+            if (cancelled) {
+                throw Deadline.notYet("the call has timed out");
+            }
+            if (role == null) {
+                LOG.info("{} is being rebuilt from its group", old);
+            }
+            role = target;
+        }
+        return saveIntent(RecordCodec.encode(new StoredRecord.RebuildRecord(groupUid, target, settings)));
+    }
+
+    /** Deletes the stored intent, if there is one. */
+    void deleteIntent() {
+        if (hasBegun() && !joined) {
+            var unused = saveIntent(null);
+        }
+    }
+
+    private CompletableFuture<?> saveIntent(byte @Nullable [] record) {
+        return host.engine()
+                .workers()
+                .saveRecord(old.groupId(), new WriteBatch.RecordWrite(RecordKeys.rebuildKey(old.groupId()), record));
+    }
+
+    private CompletableFuture<?> join(Membership membership) {
+        long groupId = old.groupId();
+        if (!joinRequested && host.lifecycle().isVacant(groupId)) {
+            return findFactory()
+                    .thenRun(() -> {
+                        // This only registers the join, unless an invitation has come first.
+                        if (host.lifecycle().isVacant(groupId)) {
+                            host.lifecycle()
+                                    .start(
+                                            settings.withReplicaId(GroupConfig.JOINING),
+                                            Objects.requireNonNull(factory));
+                        }
+                        joinRequested = true;
+                    })
+                    .exceptionally(cause -> {
+                        throw Deadline.notYet(String.valueOf(
+                                Futures.toFlotillaException(cause).getMessage()));
+                    });
+        }
+        if (!host.lifecycle().isLocal(groupId)) {
+            throw Deadline.notYet(host.lifecycle()
+                    .failures()
+                    .joinFailures()
+                    .getOrDefault(
+                            groupId,
+                            joinRequested
+                                    ? "the join was stopped; call Groups.startAll"
+                                    : "the old state is being deleted"));
+        }
+        if (membership.hasHost(host.hostId())) {
+            throw Deadline.notYet("this host waits for the leader's invitation");
+        }
+        MemberSpec spec = new MemberSpec(Objects.requireNonNull(role), "");
+
+        return host.calls()
+                .changeOnLeader(
+                        groupId,
+                        new MembershipEdit.OneHost(host.hostId(), spec),
+                        host.requests().attemptTimeout());
+    }
+
+    private boolean canServe() {
+        deleteIntent();
+        joined = true;
+        ReplicaHandle handle = host.replicas().member(old.groupId());
+        if (handle == null) {
+            throw Deadline.notYet("the new replica is not running");
+        }
+        if (handle.status().hasFailed()) {
+            throw new FlotillaException.InvalidRequest("the successor of " + old + " has failed too ("
+                    + handle.statusText() + "); fix the cause before another rebuild");
+        }
+        MembershipEntry committed = handle.committedMembership();
+        Member self = committed == null || committed.membership().isJoint()
+                ? null
+                : committed.membership().members().get(handle.config().replicaId());
+        if (self == null
+                || self.role() != self.target()
+                || !handle.status().isReady()
+                || handle.serving() != ServingState.SERVING) {
+            throw Deadline.notYet("the new replica is catching up: " + handle.statusText());
+        }
+        return true;
+    }
+}

@@ -1,0 +1,261 @@
+package io.flotilla.host.recovery;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.codec.StoredRecord;
+import io.flotilla.engine.identity.HostIdentity;
+import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.host.replicas.ReplicaCatalog;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.request.CallerFuture;
+import io.flotilla.request.Futures;
+import io.flotilla.request.Request;
+import io.flotilla.statemachine.StateMachineFactory;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Implements {@link io.flotilla.Groups#rebuild}: paces the steps of each {@link Rebuild}, and answers its callers. Thread safe. */
+public final class Rebuilds {
+    private static final Logger LOG = LoggerFactory.getLogger(Rebuilds.class);
+    private static final long FIRST_PAUSE_NS = 25_000_000L;
+    private static final long MAX_PAUSE_NS = 1_000_000_000L;
+
+    private record Caller(CompletableFuture<@Nullable Void> future, long deadlineNs) {}
+
+    /** A rebuild with its callers and its schedule. */
+    private static final class Run {
+        final Rebuild rebuild;
+        final List<Caller> callers = new ArrayList<>();
+
+        @Nullable
+        CompletableFuture<Boolean> step;
+
+        long stepAtNs;
+        long pauseNs;
+        /** What the rebuild waits for. */
+        String reason;
+
+        Run(Rebuild rebuild, String reason, long nowNs) {
+            this.rebuild = rebuild;
+            this.reason = reason;
+            this.stepAtNs = nowNs;
+        }
+    }
+
+    private final RecoveryContext host;
+    private final FailedReplicas failed;
+    private final RebuildGuard guard;
+    private final Runnable wake;
+    /** By group id. Guarded by {@code this}, as are the runs. */
+    private final SortedMap<Long, Run> runs = new TreeMap<>();
+
+    Rebuilds(RecoveryContext host, FailedReplicas failed, Map<String, byte[]> records, Runnable wake) {
+        this.host = host;
+        this.failed = failed;
+        this.wake = wake;
+        this.guard = new RebuildGuard(host);
+        records.forEach((key, bytes) -> {
+            if (RecordKeys.isRebuildKey(key)) {
+                StoredRecord.RebuildRecord intent = HostIdentity.decode(key, bytes, StoredRecord.RebuildRecord.class);
+                Rebuild rebuild = new Rebuild(host, guard, failed, intent.settings(), intent.groupUid(), intent.role());
+                runs.put(rebuild.old.groupId(), new Run(rebuild, "call Groups.startAll to continue", host.nowNs()));
+            }
+        });
+    }
+
+    /** Starts a rebuild, or waits for the one in progress. Throws if it is impossible whatever the group's state. */
+    public CompletableFuture<@Nullable Void> rebuild(long groupId, Duration timeout) {
+        long timeoutNs = Request.timeoutNs(timeout);
+        Caller caller = new Caller(new CallerFuture<>(), host.nowNs() + timeoutNs);
+        synchronized (this) {
+            // Checked under the lock, so that a concurrent close either refuses this call or answers it.
+            FlotillaException refusal = host.requests().refusal(timeoutNs);
+            if (refusal != null) {
+                throw refusal;
+            }
+            Run run = runs.get(groupId);
+            if (run == null || (run.rebuild.hasJoined() && host.hasFailed(groupId))) {
+                Run next = new Run(create(groupId), "the group's leader has not answered", host.nowNs());
+                next.callers.addAll(run == null ? List.of() : run.callers);
+                runs.put(groupId, next);
+                run = next;
+            }
+            run.rebuild.continueWith(host.lifecycle().factoryOf(groupId));
+            run.callers.add(caller);
+        }
+        wake.run();
+        return caller.future;
+    }
+
+    private Rebuild create(long groupId) {
+        ReplicaCatalog.Entry entry = host.lifecycle().recorded(groupId);
+        if (entry == null) {
+            throw host.engine().destroyedGroups().contains(groupId)
+                    ? new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId)
+                    : new FlotillaException.UnknownGroup(groupId);
+        }
+        if (!host.canDeleteState(entry)) {
+            throw new FlotillaException.InvalidRequest(
+                    entry.key()
+                            + " cannot be rebuilt, because nothing would delete its state on disk; implement ReplicaResolver.deleteState");
+        }
+        return new Rebuild(host, guard, failed, entry.settings, entry.group.groupUid(), null);
+    }
+
+    /** The groups whose rebuild has begun, and has no new replica yet. */
+    public synchronized List<Long> unfinishedGroups() {
+        return runs.values().stream()
+                .filter(Rebuilds::isUnfinished)
+                .map(run -> run.rebuild.old.groupId())
+                .toList();
+    }
+
+    private static boolean isUnfinished(Run run) {
+        return run.rebuild.hasBegun() && !run.rebuild.hasJoined();
+    }
+
+    /** Whether a rebuild has deleted the group's replica, and will start its successor. */
+    public synchronized boolean awaitsSuccessor(long groupId) {
+        Run run = runs.get(groupId);
+        return run != null && isUnfinished(run) && host.lifecycle().recorded(groupId) == null;
+    }
+
+    /** Lets an unfinished rebuild continue, because the application has started the group with {@code factory}. */
+    public void onStarted(long groupId, StateMachineFactory factory) {
+        synchronized (this) {
+            Run run = runs.get(groupId);
+            if (run == null) {
+                return;
+            }
+            run.rebuild.continueWith(factory);
+        }
+        wake.run();
+    }
+
+    /** Describes each unfinished rebuild. */
+    public synchronized List<String> problems() {
+        return runs.values().stream()
+                .filter(Rebuilds::isUnfinished)
+                .map(run -> "group " + run.rebuild.old.groupId() + " is being rebuilt: " + run.reason)
+                .toList();
+    }
+
+    synchronized boolean isEmpty() {
+        return runs.isEmpty();
+    }
+
+    /** Advances the rebuilds, and answers their callers. Once the host is closed or disabled, it only fails the callers. */
+    void poll() {
+        List<Runnable> answers = new ArrayList<>(0);
+        synchronized (this) {
+            FlotillaException refusal = host.requests().refusal(1);
+            runs.values().removeIf(run -> refusal != null ? abandon(run, refusal, answers) : advance(run, answers));
+        }
+        answers.forEach(host.engine()::runCallback);
+    }
+
+    /** The stored intent stays, so the next process continues. */
+    private static boolean abandon(Run run, FlotillaException refusal, List<Runnable> answers) {
+        Outcome outcome = run.rebuild.tryCancel() ? Outcome.NOT_APPLIED : Outcome.UNKNOWN;
+        String message = "the rebuild of " + run.rebuild.old + " was interrupted: " + refusal.getMessage();
+        answer(
+                run,
+                refusal instanceof FlotillaException.Stopped
+                        ? new FlotillaException.Stopped(outcome, message)
+                        : new FlotillaException.Unavailable(outcome, message, refusal),
+                answers);
+        return true;
+    }
+
+    /** Returns whether the run has ended. */
+    private boolean advance(Run run, List<Runnable> answers) {
+        long nowNs = host.nowNs();
+        CompletableFuture<Boolean> step = run.step;
+        if (step != null && step.isDone()) {
+            run.step = null;
+            if (onStepEnded(run, step, answers)) {
+                return true;
+            }
+        }
+        if (expireCallers(run, nowNs, answers)) {
+            return true;
+        }
+        if (run.step == null && nowNs - run.stepAtNs >= 0 && (run.rebuild.hasFactory() || !run.callers.isEmpty())) {
+            run.step = CompletableFuture.completedFuture(run.rebuild).thenCompose(Rebuild::step);
+        }
+        return false;
+    }
+
+    private boolean onStepEnded(Run run, CompletableFuture<Boolean> step, List<Runnable> answers) {
+        FlotillaException failure = step.<@Nullable FlotillaException>handle(
+                        (done, cause) -> cause == null ? null : Futures.toFlotillaException(cause))
+                .join();
+        if (failure == null && step.join()) {
+            LOG.info("{} was replaced by a fresh copy", run.rebuild.old);
+            answer(run, null, answers);
+            return true;
+        }
+        // Once it has begun, a rebuild outlasts Unsupported, because an upgrade of some host ends that.
+        if (failure instanceof FlotillaException.InvalidRequest
+                || failure instanceof FlotillaException.GroupDestroyed
+                || (failure instanceof FlotillaException.Unsupported && !run.rebuild.hasBegun())) {
+            LOG.warn("the rebuild of {} has ended: {}", run.rebuild.old, failure.getMessage());
+            run.rebuild.deleteIntent();
+            answer(
+                    run,
+                    run.rebuild.hasDeleted() && failure.outcome() == Outcome.NOT_APPLIED
+                            ? new FlotillaException.Unavailable(
+                                    Outcome.UNKNOWN, String.valueOf(failure.getMessage()), null)
+                            : failure,
+                    answers);
+            return true;
+        }
+        run.reason = failure == null
+                ? "it is in progress"
+                : failure instanceof FlotillaException.UnknownGroup
+                        ? "no connected host runs a replica of the group"
+                        : String.valueOf(failure.getMessage());
+        run.pauseNs = failure == null ? 0 : Math.min(Math.max(FIRST_PAUSE_NS, 2 * run.pauseNs), MAX_PAUSE_NS);
+        run.stepAtNs = host.nowNs() + run.pauseNs;
+        return false;
+    }
+
+    /** Fails the callers whose deadline has passed. Returns whether that has ended the run. */
+    private boolean expireCallers(Run run, long nowNs, List<Runnable> answers) {
+        List<Caller> late = run.callers.stream()
+                .filter(caller -> nowNs - caller.deadlineNs >= 0)
+                .toList();
+        run.callers.removeAll(late);
+        boolean cancelled = run.callers.isEmpty() && run.rebuild.tryCancel();
+        for (Caller caller : late) {
+            ReplicaKey key = run.rebuild.old;
+            FlotillaException timeout = cancelled
+                    ? new FlotillaException.DeadlineExceeded(
+                            Outcome.NOT_APPLIED,
+                            key + " was not rebuilt, and nothing was deleted: " + run.reason
+                                    + (host.hasFailed(key.groupId()) ? RebuildGuard.FAILED_REMEDY : ""))
+                    : new FlotillaException.DeadlineExceeded(
+                            Outcome.UNKNOWN,
+                            "the rebuild of " + key + " has not finished, and continues: " + run.reason);
+            answers.add(() -> caller.future.completeExceptionally(timeout));
+        }
+        return cancelled || (run.callers.isEmpty() && run.rebuild.hasJoined());
+    }
+
+    private static void answer(Run run, @Nullable FlotillaException failure, List<Runnable> answers) {
+        for (Caller caller : run.callers) {
+            answers.add(
+                    failure == null
+                            ? () -> caller.future.complete(null)
+                            : () -> caller.future.completeExceptionally(failure));
+        }
+    }
+}

@@ -1,0 +1,62 @@
+package io.flotilla.host.recovery;
+
+import io.flotilla.ReplicaResolver;
+import io.flotilla.engine.Engine;
+import io.flotilla.host.calls.GroupCalls;
+import io.flotilla.host.calls.HostCallRouter;
+import io.flotilla.host.calls.RequestIntake;
+import io.flotilla.host.replicas.ReplicaCatalog;
+import io.flotilla.host.replicas.ReplicaLifecycle;
+import io.flotilla.host.replicas.ReplicaRegistry;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.statemachine.StateMachineKind;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parts of a host that recovery uses.
+ *
+ * @param resolver null if the application has none
+ * @param deletesState whether the application implements {@link ReplicaResolver#deleteState}
+ */
+public record RecoveryContext(
+        Engine engine,
+        ReplicaRegistry replicas,
+        ReplicaLifecycle lifecycle,
+        RequestIntake requests,
+        GroupCalls calls,
+        HostCallRouter hostCalls,
+        @Nullable ReplicaResolver resolver,
+        boolean deletesState) {
+    String hostId() {
+        return engine.identity().hostId();
+    }
+
+    long nowNs() {
+        return engine.clock().nanoTime();
+    }
+
+    /** Whether the group's replica has failed, or its state machine cannot be opened or restored. */
+    boolean hasFailed(long groupId) {
+        ReplicaHandle handle = replicas.member(groupId);
+        return (handle != null && handle.status().hasFailed())
+                || lifecycle.failures().hasFailedToOpen(groupId);
+    }
+
+    /** Whether a successor of this replica would start empty. An on-disk state machine needs {@code deleteState} for that. */
+    boolean canDeleteState(ReplicaCatalog.Entry entry) {
+        return deletesState || entry.isWitness() || entry.group.kindCode() != StateMachineKind.ON_DISK.code();
+    }
+
+    /** Whether the application's resolver overrides {@code deleteState}, whose default does nothing. */
+    public static boolean implementsDeleteState(@Nullable ReplicaResolver resolver) {
+        try {
+            return resolver != null
+                    && !resolver.getClass()
+                            .getMethod("deleteState", long.class, long.class)
+                            .getDeclaringClass()
+                            .equals(ReplicaResolver.class);
+        } catch (NoSuchMethodException e) {
+            throw new LinkageError("ReplicaResolver has no deleteState", e);
+        }
+    }
+}
