@@ -29,8 +29,7 @@ import org.jspecify.annotations.Nullable;
  *       #reconfigure(long, Map, Duration) reconfigure}
  *   <li>Leaders: {@link #leader}, {@link #findLeader}, {@link #transferLeadership(long, String, Duration)
  *       transferLeadership}, {@link #setLease}
- *   <li>Data: {@link #snapshot}, {@link #exportSnapshot}, {@link #importSnapshot}, {@link #checkConsistency}, {@link
- *       #destroy}
+ *   <li>Data: {@link #snapshot}, {@link #exportSnapshot}, {@link #importSnapshot}, {@link #checkConsistency}, {@link #requireVersion}, {@link #destroy}
  * </ul>
  *
  * <p>Thread safe. A method that returns a future does not block, and reports a {@link FlotillaException} through that
@@ -110,13 +109,13 @@ public interface Groups {
 
     /**
      * Starts an initial member of a new group from an exported snapshot of any group. Call it with the same file and
-     * the same initial members on each initial member's host. The new group has no sessions and no lease. Blocks; the
+     * the same initial members on each initial member's host. The new group has no sessions and no lease, and requires the application version of the snapshot. Blocks; the
      * import is durable once {@link #ready} completes.
      *
      * <p>With the group registry, name only this host; placement adds the other replicas. The call first records the id
      * in the metadata group. If it fails after that, repeat it with the same file, or call {@link #forceDestroy}.
      *
-     * @throws FlotillaException.BadSnapshot if the file is damaged, or comes from another kind of state machine
+     * @throws FlotillaException.BadSnapshot if the file is damaged, or comes from another kind of state machine or a newer application version
      * @throws FlotillaException.InvalidRequest if this host has or had a replica of that group, or the registry has
      *     another group with that id
      */
@@ -185,6 +184,21 @@ public interface Groups {
      * @return fails with {@link FlotillaException.Unsupported} if a member runs an older release
      */
     default CompletableFuture<@Nullable Void> enableTime(long groupId, Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Makes a group require a version of the application, provided that the {@linkplain io.flotilla.config.NodeHostConfig.Builder#applicationVersion
+     * build} of every full member can apply it. Completes when that is committed. Every command that is proposed afterwards has at least this
+     * {@linkplain io.flotilla.statemachine.Command#applicationVersion version}.
+     *
+     * <p><b>The version only rises.</b> A host with a lower one cannot be added as a full member. If a member is rolled back, it votes and
+     * stores the log, but applies and serves nothing until it is upgraded. Idempotent; a host with a replica answers a repeated call locally.
+     *
+     * @param version at least 1
+     * @return fails with {@link FlotillaException.Unsupported}, which names the hosts that are behind or run an older release
+     */
+    default CompletableFuture<@Nullable Void> requireVersion(long groupId, int version, Duration timeout) {
         throw new UnsupportedOperationException();
     }
 

@@ -35,6 +35,6 @@ public sealed interface GroupCall<R extends @Nullable Object> {
         public static final long IF_RESPONSIVE = -1;
     }
 
-    /** Starts to use one {@link io.flotilla.model.GroupFeatures feature}. {@code leaseMs} is the lease, or for compression the codec (0 none, 1 LZ4). */
+    /** Starts to use one {@link io.flotilla.model.GroupFeatures feature}. {@code leaseMs} is the lease, for compression the codec (0 none, 1 LZ4), and for application versions the version. */
     record UseFeature(long feature, int leaseMs) implements GroupCall<@Nullable Void> {}
 }

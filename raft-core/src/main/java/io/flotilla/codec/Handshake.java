@@ -1,5 +1,6 @@
 package io.flotilla.codec;
 
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.StorePoint;
 
 /**
@@ -13,7 +14,7 @@ import io.flotilla.model.StorePoint;
  * @param processIncarnation of the sender's process
  * @param lane what the connection is for
  * @param maxFrameBytes the longest frame that the sender accepts
- * @param features the sender's feature bits
+ * @param features the sender's feature bits, and its {@linkplain #applicationVersion application version}
  * @param targetHostId the host that the sender expects at the other end
  * @param address the sender's advertised {@code host:port}; empty if not given
  * @param store the position of the sender's store; {@link StorePoint#NONE} if not given
@@ -78,6 +79,9 @@ public record Handshake(
     /** Feature: exchanges {@link io.flotilla.model.Message.LagReport lag reports}. */
     public static final long LAG_REPORTS = 1L << 21;
 
+    /** Bits 32 to 62 of the features hold the application version, so every release stores it and passes it on with them. */
+    private static final int VERSION_SHIFT = 32;
+
     /** The only protocol version. */
     public static final int PROTOCOL_VERSION = 1;
 
@@ -107,6 +111,16 @@ public record Handshake(
                 "",
                 StorePoint.NONE,
                 StorePoint.NONE);
+    }
+
+    /** The highest application version that a host with these features can apply; 0 if it declares none. */
+    public static int applicationVersion(long features) {
+        return (int) (features >>> VERSION_SHIFT) & Integer.MAX_VALUE;
+    }
+
+    /** The group features of this release, together with an application version. */
+    public static long groupFeatures(int applicationVersion) {
+        return GroupFeatures.known() | (long) applicationVersion << VERSION_SHIFT;
     }
 
     /** Whether any of the optional trailing fields is set. */

@@ -33,6 +33,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  * Version 3 is version 2 with i64 supported features, i32 leaseMs and u8 destroyed after the version,
  * and u8 witness after each member.
  * With the compression feature bit, u8 codec (0 none, 1 LZ4) follows destroyed.
+ * With the bit for application versions, i32 applicationVersion comes next.
  * </pre>
  */
 public final class MembershipCodec {
@@ -152,6 +153,9 @@ public final class MembershipCodec {
             if (features.supports(GroupFeatures.COMPRESSION)) {
                 body.appendByte(features.compression() == Compression.LZ4 ? 1 : 0);
             }
+            if (features.supports(GroupFeatures.APPLICATION_VERSIONS)) {
+                body.appendInt(features.applicationVersion());
+            }
         }
         body.appendLong(membership.highestReplicaId());
         body.appendByte(membership.members().size());
@@ -254,6 +258,7 @@ public final class MembershipCodec {
         int leaseMs = reader.readInt();
         boolean destroyed = reader.readBoolean();
         boolean lz4 = (supported & GroupFeatures.COMPRESSION) != 0 && reader.readBoolean();
-        return new GroupFeatures(supported, leaseMs, destroyed, lz4 ? Compression.LZ4 : Compression.NONE);
+        int version = (supported & GroupFeatures.APPLICATION_VERSIONS) == 0 ? 0 : reader.readInt();
+        return new GroupFeatures(supported, leaseMs, destroyed, lz4 ? Compression.LZ4 : Compression.NONE, version);
     }
 }

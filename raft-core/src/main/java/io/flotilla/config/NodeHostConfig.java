@@ -192,6 +192,11 @@ public final class NodeHostConfig {
         return values.placement;
     }
 
+    /** The highest application version that this host can apply; see {@link Builder#applicationVersion}. */
+    public int applicationVersion() {
+        return values.applicationVersion;
+    }
+
     /** The value of {@link Builder#joining}; null if it was not set. */
     public @Nullable Boolean joining() {
         return values.joining;
@@ -230,6 +235,7 @@ public final class NodeHostConfig {
         private @Nullable LeaderBalancing leaderBalancing;
         private @Nullable HostMetrics metrics;
         private boolean placement;
+        private int applicationVersion;
         private @Nullable Boolean joining;
 
         private Builder(
@@ -339,6 +345,21 @@ public final class NodeHostConfig {
         }
 
         /**
+         * Sets the highest version of the application that this build can apply. The build must also apply all lower versions. Raise it with
+         * each new kind of command, and call {@link io.flotilla.Groups#requireVersion} before proposing one.
+         *
+         * @param version at least 0, which is the default
+         * @throws FlotillaException.InvalidRequest if it is negative
+         */
+        public Builder applicationVersion(int version) {
+            if (version < 0) {
+                throw new FlotillaException.InvalidRequest("applicationVersion must be at least 0, not " + version);
+            }
+            applicationVersion = version;
+            return this;
+        }
+
+        /**
          * States whether this data directory was created to join an existing cluster (true) or to bootstrap one
          * (false). Peers accept a joining host even if they knew it with another disk. By default, a host with a
          * resolver counts as joining until it has bootstrapped a group with peers that never knew this host with an
@@ -392,6 +413,7 @@ public final class NodeHostConfig {
             copy.leaderBalancing = leaderBalancing;
             copy.metrics = metrics;
             copy.placement = placement;
+            copy.applicationVersion = applicationVersion;
             copy.joining = joining;
             return copy;
         }

@@ -126,7 +126,7 @@ public final class Engine {
         boolean hasJoined = HostIdentity.hasJoined(store.records());
         this.identity = HostIdentity.establish(store, config.directory(), config.deployment(), config.hostId(), random);
         identity.recordAddress(store, config.listenAddress());
-        this.incarnations = HostIdentity.readIncarnations(store.records(), identity);
+        this.incarnations = HostIdentity.readIncarnations(store.records(), identity, config.applicationVersion());
         this.joinRecord = new JoinRecord(identity, workers, hasJoined, Objects.equals(config.joining(), true));
         long processIncarnation = random.nextLong();
         this.rollbackDetector = new RollbackDetector(
@@ -360,6 +360,11 @@ public final class Engine {
         if (!context.completions().trySubmit(completing) && !(hasApplyThreads && callbackPool.offer(completing))) {
             completing.run();
         }
+    }
+
+    /** The highest application version that this host can apply. */
+    public int applicationVersion() {
+        return Handshake.applicationVersion(incarnations.ownFeatures());
     }
 
     public HostIdentity identity() {

@@ -14,7 +14,6 @@ import io.flotilla.engine.identity.HostIdentity;
 import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.engine.worker.InboundBatch;
 import io.flotilla.engine.worker.WorkerEvent;
-import io.flotilla.model.GroupFeatures;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.HandshakeRefusedException;
 import io.flotilla.spi.HandshakeRefusedException.Reason;
@@ -75,7 +74,7 @@ final class InboundDispatcher implements TransportListener {
                         | Handshake.RESTORING_ACKS
                         | engine.livenessFeatures()
                         | engine.recentFeatures()
-                        | GroupFeatures.known()
+                        | engine.incarnations().ownFeatures()
                         | (engine.mayReplacePinnedStore() ? Handshake.JOINS : 0),
                 hostId,
                 engine.addresses().ownAddress(),

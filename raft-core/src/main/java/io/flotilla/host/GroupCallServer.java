@@ -87,11 +87,12 @@ public final class GroupCallServer {
                             ? TransferRequest.optional(groupId, target, timeoutNs)
                             : new TransferRequest(groupId, target, timeoutNs, true));
         } else if (call instanceof GroupCall.UseFeature use) {
+            boolean isVersion = use.feature() == GroupFeatures.APPLICATION_VERSIONS;
             int maxValue = use.feature() == GroupFeatures.COMPRESSION ? 1 : GroupFeatures.MAX_LEASE_MS;
-            if (Long.bitCount(use.feature()) != 1 || use.leaseMs() < 0 || use.leaseMs() > maxValue) {
+            if (Long.bitCount(use.feature()) != 1 || use.leaseMs() < 0 || (!isVersion && use.leaseMs() > maxValue)) {
                 throw new FlotillaException.InvalidRequest("malformed call: " + use + " is out of range");
             }
-            if (hasPlacement && use.feature() == GroupFeatures.DESTROY) {
+            if (hasPlacement && (isVersion || use.feature() == GroupFeatures.DESTROY)) {
                 GroupCreator.requireApplicationGroup(groupId);
             }
             return requests.submit(new FeatureRequest(groupId, use, timeoutNs));

@@ -240,6 +240,14 @@ public final class HostGroups implements Groups {
     }
 
     @Override
+    public CompletableFuture<@Nullable Void> requireVersion(long groupId, int version, Duration timeout) {
+        return version < 1
+                ? CompletableFuture.failedFuture(new FlotillaException.InvalidRequest(
+                        "an application version must be at least 1, not " + version))
+                : calls.requireVersion(groupId, version, timeout);
+    }
+
+    @Override
     public CompletableFuture<Membership> setMember(long groupId, String hostId, MemberSpec member, Duration timeout) {
         return inactiveMembers.setMember(groupId, hostId, Objects.requireNonNull(member, "member"), timeout);
     }

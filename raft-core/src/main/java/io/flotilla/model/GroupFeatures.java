@@ -9,8 +9,10 @@ package io.flotilla.model;
  * @param leaseMs the duration of the leader lease in milliseconds; 0 if lease reads are off
  * @param destroyed whether this is the group's last membership: once it is committed, all replicas are deleted
  * @param compression how the leader compresses new entries
+ * @param applicationVersion the version of the application that the group requires; 0 if it requires none
  */
-public record GroupFeatures(long supported, int leaseMs, boolean destroyed, Compression compression) {
+public record GroupFeatures(
+        long supported, int leaseMs, boolean destroyed, Compression compression, int applicationVersion) {
     /** Feature bit: client sessions. Hosts announce the same bits in their handshake. */
     public static final long SESSIONS = 1L << 8;
     /** Feature bit: leader leases. */
@@ -25,16 +27,29 @@ public record GroupFeatures(long supported, int leaseMs, boolean destroyed, Comp
     public static final long REGISTRY = 1L << 18;
     /** Feature bit: compression. It is recorded only for groups that use it. */
     public static final long COMPRESSION = 1L << 15;
+    /** Feature bit: application versions. It is recorded only for groups that require one. */
+    public static final long APPLICATION_VERSIONS = 1L << 22;
+
     /** The longest lease. An election can be delayed by this long. */
     public static final int MAX_LEASE_MS = 60_000;
     /** The state of a group that has used no optional feature. */
     public static final GroupFeatures NONE = new GroupFeatures(0, 0, false);
 
-    /** @throws IllegalArgumentException if {@code leaseMs} is out of range */
+    /** @throws IllegalArgumentException if {@code leaseMs} is out of range, or {@code applicationVersion} is negative or lacks its feature bit */
     public GroupFeatures {
         if (leaseMs < 0 || leaseMs > MAX_LEASE_MS) {
             throw new IllegalArgumentException("a lease must be 0 to " + MAX_LEASE_MS + " ms, not " + leaseMs);
         }
+        if (applicationVersion < 0 || (applicationVersion > 0 && (supported & APPLICATION_VERSIONS) == 0)) {
+            throw new IllegalArgumentException(
+                    "an application version must be 0, or positive and have its feature bit, not "
+                            + applicationVersion);
+        }
+    }
+
+    /** Creates the state of a group that requires no application version. */
+    public GroupFeatures(long supported, int leaseMs, boolean destroyed, Compression compression) {
+        this(supported, leaseMs, destroyed, compression, 0);
     }
 
     /** Creates the state of a group without compression. */
@@ -44,7 +59,7 @@ public record GroupFeatures(long supported, int leaseMs, boolean destroyed, Comp
 
     /** Returns the feature bits of this release. */
     public static long known() {
-        return SESSIONS | LEASES | WITNESSES | DESTROY | TIME | COMPRESSION | REGISTRY;
+        return SESSIONS | LEASES | WITNESSES | DESTROY | TIME | COMPRESSION | REGISTRY | APPLICATION_VERSIONS;
     }
 
     /** Returns whether every member is recorded to support all of {@code bits}. */

@@ -79,6 +79,20 @@ final class MembershipLog {
         return true;
     }
 
+    /**
+     * The last index with the application version of the oldest membership; {@code Long.MAX_VALUE} if all have that version. A replay must
+     * know where the version changes, so only the compaction of the log may drop the memberships on either side of a change.
+     */
+    long lastIndexOfFirstVersion() {
+        int first = entries.get(0).membership().features().applicationVersion();
+        for (MembershipEntry entry : entries) {
+            if (entry.membership().features().applicationVersion() != first) {
+                return entry.index() - 1;
+            }
+        }
+        return Long.MAX_VALUE;
+    }
+
     /** The newest membership at or below {@code commit}. */
     MembershipEntry committed(long commit) {
         return entries.get(committedAt(commit));

@@ -149,7 +149,7 @@ final class RaftLog {
                 "a membership is not alone in its block",
                 block.firstIndex(),
                 block.lastIndex());
-        memberships.compactTo(commit);
+        memberships.compactTo(Math.min(commit, memberships.lastIndexOfFirstVersion()));
         try {
             Membership membership =
                     MembershipCodec.decode(cursor.buffer(), cursor.payloadOffset(), cursor.payloadLength());

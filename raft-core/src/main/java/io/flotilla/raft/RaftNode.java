@@ -189,6 +189,11 @@ public final class RaftNode {
         return raft.log().memberships().at(index);
     }
 
+    /** The retained memberships, ascending by index. The first has the application version of the start of the log. */
+    public List<MembershipEntry> memberships() {
+        return raft.log().memberships().entries();
+    }
+
     /** The term at {@code index}; -1 if that is outside the log. */
     public long termAt(long index) {
         return raft.log().termAt(index);

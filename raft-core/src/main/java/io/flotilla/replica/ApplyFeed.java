@@ -34,6 +34,9 @@ final class ApplyFeed {
     /** The task object that is reused; null until it is needed, and while the replica sleeps. */
     private @Nullable ApplyTask reused;
 
+    /** Null unless the group requires an application version. */
+    private @Nullable RequiredVersions versions;
+
     private long applied;
 
     /** The total size in bytes of the blocks that were fully applied since the replica started. */
@@ -60,7 +63,18 @@ final class ApplyFeed {
         this.machine = machine;
         this.services = services;
         this.applied = machine.appliedIndex();
+        this.versions = RequiredVersions.of(raft, replica.handle(), services);
         this.leaderEvents = machine.isLeaderAware() ? new LeaderEvents(raft) : null;
+    }
+
+    /** Called when the log's memberships have changed, which is before any of their entries is durable. */
+    void onMemberships() {
+        versions = RequiredVersions.of(raft, replica.handle(), services);
+    }
+
+    /** The newest application version of the log if the entries up to {@code index} need a newer build; otherwise 0. */
+    int missingVersion(long index) {
+        return versions != null && index > versions.applyLimit() ? versions.newestVersion() : 0;
     }
 
     long appliedIndex() {
@@ -139,6 +153,9 @@ final class ApplyFeed {
             return false;
         }
         long applyTo = paused ? applied : wanted;
+        if (versions != null) {
+            applyTo = Math.min(applyTo, Math.min(versions.applyLimit(), versions.lastIndexOfVersionAt(applied + 1)));
+        }
         if (leaderEvents != null) {
             if (!busy && !paused && submit(leaderEvents.take(applied))) {
                 return true;
@@ -237,6 +254,9 @@ final class ApplyFeed {
         high = Math.min(high, limitBlocks(task.blocks, high) + 1);
         task.low = low;
         task.high = high;
+        if (versions != null) {
+            machine.setApplicationVersion(versions.versionAt(low));
+        }
         if (!fromStore.isEmpty()) {
             // Keep the rest for the next task, except for a block whose end may still be overwritten.
             fromStore = fromStore.stream()

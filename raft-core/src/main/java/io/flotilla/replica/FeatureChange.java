@@ -2,6 +2,7 @@ package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.codec.Handshake;
 import io.flotilla.model.Compression;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.LocalInput;
@@ -11,13 +12,17 @@ import io.flotilla.model.Membership;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.request.FeatureRequest;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Records on the leader that a group uses a feature, provided that every member supports it. */
 final class FeatureChange {
     /** These bits are recorded only when a group uses them, so that hosts of release 0.3 can join other groups. */
-    private static final long RECORDED_ON_USE = GroupFeatures.TIME | GroupFeatures.COMPRESSION | GroupFeatures.REGISTRY;
+    private static final long RECORDED_ON_USE = GroupFeatures.TIME
+            | GroupFeatures.COMPRESSION
+            | GroupFeatures.REGISTRY
+            | GroupFeatures.APPLICATION_VERSIONS;
 
     private FeatureChange() {}
 
@@ -35,7 +40,12 @@ final class FeatureChange {
         if (feature == GroupFeatures.COMPRESSION) {
             compression = request.use().leaseMs() == 0 ? Compression.NONE : Compression.LZ4;
         }
+        int version = current.applicationVersion();
+        if (feature == GroupFeatures.APPLICATION_VERSIONS) {
+            version = Math.max(version, request.use().leaseMs());
+        }
         if (!destroy
+                && version == current.applicationVersion()
                 && compression == current.compression()
                 && leaseMs == current.leaseMs()
                 && (current.supports(feature)
@@ -51,14 +61,16 @@ final class FeatureChange {
                             Outcome.UNKNOWN, "the leader of group " + request.groupId() + " changed; try again"));
             return true;
         }
-        FlotillaException refusal = unsupportedError(request.groupId(), membership, feature, services);
+        FlotillaException refusal = feature == GroupFeatures.APPLICATION_VERSIONS
+                ? behindError(request.groupId(), membership, version, services)
+                : unsupportedError(request.groupId(), membership, feature, services);
         if (refusal != null) {
             services.fail(request, refusal);
             return true;
         }
         raft.step(
                 new LocalInput.SetFeatures(new GroupFeatures(
-                        commonFeatures(membership, services) | feature, leaseMs, destroy, compression)),
+                        commonFeatures(membership, services) | feature, leaseMs, destroy, compression, version)),
                 nowNs);
         return false;
     }
@@ -73,6 +85,28 @@ final class FeatureChange {
             }
         }
         return null;
+    }
+
+    /** Returns the error that names all members that cannot apply {@code version}; null if there is none. A witness needs only the bit. */
+    private static @Nullable FlotillaException behindError(
+            long groupId, Membership membership, int version, ReplicaServices services) {
+        List<String> behind = new ArrayList<>();
+        for (Member member : membership.members().values()) {
+            long features = services.featuresOf(member.hostId());
+            if (!isInvited(member)) {
+                continue;
+            }
+            if ((features & GroupFeatures.APPLICATION_VERSIONS) == 0) {
+                behind.add(member.hostId() + " (not known to support application versions)");
+            } else if (!member.witness() && Handshake.applicationVersion(features) < version) {
+                behind.add(member.hostId() + " (version " + Handshake.applicationVersion(features) + ")");
+            }
+        }
+        return behind.isEmpty()
+                ? null
+                : new FlotillaException.Unsupported("group " + groupId + " cannot require application version "
+                        + version + ", because these hosts are behind: " + String.join(", ", behind)
+                        + "; upgrade and start them, or remove them");
     }
 
     /**
@@ -91,9 +125,13 @@ final class FeatureChange {
      */
     private static List<String> invitedHosts(Membership membership) {
         return membership.members().values().stream()
-                .filter(member -> member.role() != MemberRole.LEARNER || member.storeIncarnation() != 0)
+                .filter(FeatureChange::isInvited)
                 .map(Member::hostId)
                 .toList();
+    }
+
+    private static boolean isInvited(Member member) {
+        return member.role() != MemberRole.LEARNER || member.storeIncarnation() != 0;
     }
 
     private static String nameOf(long feature) {

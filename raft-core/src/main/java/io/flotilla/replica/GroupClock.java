@@ -247,7 +247,8 @@ public final class GroupClock {
                             bits,
                             membership.features().leaseMs(),
                             false,
-                            membership.features().compression())),
+                            membership.features().compression(),
+                            membership.features().applicationVersion())),
                     protocolNowNs);
         }
     }

@@ -18,6 +18,7 @@ import io.flotilla.raft.RoleKind;
 import io.flotilla.request.ReconfigureRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
@@ -149,7 +150,8 @@ final class PendingChange {
                     FeatureChange.commonFeatures(base, services),
                     base.features().leaseMs(),
                     false,
-                    base.features().compression()));
+                    base.features().compression(),
+                    base.features().applicationVersion()));
         }
         FlotillaException refusal = refusal(base, target);
         if (refusal != null) {
@@ -176,6 +178,16 @@ final class PendingChange {
                 return new FlotillaException.Unsupported(
                         "host " + host + " runs a release without the features that group " + request.groupId()
                                 + " uses; upgrade it first");
+            }
+            long features = services.featuresOf(host);
+            int required = base.features().applicationVersion();
+            if (!base.hasHost(host)
+                    && features != 0
+                    && Handshake.applicationVersion(features) < required
+                    && Objects.requireNonNull(target.get(host)).role() != MemberRole.WITNESS) {
+                return new FlotillaException.Unsupported(
+                        "host " + host + " has application version " + Handshake.applicationVersion(features)
+                                + ", but group " + request.groupId() + " requires " + required + "; upgrade it first");
             }
         }
         String older = services.olderHost(target.keySet());

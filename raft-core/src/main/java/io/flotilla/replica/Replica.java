@@ -54,7 +54,7 @@ public final class Replica extends Scheduled {
     private final SleepState sleep = new SleepState();
     private RoleKind lastRole = RoleKind.FOLLOWER;
     private @Nullable String failure;
-    /** Whether the state machine is restoring a snapshot. Meanwhile the replica replicates its log, but serves nothing. */
+    /** Whether the state machine is restoring a snapshot, or awaits an upgrade. Meanwhile the replica replicates its log, but serves nothing. */
     private boolean installing;
     /** A status text that overrides the usual one; null for none. */
     private @Nullable String statusOverride;
@@ -88,6 +88,9 @@ public final class Replica extends Scheduled {
         this.snapshots = new Snapshots(this, raft, feed, services);
         this.status = new StatusPublisher(this, raft, handle, services);
         this.lag = new LagMonitor(this, services);
+        if (handle.awaitsUpgrade()) {
+            enterInstallingState(handle.statusText());
+        }
         publish();
     }
 
@@ -123,6 +126,23 @@ public final class Replica extends Scheduled {
         statusOverride = why;
         feed.setPaused(true);
         raft.serving().deferElections();
+    }
+
+    /**
+     * Limits the replica to elections and replication until its host is upgraded, because a committed entry or snapshot requires a newer
+     * application. It is then treated like one that restores a snapshot. It still applies the entries before that point.
+     */
+    public void awaitUpgrade(int requiredVersion) {
+        handle.publishMissingUpgrade(requiredVersion, applicationVersion());
+        installing = true;
+        raft.serving().deferElections();
+        publishStatus(iterationNs);
+        failPending(new FlotillaException.Unavailable(Outcome.UNKNOWN, key + " is " + handle.statusText(), null));
+    }
+
+    /** The highest application version that this host can apply. */
+    public int applicationVersion() {
+        return Handshake.applicationVersion(services.featuresOf(services.hostId()));
     }
 
     public boolean isInstalling() {
@@ -328,6 +348,9 @@ public final class Replica extends Scheduled {
         if (failure != null) {
             return;
         }
+        if (feed.missingVersion(raft.commitIndex()) != 0 && !installing) {
+            awaitUpgrade(feed.missingVersion(raft.commitIndex()));
+        }
         assertWorkIsMarked();
         if (isMarked(SNAPSHOTS) && !installing) {
             snapshots.process(nowNs);
@@ -418,6 +441,10 @@ public final class Replica extends Scheduled {
         if (update.memberships != null) {
             hosts = MemberHosts.of(update.memberships).withNonMembersOf(hosts);
             services.recordMemberships(key.groupId(), groupUid, update.memberships);
+            feed.onMemberships();
+            if (handle.awaitsUpgrade() && handle.machine().isAbsent() && feed.missingVersion(Long.MAX_VALUE) == 0) {
+                handle.publishOpenable();
+            }
         }
         for (int i = 0; i < update.messages.size(); i++) {
             Message message = update.messages.get(i);
@@ -595,7 +622,11 @@ public final class Replica extends Scheduled {
             String active = handle.isWitness() ? "witness" : raft.role().describe();
             String role = installing ? "installing" : active;
             String text = statusOverride == null && clock != null ? clock.problem() : statusOverride;
-            handle.publishRole(role, text != null ? text : describeProgress(nowNs));
+            if (handle.awaitsUpgrade()) {
+                handle.publishRole("waiting", "waiting: " + handle.missingUpgrade());
+            } else {
+                handle.publishRole(role, text != null ? text : describeProgress(nowNs));
+            }
             handle.publishMatched(raft.matched());
             handle.publishLogBytes(snapshots.bytesSinceSnapshot());
         }

@@ -83,6 +83,11 @@ public final class ReplicaHandle {
      */
     private LongConsumer watcher = groupId -> {};
 
+    /** Why the replica waits for a newer build of the application; null if it does not. */
+    private volatile @Nullable String missingUpgrade;
+    /** Whether the state machine was left unopened for an entry that the log has since dropped. */
+    private volatile boolean openable;
+
     private volatile boolean destroyed;
     /** A copy of {@code status.isRemoved()}, because every request reads it. */
     private volatile boolean removed;
@@ -289,6 +294,36 @@ public final class ReplicaHandle {
     public String statusText() {
         String hangs = stuck;
         return hangs != null ? hangs : status.text();
+    }
+
+    /** Whether the group requires a newer application version than this host's, so that the replica only votes and stores. */
+    public boolean awaitsUpgrade() {
+        return missingUpgrade != null;
+    }
+
+    @Nullable
+    String missingUpgrade() {
+        return missingUpgrade;
+    }
+
+    /** Marks the replica as waiting. Before its start, this also says that it has no state machine. */
+    public void publishMissingUpgrade(int requiredVersion, int hostVersion) {
+        missingUpgrade = describeMissingUpgrade(requiredVersion, hostVersion);
+    }
+
+    public static String describeMissingUpgrade(int requiredVersion, int hostVersion) {
+        return "the group requires application version " + requiredVersion + ", but this host has version "
+                + hostVersion + "; upgrade this host";
+    }
+
+    /** Whether the replica must be restarted, because it has no state machine and no longer needs an upgrade. */
+    public boolean isOpenable() {
+        return openable;
+    }
+
+    void publishOpenable() {
+        openable = true;
+        notifyWatcher();
     }
 
     public ServingState serving() {

@@ -39,6 +39,7 @@ final class BlockCommands implements CommandBatch, Command {
     private long lastCommandIndex;
     private boolean keepResults;
     private boolean inBlock;
+    private int applicationVersion;
     /** Null unless the batch has session entries. */
     private @Nullable SessionFilter sessions;
     /** Bytes before the command in each entry of the current block. */
@@ -108,6 +109,10 @@ final class BlockCommands implements CommandBatch, Command {
     /** Enables group time for this batch. A command without a timestamp inherits the previous time. */
     void startTimeAt(long lastTimeMs) {
         timeMs = lastTimeMs;
+    }
+
+    void setApplicationVersion(int version) {
+        applicationVersion = version;
     }
 
     /** Whether {@link #next} was called for this batch. */
@@ -237,6 +242,11 @@ final class BlockCommands implements CommandBatch, Command {
     @Override
     public long timeMs() {
         return Math.max(0, timeMs);
+    }
+
+    @Override
+    public int applicationVersion() {
+        return applicationVersion;
     }
 
     @Override

@@ -76,6 +76,7 @@ public final class ReplicaMachine {
     private @Nullable StateHashes hashes;
 
     private boolean sessionsChanged;
+    private int applicationVersion;
 
     /** The state at the last {@link #advanceDurableState}, if it was not durable then. */
     private SyncPoint awaitingFlush = SyncPoint.NONE;
@@ -179,6 +180,11 @@ public final class ReplicaMachine {
      */
     public boolean isBusy() {
         return busy || saving;
+    }
+
+    /** Sets the version that the next commands report. Call only while nothing is being applied. */
+    public void setApplicationVersion(int version) {
+        applicationVersion = version;
     }
 
     /** Index of the last entry applied. Thread safe. */
@@ -294,6 +300,7 @@ public final class ReplicaMachine {
         }
         BlockCommands commands = reused == null ? new BlockCommands() : reused;
         reused = commands;
+        commands.setApplicationVersion(applicationVersion);
         try {
             // Timers and commands go to different state machine methods, so each block of timers is a separate batch.
             int first = 0;
@@ -629,6 +636,11 @@ public final class ReplicaMachine {
     /** Whether an update has failed, so that lookups are refused. Thread safe. */
     public boolean hasFailed() {
         return failed || machine.hasFailed();
+    }
+
+    /** Whether there is no state machine, because it was never opened or is closed. Thread safe. */
+    public boolean isAbsent() {
+        return machine instanceof NoMachine;
     }
 
     /** Whether {@link #close} was called. Thread safe. */

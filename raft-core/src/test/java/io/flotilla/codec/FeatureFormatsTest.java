@@ -18,6 +18,7 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.routing.ForwardedFailure;
+import io.flotilla.model.Compression;
 import io.flotilla.model.EntryBlockBuilder;
 import io.flotilla.model.EntryKind;
 import io.flotilla.model.GroupFeatures;
@@ -164,6 +165,12 @@ class FeatureFormatsTest {
                         new StoredRecord.RetainedLogRecord(2, 7, 3, 9, new long[] {5, 6}, new long[] {9, 400}),
                         0),
                 new Format(
+                        "membership with a version",
+                        versioned(),
+                        () -> MembershipCodec.encode(versioned()),
+                        MembershipCodec::decode,
+                        0),
+                new Format(
                         "membership",
                         membership(),
                         () -> MembershipCodec.encode(membership()),
@@ -205,6 +212,7 @@ class FeatureFormatsTest {
         "call FindLeader, operation, 0, 8",
         "record Settings, election timeout, 27, -1",
         "record Rebuild, role, 16, 4",
+        "membership with a version, application version, 17, -1",
         "membership, version, 0, 4",
         "membership, lease, 11, 1",
         "membership, destroyed flag, 13, 2"
@@ -295,6 +303,12 @@ class FeatureFormatsTest {
     }
 
     @Test
+    void applicationVersionIsInTheUpperHalfOfTheFeatures() {
+        assertThat(Handshake.groupFeatures(258)).isEqualTo(0x0000_0102_0044_cf00L);
+        assertThat(Handshake.applicationVersion(0x8000_0102_ffff_ffffL)).isEqualTo(258);
+    }
+
+    @Test
     void failuresKeepTheirCodes() {
         assertThat(Stream.of(
                                 new ResultUnavailable(""),
@@ -324,6 +338,10 @@ class FeatureFormatsTest {
         members.put(3L, new Member("c", "", 7, MemberRole.LEAVING, MemberRole.LEAVING, true));
         return Membership.of(members, new TreeSet<>(members.keySet()), 4)
                 .withFeatures(new GroupFeatures(0xf00, 800, true));
+    }
+
+    private static Membership versioned() {
+        return membership().withFeatures(new GroupFeatures(0x400f00, 800, true, Compression.NONE, 258));
     }
 
     private static byte[] encode(SessionTable table) throws Exception {

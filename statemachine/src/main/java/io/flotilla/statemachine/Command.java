@@ -26,6 +26,14 @@ public interface Command {
         return 0;
     }
 
+    /**
+     * The application version that the group required at this command's index; 0 if it required none. It is the same on every replica, never
+     * decreases within a log, and is at most the version of this host. All commands of a batch have the same one.
+     */
+    default int applicationVersion() {
+        return 0;
+    }
+
     /** The buffer that contains the payload. Do not modify it. */
     DirectBuffer buffer();
 

@@ -128,7 +128,14 @@ public record HostIdentity(String deployment, String hostId, long storeIncarnati
 
     /** Loads the persisted store incarnations and features of the peers. */
     public static PeerIncarnations readIncarnations(SortedMap<String, byte[]> records, HostIdentity identity) {
-        PeerIncarnations pins = new PeerIncarnations(identity.hostId(), identity.storeIncarnation());
+        return readIncarnations(records, identity, 0);
+    }
+
+    /** As the other {@code readIncarnations}, for a host with that application version. */
+    public static PeerIncarnations readIncarnations(
+            SortedMap<String, byte[]> records, HostIdentity identity, int applicationVersion) {
+        PeerIncarnations pins =
+                new PeerIncarnations(identity.hostId(), identity.storeIncarnation(), applicationVersion);
         for (Map.Entry<String, byte[]> entry : records.entrySet()) {
             if (entry.getKey().startsWith(RecordKeys.PIN_PREFIX)) {
                 StoredRecord.PinRecord pin = decode(entry.getKey(), entry.getValue(), StoredRecord.PinRecord.class);

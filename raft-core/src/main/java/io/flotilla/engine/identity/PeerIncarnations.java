@@ -1,7 +1,6 @@
 package io.flotilla.engine.identity;
 
 import io.flotilla.codec.Handshake;
-import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
@@ -54,10 +53,16 @@ public final class PeerIncarnations {
 
     private final String ownHostId;
     private final long ownIncarnation;
+    private final long ownFeatures;
     /** The cached result of {@link #stores()}; null after a change. */
     private @Nullable KnownStores stores;
 
     public PeerIncarnations(String ownHostId, long ownIncarnation) {
+        this(ownHostId, ownIncarnation, 0);
+    }
+
+    PeerIncarnations(String ownHostId, long ownIncarnation, int applicationVersion) {
+        this.ownFeatures = Handshake.groupFeatures(applicationVersion);
         this.ownHostId = ownHostId;
         this.ownIncarnation = ownIncarnation;
     }
@@ -122,12 +127,17 @@ public final class PeerIncarnations {
 
     /** The feature bits that a host is known to support; 0 if it has never connected. */
     public synchronized long featuresOf(String hostId) {
-        return isOwn(hostId) ? GroupFeatures.known() : featuresByHost.getOrDefault(hostId, 0L);
+        return isOwn(hostId) ? ownFeatures : featuresByHost.getOrDefault(hostId, 0L);
     }
 
     /** As {@link #featuresOf}, but includes what peers have reported about the host. */
     public long reportedFeaturesOf(String hostId) {
-        return isOwn(hostId) ? GroupFeatures.known() : reports.featuresOf(hostId);
+        return isOwn(hostId) ? ownFeatures : reports.featuresOf(hostId);
+    }
+
+    /** This host's group features, with its application version. */
+    public long ownFeatures() {
+        return ownFeatures;
     }
 
     public FeatureReports reports() {
@@ -160,7 +170,7 @@ public final class PeerIncarnations {
 
     /**
      * The store incarnations that a replica may record in its membership. The result omits the
-     * {@link #unconfirmedHosts}. It also omits hosts that lack the group's features, so that they are never invited.
+     * {@link #unconfirmedHosts}. It also omits hosts that lack the group's features or its application version, so that they are never invited.
      * Call on the thread that owns {@code raft}.
      */
     public KnownStores storesFor(RaftNode raft, Membership membership) {
@@ -168,7 +178,17 @@ public final class PeerIncarnations {
         KnownStores known = initialStores.applyTo(stores(), raft.key().groupId());
         Set<String> unconfirmed = unconfirmedHosts(raft, membership, known);
         known = unconfirmed.isEmpty() ? known : known.without(unconfirmed::contains);
-        return required == 0 ? known : known.without(host -> (featuresOf(host) & required) != required);
+        return required == 0
+                ? known
+                : known.without(host -> (featuresOf(host) & required) != required || isBehind(host, membership));
+    }
+
+    /** Whether a host cannot apply the group's application version. A witness applies nothing. */
+    private boolean isBehind(String hostId, Membership membership) {
+        return Handshake.applicationVersion(featuresOf(hostId))
+                        < membership.features().applicationVersion()
+                && membership.members().values().stream()
+                        .noneMatch(member -> member.hostId().equals(hostId) && member.witness());
     }
 
     /**

@@ -39,7 +39,9 @@ final class Forwarding {
         }
         if (request instanceof GroupCallRequest<?> call
                 && call.call() instanceof GroupCall.UseFeature use
-                && (use.feature() == GroupFeatures.COMPRESSION || use.feature() == GroupFeatures.TIME)) {
+                && (use.feature()
+                                & (GroupFeatures.COMPRESSION | GroupFeatures.TIME | GroupFeatures.APPLICATION_VERSIONS))
+                        != 0) {
             return Handshake.CALLS | use.feature();
         }
         return request instanceof RoutedRequest ? Handshake.CALLS : 0;

@@ -255,13 +255,20 @@ public final class RequestRouter {
         return request instanceof TransferRequest && replica.raft().role() == RoleKind.LEADER;
     }
 
-    /** Forwards or queues a request, because the local replica is restoring a snapshot and cannot serve it. */
+    /** Forwards or queues a request, because the local replica restores a snapshot or awaits an upgrade, and cannot serve it. */
     private void dispatchDuringInstall(Request request, Replica replica) {
         if (request instanceof RoutedRequest<?> routed
                 && routed.routing() != Routing.LOCAL_ONLY
                 && !replica.leaderHost().isEmpty()
                 && !host.peers().incarnations().isOwn(replica.leaderHost())) {
             forward(routed, replica.leaderHost(), replica.groupUid());
+        } else if (replica.handle().awaitsUpgrade() && !(request instanceof RoutedRequest)) {
+            userCode.fail(
+                    request,
+                    new FlotillaException.Unavailable(
+                            Outcome.NOT_APPLIED,
+                            replica.key() + " is " + replica.handle().statusText(),
+                            null));
         } else {
             waitForLeader(request);
         }

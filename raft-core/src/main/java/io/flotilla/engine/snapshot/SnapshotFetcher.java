@@ -249,14 +249,21 @@ public final class SnapshotFetcher {
     private void onComplete(Download download, SnapshotHeader header) {
         Replica replica = download.replica;
         SnapshotOffer offer = download.offer();
+        int requiredVersion = header.membership().membership().features().applicationVersion();
         String mismatch = headerMismatch(replica, offer, header);
         if (mismatch != null) {
             LOG.error("{} received a snapshot that is {}: {}", replica.key(), mismatch, header);
             pause(download, true, "the snapshot was " + mismatch);
             transfers.submitFileIo(download.file::discard);
-        } else if (replica.failure() != null || !replica.raft().lacks(header.index(), header.term())) {
+        } else if (replica.failure() != null
+                || replica.isInstalling()
+                || !replica.raft().lacks(header.index(), header.term())) {
             // The log caught up during the transfer, and the leader may count on those entries.
             discard(download);
+        } else if (!replica.handle().isWitness() && requiredVersion > replica.applicationVersion()) {
+            discard(download);
+            replica.awaitUpgrade(requiredVersion);
+            groups.touch(replica);
         } else {
             byGroup.remove(offer.groupId());
             replica.handle().publishSnapshotFailure(null);

@@ -192,6 +192,7 @@ public final class InactiveMembers {
         return handle != null
                 && handle.key().equals(key)
                 && handle.status().role().equals("waiting")
+                && !handle.awaitsUpgrade()
                 && wasWiped();
     }
 

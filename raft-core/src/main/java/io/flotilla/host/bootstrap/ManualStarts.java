@@ -84,8 +84,13 @@ public final class ManualStarts {
                     "group " + groupId + " has or had a replica on this host; import under another group id");
         }
         Membership members = soleMember(group);
-        long groupUid =
-                SnapshotImport.uidOf(file, factory.kind(), engine.identity().deployment(), groupId, members);
+        long groupUid = SnapshotImport.uidOf(
+                file,
+                factory.kind(),
+                engine.applicationVersion(),
+                engine.identity().deployment(),
+                groupId,
+                members);
         engine.await(found.recordImport(groupId, groupUid, REGISTRY_TIMEOUT), REGISTRY_TIMEOUT.plus(attemptTimeout()));
         lifecycle.start(group, factory, file, members);
     }

@@ -87,7 +87,7 @@ public final class GroupCalls {
     }
 
     public CompletableFuture<MembershipEntry> membership(long groupId, Duration timeout) {
-        ReplicaHandle local = replicas.member(groupId);
+        ReplicaHandle local = servingReplica(groupId);
         if (local == null) {
             return membershipOnLeader(groupId, timeout);
         }
@@ -107,7 +107,7 @@ public final class GroupCalls {
 
     /** Submits a membership change, unless the hosts that it names are invalid. */
     public CompletableFuture<Membership> changeMembership(long groupId, MembershipEdit edit, Duration timeout) {
-        boolean local = replicas.member(groupId) != null;
+        boolean local = servingReplica(groupId) != null;
         String problem = null;
         boolean witnesses = false;
         if (edit instanceof MembershipEdit.Replace replace) {
@@ -134,7 +134,7 @@ public final class GroupCalls {
     }
 
     public CompletableFuture<@Nullable Void> transfer(long groupId, long replicaId, Duration timeout) {
-        return replicas.member(groupId) != null
+        return servingReplica(groupId) != null
                 ? requests.submit(new TransferRequest(groupId, replicaId, Request.timeoutNs(timeout), false))
                 : callOnce(groupId, new GroupCall.Transfer(replicaId, ""), timeout);
     }
@@ -171,6 +171,22 @@ public final class GroupCalls {
 
     public CompletableFuture<@Nullable Void> useFeature(long groupId, long feature, int leaseMs, Duration timeout) {
         return callWithRetries(groupId, new GroupCall.UseFeature(feature, leaseMs), Effect.NONE_YET, timeout);
+    }
+
+    /** Needs no message if the local replica knows that the group requires this version or a higher one. */
+    public CompletableFuture<@Nullable Void> requireVersion(long groupId, int version, Duration timeout) {
+        ReplicaHandle handle = replicas.member(groupId);
+        MembershipEntry committed = handle == null ? null : handle.committedMembership();
+        boolean known = committed != null && committed.membership().features().applicationVersion() >= version;
+        return known && requests.refusal(1) == null
+                ? CompletableFuture.completedFuture(null)
+                : useFeature(groupId, GroupFeatures.APPLICATION_VERSIONS, version, timeout);
+    }
+
+    /** The local replica, unless it waits for an upgrade of the application and so serves no calls. */
+    private @Nullable ReplicaHandle servingReplica(long groupId) {
+        ReplicaHandle handle = replicas.member(groupId);
+        return handle == null || handle.awaitsUpgrade() ? null : handle;
     }
 
     private boolean usesFeature(long groupId, long feature) {

@@ -163,10 +163,10 @@ public final class RequestIntake {
                 && (handle == null || !handle.status().hasFailed());
     }
 
-    /** Whether this host has a full replica of the group, or waits to join it. */
+    /** Whether this host has a full replica of the group that its build can apply, or waits to join it. */
     public boolean hasData(long groupId) {
         ReplicaHandle handle = replicas.member(groupId);
-        return handle == null ? lifecycle.isLocal(groupId) : !handle.isWitness();
+        return handle == null ? lifecycle.isLocal(groupId) : !handle.isWitness() && !handle.awaitsUpgrade();
     }
 
     /** Whether the group has an active voter on this host. */

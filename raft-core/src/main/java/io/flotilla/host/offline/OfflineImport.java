@@ -87,6 +87,7 @@ public final class OfflineImport {
         if (bound != null) {
             batch.records().add(bound);
         }
+        batch.records().addAll(imported.membershipWrites());
         StoredHost.put(batch, RecordKeys.snapshotKey(groupId), snapshot);
         StoredHost.put(
                 batch, RecordKeys.settingsKey(groupId), new StoredRecord.SettingsRecord(founding.withoutFounders()));

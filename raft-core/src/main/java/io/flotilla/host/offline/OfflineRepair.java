@@ -122,7 +122,8 @@ public final class OfflineRepair {
                         before.features().supported(),
                         before.features().leaseMs(),
                         false,
-                        before.features().compression()));
+                        before.features().compression(),
+                        before.features().applicationVersion()));
     }
 
     public void repair(RepairPlan plan) {

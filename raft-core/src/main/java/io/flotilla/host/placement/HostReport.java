@@ -29,7 +29,7 @@ import java.util.TreeMap;
 /**
  * What one host reports about its replicas. The report is fetched in pages. A page has the {@link #acceptsLeaders}
  * flag, then rows that each start with the byte 1, then the byte 0, and a flag for whether more pages follow. The last
- * page ends with the host's problems, which release 0.3 neither writes nor reads.
+ * page ends with the host's problems, which release 0.3 neither writes nor reads. Then come the host's application version and the highest that one of its groups requires, unless both are 0.
  */
 final class HostReport {
     private static final int PAGE_BYTES = 512 << 10;
@@ -54,6 +54,10 @@ final class HostReport {
     final TreeMap<Long, Row> rows = new TreeMap<>();
 
     boolean acceptsLeaders;
+    int applicationVersion;
+    /** The highest application version that a group on the host requires. */
+    int requiredVersion;
+
     final List<Long> stoppedGroups = new ArrayList<>();
     /** By group id: why a leader here cannot take the snapshot that a new member may need. */
     final Map<Long, String> snapshotProblems = new TreeMap<>();
@@ -88,6 +92,7 @@ final class HostReport {
             out.writeBoolean(rest.hasNext());
             if (!rest.hasNext()) {
                 writeProblems(out, host, replicas);
+                writeVersions(out, engine.applicationVersion(), replicas);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -116,7 +121,7 @@ final class HostReport {
                     || (status.role().equals("follower")
                             && !status.membership().contains(handle.config().replicaId()));
             String snapshotFailure = handle.snapshotFailure();
-            if (status.hasFailed() || handle.isStuck() || (learner && !status.isReady())) {
+            if (status.hasFailed() || handle.isStuck() || handle.awaitsUpgrade() || (learner && !status.isReady())) {
                 problems.put(handle.config().groupId(), handle.statusText());
             } else if (handle.serving() != ServingState.SERVING
                     && status.role().equals("follower")
@@ -138,6 +143,19 @@ final class HostReport {
         out.writeBoolean(problems.size() <= MAX_PROBLEMS && !backlog);
         write(out, problems);
         write(out, leaderProblems);
+    }
+
+    private static void writeVersions(DataOutputStream out, int own, Collection<ReplicaHandle> replicas)
+            throws IOException {
+        int required = replicas.stream()
+                .filter(handle -> !handle.isRemoved())
+                .mapToInt(handle -> handle.membership().features().applicationVersion())
+                .max()
+                .orElse(0);
+        if (own > 0 || required > 0) {
+            out.writeInt(own);
+            out.writeInt(required);
+        }
     }
 
     private static void write(DataOutputStream out, Map<Long, String> problems) throws IOException {
@@ -227,6 +245,10 @@ final class HostReport {
             boolean more = in.readBoolean();
             if (in.available() > 0) {
                 readProblems(in);
+            }
+            if (in.available() > 0) {
+                applicationVersion = in.readInt();
+                requiredVersion = in.readInt();
             }
             return more && rows.size() > before;
         } catch (IOException e) {

@@ -173,13 +173,17 @@ final class Survey {
     private ClusterView view() {
         SortedMap<String, ClusterView.Host> hosts = new TreeMap<>();
         asked.keySet().forEach(host -> hosts.put(host, ClusterView.Host.down(Duration.ZERO)));
+        int requiredVersion = reports.values().stream()
+                .mapToInt(report -> report.requiredVersion)
+                .max()
+                .orElse(0);
         reports.forEach((host, report) -> hosts.put(
                 host,
                 new ClusterView.Host(
                         true,
                         report.acceptsLeaders,
                         Duration.ZERO,
-                        report.storeProblem.isEmpty(),
+                        report.storeProblem.isEmpty() && report.applicationVersion >= requiredVersion,
                         report.stoppedGroups,
                         isSlow.test(host))));
         return new ClusterView(

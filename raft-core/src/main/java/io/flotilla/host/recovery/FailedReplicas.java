@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Watches the replicas that are quarantined or cannot open. They process no messages, so this class asks the peers whether the group
- * has removed them, and deletes them if so. It also tells placement which of them to replace. Thread safe.
+ * has removed them, and deletes them if so. It also tells placement which of them to replace, and restarts a replica that has waited for an upgrade that it no longer needs. Thread safe.
  */
 public final class FailedReplicas {
     private static final Logger LOG = LoggerFactory.getLogger(FailedReplicas.class);
@@ -103,10 +103,14 @@ public final class FailedReplicas {
             long groupId = each.getKey();
             Watch watch = each.getValue();
             ReplicaCatalog.Entry entry = host.lifecycle().recorded(groupId);
-            if (entry == null
+            ReplicaHandle handle = host.replicas().member(groupId);
+            if (handle != null && handle.isOpenable() && !handle.status().hasFailed()) {
+                if (host.engine().runBlocking(() -> host.lifecycle().reopen(groupId))) {
+                    watches.remove(groupId);
+                }
+            } else if (entry == null
                     || host.engine().failure() != null
-                    || !(host.hasFailed(groupId)
-                            || (watch.rebuilding && host.replicas().member(groupId) == null))) {
+                    || !(host.hasFailed(groupId) || (watch.rebuilding && handle == null))) {
                 watches.remove(groupId);
                 if (entry != null && host.hasFailed(groupId)) {
                     watch(groupId); // it has failed again since the check

@@ -182,6 +182,12 @@ final class Rebuild {
 
     private CompletableFuture<?> remove(MembershipEntry current, Member self, boolean hasFailed) {
         Membership membership = current.membership();
+        int required = membership.features().applicationVersion();
+        if (required > host.engine().applicationVersion() && !self.witness()) {
+            throw new FlotillaException.Unsupported(old + " cannot be rebuilt: "
+                    + ReplicaHandle.describeMissingUpgrade(
+                            required, host.engine().applicationVersion()));
+        }
         if (membership.isJoint()) {
             throw Deadline.notYet("another membership change is in joint consensus");
         }

@@ -508,6 +508,26 @@ public final class ReplicaLifecycle {
         }
     }
 
+    /** Restarts a replica that was started without its state machine, and can now open it. Blocks. */
+    public void reopen(long groupId) {
+        ReplicaSlot slot;
+        ReplicaHandle handle;
+        synchronized (lock) {
+            slot = slots.get(groupId);
+            handle = replicas.member(groupId);
+            if (slot == null || handle == null || isCancelled(slot) || !handle.isOpenable()) {
+                return;
+            }
+            slot.resumed = true;
+        }
+        try {
+            start(handle.config(), slot.factory);
+        } catch (FlotillaException e) {
+            LOG.error("{} cannot be restarted: {}", handle.key(), e.getMessage());
+            onStartFailed(groupId, e);
+        }
+    }
+
     /** Stops a replica, or cancels its start or join. Completes when its state machine is released. */
     public CompletableFuture<@Nullable Void> stop(long groupId) {
         synchronized (lock) {

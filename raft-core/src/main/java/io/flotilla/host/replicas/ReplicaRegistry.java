@@ -26,7 +26,7 @@ public final class ReplicaRegistry {
     private final LongConsumer watcher = this::onChange;
     private volatile LongConsumer failureListener = groupId -> {};
 
-    /** Sets the callback for a group whose replica has failed. It may be called repeatedly, on any thread, and must not block. */
+    /** Sets the callback for a group whose replica has failed, or must be restarted to open its state machine. It may be called repeatedly, on any thread, and must not block. */
     public void setFailureListener(LongConsumer listener) {
         failureListener = listener;
     }
@@ -84,7 +84,7 @@ public final class ReplicaRegistry {
 
     private void onChange(long groupId) {
         ReplicaHandle handle = byGroup.get(groupId);
-        if (handle != null && handle.status().hasFailed()) {
+        if (handle != null && (handle.status().hasFailed() || handle.isOpenable())) {
             failureListener.accept(groupId);
         }
         synchronized (changesLock) {

@@ -166,6 +166,7 @@ public final class ReplicaStarter {
         ReplicaMachine machine;
         try {
             SnapshotImport.requireKind(file, entry.group.kindCode(), factory.kind());
+            SnapshotImport.requireVersion(file, imported.applicationVersion(), config.applicationVersion());
             machine = machines.open(entry.key(), factory, snapshot, stop);
         } catch (FlotillaException e) {
             try {
@@ -180,9 +181,11 @@ public final class ReplicaStarter {
                 imported.hardState(),
                 new TermRuns(snapshot.index(), snapshot.term()),
                 first.writeId(),
-                catalog.initialMembershipEntries(entry.group.initialMembership()),
+                List.of(imported.membership()),
                 snapshot.index());
-        return buildStart(entry, createHandle(group, entry.group, machine), state, first);
+        Prepared prepared = buildStart(entry, createHandle(group, entry.group, machine), state, first);
+        prepared.command().records().addAll(imported.membershipWrites());
+        return prepared;
     }
 
     private Prepared bootstrap(
@@ -266,6 +269,15 @@ public final class ReplicaStarter {
             handle.restoreTerm(state.hardState().term());
             return new Prepared(entry, new Control.Start(handle, state, null, List.of(), List.of(), quarantine));
         }
+        // The stored commit index is only a hint, so the newest version in the log may be in force.
+        int required = state.memberships()
+                .get(state.memberships().size() - 1)
+                .membership()
+                .features()
+                .applicationVersion();
+        if (required > config.applicationVersion() && !entry.isWitness()) {
+            return withoutStateMachine(entry, group, state, required);
+        }
         ReplicaMachine machine = open(entry, state.terms(), factory, stop);
         MachineOpener.requireReplayableLog(entry.key(), machine, state.terms());
         boolean fromSnapshot = entry.snapshot != null && entry.snapshot.installing();
@@ -278,6 +290,34 @@ public final class ReplicaStarter {
         }
         return buildStart(
                 entry, createHandle(group, entry.group, machine), state.withAppliedIndex(machine.appliedIndex()), null);
+    }
+
+    /** Prepares a replica that only votes and stores, because this build may not understand its state or its snapshot. */
+    private Prepared withoutStateMachine(
+            ReplicaCatalog.Entry entry, GroupConfig group, InitialState state, int requiredVersion) {
+        String reason = ReplicaHandle.describeMissingUpgrade(requiredVersion, config.applicationVersion());
+        LOG.warn("{} votes and stores, but applies nothing: {}", entry.key(), reason);
+        SnapshotRecord snapshot = entry.snapshot;
+        long covered = Math.max(state.terms().firstIndex() - 1, snapshot == null ? 0 : snapshot.index());
+        NoMachine none = new NoMachine(StateMachineKind.ofCode(entry.group.kindCode()), reason);
+        ReplicaHandle handle = createHandle(group, entry.group, new ReplicaMachine(none, covered));
+        handle.restoreTerm(state.hardState().term());
+        handle.publishMissingUpgrade(requiredVersion, config.applicationVersion());
+        if (snapshot != null) {
+            handle.publishSnapshot(snapshot);
+        }
+        return new Prepared(
+                entry,
+                new Control.Start(
+                        handle, state.withAppliedIndex(covered), null, settingsWrites(entry, handle), List.of(), null));
+    }
+
+    private static List<RecordWrite> settingsWrites(ReplicaCatalog.Entry entry, ReplicaHandle handle) {
+        return handle.config().equals(entry.settings)
+                ? List.of()
+                : List.of(new RecordWrite(
+                        RecordKeys.settingsKey(entry.group.groupId()),
+                        RecordCodec.encode(new StoredRecord.SettingsRecord(handle.config()))));
     }
 
     /**
@@ -445,11 +485,7 @@ public final class ReplicaStarter {
             }
         }
         records.addAll(catalog.preserveTombstone(entry.group));
-        if (!handle.config().equals(entry.settings)) {
-            records.add(new RecordWrite(
-                    RecordKeys.settingsKey(groupId),
-                    RecordCodec.encode(new StoredRecord.SettingsRecord(handle.config()))));
-        }
+        records.addAll(settingsWrites(entry, handle));
         SnapshotRecord snapshot = entry.snapshot;
         if (snapshot != null) {
             handle.publishSnapshot(snapshot.withInstalling(false));

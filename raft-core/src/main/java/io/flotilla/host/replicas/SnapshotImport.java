@@ -2,9 +2,14 @@ package io.flotilla.host.replicas;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.GroupUid;
+import io.flotilla.codec.RecordCodec;
+import io.flotilla.codec.StoredRecord;
 import io.flotilla.codec.StoredRecord.GroupRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.model.Compression;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LogStart;
 import io.flotilla.model.LogWrite;
@@ -12,6 +17,7 @@ import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.Repair;
+import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.snapshot.FileSnapshotStorage;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotReader;
@@ -19,6 +25,7 @@ import io.flotilla.snapshot.SnapshotWriter;
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.SnapshotStorage.NewFile;
 import io.flotilla.spi.SnapshotStorage.StoredFile;
+import io.flotilla.spi.WriteBatch;
 import io.flotilla.statemachine.StateMachineKind;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -31,8 +38,9 @@ import java.util.List;
  * @param group the group record to store
  * @param snapshot the snapshot record to store; the state machine has not installed the snapshot yet
  * @param term the term in which the group starts
+ * @param applicationVersion the version that the snapshot requires, and so the new group too
  */
-public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long term) {
+public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long term, int applicationVersion) {
     /**
      * Copies {@code file} into {@code storage}, where it is durable when this returns. Blocks.
      *
@@ -64,11 +72,13 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
     }
 
     /** Verifies {@code file}, and returns the uid of the group that its import would start. Blocks. */
-    public static long uidOf(Path file, StateMachineKind kind, String deployment, long groupId, Membership members) {
+    public static long uidOf(
+            Path file, StateMachineKind kind, int hostVersion, String deployment, long groupId, Membership members) {
         try (StoredFile source = FileSnapshotStorage.openFile(file)) {
             SnapshotReader reader = new SnapshotReader(source);
             reader.verify();
             requireKind(file, reader.header().kindCode(), kind);
+            requireVersion(file, versionOf(reader.header()), hostVersion);
             return uidOf(reader.header(), deployment, groupId, members);
         } catch (IOException e) {
             throw unreadableError(file, e);
@@ -84,6 +94,29 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
             throw new FlotillaException.BadSnapshot(
                     file + " is not a snapshot of a state machine of kind " + expected, null);
         }
+    }
+
+    static void requireVersion(Path file, int requiredVersion, int hostVersion) {
+        if (requiredVersion > hostVersion) {
+            throw new FlotillaException.BadSnapshot(
+                    file + " cannot be imported: " + ReplicaHandle.describeMissingUpgrade(requiredVersion, hostVersion),
+                    null);
+        }
+    }
+
+    private static int versionOf(SnapshotHeader header) {
+        return header.membership().membership().features().applicationVersion();
+    }
+
+    /** An initial membership is always entry 1 of term 1. */
+    private static MembershipEntry firstEntry(Membership members, int version) {
+        return new MembershipEntry(
+                1,
+                1,
+                version == 0
+                        ? members
+                        : members.withFeatures(new GroupFeatures(
+                                GroupFeatures.APPLICATION_VERSIONS, 0, false, Compression.NONE, version)));
     }
 
     private static FlotillaException unreadableError(Path file, IOException cause) {
@@ -112,7 +145,7 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
                 was.term(),
                 was.commandIndex(),
                 was.kindCode(),
-                new MembershipEntry(1, 1, members)); // an initial membership is always entry 1 of term 1
+                firstEntry(members, versionOf(was)));
         String name = groupId + "-" + founding.replicaId() + "-" + was.index();
         long length;
         long checksum;
@@ -130,7 +163,23 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
                 new GroupRecord(groupId, founding.replicaId(), groupUid, was.kindCode(), members),
                 new SnapshotRecord(
                         groupId, groupUid, name, was.index(), was.term(), was.commandIndex(), length, checksum, true),
-                term);
+                term,
+                versionOf(was));
+    }
+
+    /** The membership with which the log starts. Unlike that of the group record, it has the application version. */
+    public MembershipEntry membership() {
+        return firstEntry(group.initialMembership(), applicationVersion);
+    }
+
+    /** The record of that membership; empty if it is the group record's. */
+    public List<WriteBatch.RecordWrite> membershipWrites() {
+        return applicationVersion == 0
+                ? List.of()
+                : List.of(new WriteBatch.RecordWrite(
+                        RecordKeys.membershipsKey(group.groupId()),
+                        RecordCodec.encode(new StoredRecord.MembershipsRecord(
+                                group.groupId(), group.groupUid(), List.of(membership())))));
     }
 
     public HardState hardState() {

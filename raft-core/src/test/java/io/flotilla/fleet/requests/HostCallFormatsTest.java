@@ -141,6 +141,15 @@ class HostCallFormatsTest {
     }
 
     @Test
+    void versionsInAPlacementReport() {
+        fleet.stage.configure(
+                (host, config) -> config.placement(true).resolver(group -> null).applicationVersion(258));
+        fleet.restart(5);
+        fleet.stage.runFor(2_000);
+        assertAnswer("h5", "flotilla.placement.report", i64(0) + i64(0), "010000.*" + "00000102" + "00000000");
+    }
+
+    @Test
     void problemsInAPlacementReport() {
         fleet.await(fleet.host(3).stopReplica(GROUP));
         fleet.failingToOpen.add("h3");
