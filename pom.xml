@@ -12,6 +12,7 @@
 
   <modules>
     <module>statemachine</module>
+    <module>statemachine/rocksdb</module>
     <module>raft-core</module>
     <module>raft-core/bom</module>
     <module>raft-core/micrometer</module>
@@ -41,6 +42,7 @@
     <picocli.version>4.7.7</picocli.version>
     <micrometer.version>1.17.3</micrometer.version>
     <jmh.version>1.37</jmh.version>
+    <rocksdb.version>11.8.1</rocksdb.version>
 
     <junit.version>5.14.4</junit.version>
     <assertj.version>3.27.7</assertj.version>

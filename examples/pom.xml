@@ -19,6 +19,7 @@
     <module>hello</module>
     <module>ledger</module>
     <module>jobs</module>
+    <module>documents</module>
     <module>kv/client</module>
     <module>kv</module>
     <module>demo</module>

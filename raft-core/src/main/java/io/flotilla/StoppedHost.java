@@ -74,7 +74,8 @@ public final class StoppedHost implements AutoCloseable {
 
     /**
      * Permanently deletes the local replica with its log and snapshots. The host can rejoin as a new member
-     * ({@link GroupConfig#joining}). The caller must also delete any data that the state machine keeps on disk.
+     * ({@link GroupConfig#joining}). The directory of a {@code DirectoryStateMachine} is deleted too. The caller
+     * must delete the data of any other on-disk state machine.
      *
      * @throws FlotillaException.UnknownGroup if this host has no replica of the group
      */

@@ -56,6 +56,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  *          17 Clock      i64 groupId, i64 replicaId, i64 groupUid, i64 commandIndex, i64 timeMs, i64 elapsedMs,
  *                      i32 graceCount, i64 graceEndMs
  *          18 Rebuild    i64 groupUid, u8 role (1 voter, 2 learner, 3 witness), then the fields of Settings
+ *          19 Directory  i64 groupId, i64 replicaId, string hostDirectory, string root
  * </pre>
  */
 public final class RecordCodec {
@@ -84,6 +85,8 @@ public final class RecordCodec {
     private static final int FEATURE_REPORT = 16;
     private static final int CLOCK = 17;
     private static final int REBUILD = 18;
+    private static final int DIRECTORY = 19;
+    private static final int MAX_PATH_BYTES = 16 << 10;
 
     private static final List<MemberRole> ROLES = List.of(MemberRole.VOTER, MemberRole.LEARNER, MemberRole.WITNESS);
 
@@ -217,8 +220,25 @@ public final class RecordCodec {
             body.appendByte(ROLES.indexOf(rebuild.role()) + 1);
             putSettings(body, rebuild.settings());
             return REBUILD;
+        } else if (value instanceof StoredRecord.DirectoryRecord directory) {
+            putDirectory(body, directory);
+            return DIRECTORY;
         }
         throw new AssertionError("no encoding for record type " + value.getClass());
+    }
+
+    private static void putDirectory(FrameBuffer body, StoredRecord.DirectoryRecord directory) {
+        body.appendLong(directory.groupId());
+        body.appendLong(directory.replicaId());
+        body.appendString(directory.hostDirectory(), MAX_PATH_BYTES);
+        body.appendString(directory.root(), MAX_PATH_BYTES);
+    }
+
+    private static StoredRecord readDirectory(PayloadReader body) throws BadFrameException {
+        StoredRecord directory = new StoredRecord.DirectoryRecord(
+                body.readLong(), body.readLong(), body.readString(MAX_PATH_BYTES), body.readString(MAX_PATH_BYTES));
+        body.requireEnd();
+        return directory;
     }
 
     private static void putClock(FrameBuffer body, ClockRecord clock) {
@@ -442,6 +462,7 @@ public final class RecordCodec {
                 new StoredRecord.SessionsRecord(body.readLong(), body.readLong(), body.readBytes(body.remaining()));
             case CLOCK -> readClock(body);
             case REBUILD -> readRebuild(body);
+            case DIRECTORY -> readDirectory(body);
             case SETTINGS -> readSettings(body);
             case RETAINED_LOG -> readRetainedLog(body);
             case MEMBERSHIPS -> readMemberships(body, buffer);

@@ -64,6 +64,14 @@ public sealed interface StoredRecord {
      */
     record RebuildRecord(long groupUid, MemberRole role, GroupConfig settings) implements StoredRecord {}
 
+    /**
+     * Where a replica's directory state machine keeps its files. The record outlives the replica until they are deleted.
+     *
+     * @param hostDirectory empty if the root is inside the host's directory, else that directory's absolute path
+     * @param root relative to the host's directory if it is inside it, else a URI
+     */
+    record DirectoryRecord(long groupId, long replicaId, String hostDirectory, String root) implements StoredRecord {}
+
     /** The feature bits of another host's last handshake. They stay valid while that host is down. */
     record FeaturesRecord(String hostId, long features) implements StoredRecord {}
 
@@ -147,6 +155,9 @@ public sealed interface StoredRecord {
         /** Ends the name of a file that an on-disk state machine needs only for a transfer or an export. */
         public static final String TRANSFER_SUFFIX = "-transfer";
 
+        /** Ends the name of a directory state machine's checkpoint or download, which is no file of the storage. */
+        public static final String DIRECTORY_SUFFIX = "-directory" + TRANSFER_SUFFIX;
+
         /** The name in a record whose file was deleted. No file has it. */
         private static final String NO_FILE = "deleted";
 
@@ -159,6 +170,10 @@ public sealed interface StoredRecord {
             return isOnlyForTransfer() && !installing;
         }
 
+        public boolean isDirectory() {
+            return name.endsWith(DIRECTORY_SUFFIX);
+        }
+
         public boolean hasFile() {
             return !name.equals(NO_FILE);
         }
@@ -166,6 +181,11 @@ public sealed interface StoredRecord {
         /** The record outlives its file, because a start needs its indexes, and the log budget its length. */
         public SnapshotRecord withoutFile() {
             return new SnapshotRecord(groupId, groupUid, NO_FILE, index, term, commandIndex, length, checksum, false);
+        }
+
+        /** The record once the snapshot is restored. A download has then become the state, and is no snapshot any more. */
+        public SnapshotRecord restored() {
+            return isDirectory() ? withoutFile() : withInstalling(false);
         }
 
         public SnapshotRecord withInstalling(boolean value) {

@@ -32,13 +32,13 @@ import io.flotilla.replica.Completions;
 import io.flotilla.replica.RequestMemory;
 import io.flotilla.request.Measurements;
 import io.flotilla.snapshot.FileSnapshotStorage;
+import io.flotilla.snapshot.HostSnapshots;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.EngineAgent;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.RandomSource;
-import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.Transport;
 import io.flotilla.spi.TransportException;
 import java.time.Duration;
@@ -80,7 +80,7 @@ public final class Engine {
     private final ApplyPool readPool;
     private final ApplyPool callbackPool;
     private final SnapshotThreads snapshotThreads;
-    private final SnapshotStorage snapshots;
+    private final HostSnapshots snapshots;
     private final SnapshotTransfers transfers;
     private final AgentRunner threads;
     /** Whether user code runs on its own threads, not on the step workers. */
@@ -147,7 +147,7 @@ public final class Engine {
         this.applyPool = new ApplyPool("apply", engine.applyWorkers(), stuckNs, clock);
         this.readPool = new ApplyPool("read", engine.readWorkers(), stuckNs, clock);
         this.callbackPool = new ApplyPool("callback", engine.applyWorkers(), stuckNs, clock);
-        this.snapshots = FileSnapshotStorage.of(config);
+        this.snapshots = new HostSnapshots(FileSnapshotStorage.of(config));
         this.snapshotThreads = new SnapshotThreads(engine.applyWorkers(), clock);
         this.transfers = new SnapshotTransfers(
                 config.snapshotLimits(),
@@ -371,7 +371,7 @@ public final class Engine {
         return identity;
     }
 
-    public SnapshotStorage snapshots() {
+    public HostSnapshots snapshots() {
         return snapshots;
     }
 

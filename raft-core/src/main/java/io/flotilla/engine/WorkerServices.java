@@ -177,8 +177,8 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
-    public String newSnapshotName(ReplicaKey key, long index, boolean onlyForTransfer) {
-        return context.transfers().newFileName(key, index, onlyForTransfer);
+    public String newSnapshotName(ReplicaKey key, long index, String suffix) {
+        return context.transfers().newFileName(key, index, suffix);
     }
 
     @Override

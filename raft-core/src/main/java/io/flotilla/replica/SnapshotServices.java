@@ -24,7 +24,7 @@ public interface SnapshotServices {
     void save(SnapshotTask task);
 
     /** Returns a file name that is not in use. */
-    String newSnapshotName(ReplicaKey key, long index, boolean onlyForTransfer);
+    String newSnapshotName(ReplicaKey key, long index, String suffix);
 
     SnapshotSaver newSnapshotSaver();
 

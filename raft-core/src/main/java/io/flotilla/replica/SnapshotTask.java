@@ -92,7 +92,9 @@ public final class SnapshotTask {
             if (machine.kind() != StateMachineKind.IN_MEMORY) {
                 onCaptured.run();
             }
-            length = saver.save(name, header, view::save);
+            length = machine.directory() == null
+                    ? saver.save(name, header, view::save)
+                    : saver.save(name, header, view.takeCheckpoint(), machine::isStopping);
         }
     }
 

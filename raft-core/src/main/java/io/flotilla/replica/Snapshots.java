@@ -259,10 +259,11 @@ public final class Snapshots implements RetainedLog.Owner {
         }
     }
 
-    /** The newest snapshot; null if there is none, or its file is deleted or known to be damaged. */
+    /** The newest snapshot; null if there is none, or its file is deleted, known to be damaged, or becoming the state. */
     public @Nullable SnapshotRecord readableSnapshot() {
         SnapshotRecord newest = handle.snapshot();
-        return newest != null && newest.hasFile() && !isDamaged() ? newest : null;
+        boolean opened = newest != null && newest.isDirectory() && newest.installing();
+        return newest != null && newest.hasFile() && !opened && !isDamaged() ? newest : null;
     }
 
     private boolean isDamaged() {
@@ -360,7 +361,7 @@ public final class Snapshots implements RetainedLog.Owner {
         SnapshotTask task = new SnapshotTask(
                 replica,
                 header(index, membership),
-                services.newSnapshotName(replica.key(), index, !keepsFile),
+                services.newSnapshotName(replica.key(), index, keepsFile ? "" : transferSuffix()),
                 reuses ? last : null,
                 services.newSnapshotSaver(),
                 feed.appliedBytes(),
@@ -376,12 +377,25 @@ public final class Snapshots implements RetainedLog.Owner {
         services.save(task);
     }
 
-    /** An on-disk state machine keeps a file only if the application has asked for it, or for the one that it replaces. */
+    /**
+     * An on-disk state machine keeps a file only if the application has asked for it, or for the one that it replaces. A
+     * checkpoint is never kept, because it pins the files that the state machine deletes.
+     */
     private boolean keepsFile() {
         SnapshotRecord newest = handle.snapshot();
+        return handle.machine().directory() == null
+                && (automatic
+                        || callers.stream().anyMatch(SnapshotRequest::keepsFile)
+                        || (newest != null && isDamaged() && !newest.isOnlyForTransfer()));
+    }
+
+    /** Ends the name of a snapshot that the replica has only for a transfer or an export; empty if it always keeps one. */
+    public String transferSuffix() {
         return automatic
-                || callers.stream().anyMatch(SnapshotRequest::keepsFile)
-                || (newest != null && isDamaged() && !newest.isOnlyForTransfer());
+                ? ""
+                : handle.machine().directory() == null
+                        ? SnapshotRecord.TRANSFER_SUFFIX
+                        : SnapshotRecord.DIRECTORY_SUFFIX;
     }
 
     private SnapshotHeader header(long index, MembershipEntry membership) {

@@ -12,6 +12,7 @@ import io.flotilla.statemachine.SnapshotAbortedException;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StorageFullException;
 import io.flotilla.statemachine.TimedStateMachine;
+import io.flotilla.statemachine.directory.ReplicaDirectory;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
 import java.util.List;
 import java.util.Map;
@@ -88,6 +89,9 @@ public final class ReplicaMachine {
     /** The index of the snapshot that the state was restored from; 0 for none. Set before the replica starts. */
     private long restoredIndex;
 
+    /** Null unless this is a directory state machine. Set before the replica starts. */
+    private @Nullable ReplicaDirectory directory;
+
     private volatile boolean busy;
     private volatile boolean saving;
     private volatile boolean stopping;
@@ -133,6 +137,14 @@ public final class ReplicaMachine {
     /** Records that the state is that of a snapshot, and so is durable if it is on disk. Call before the first apply. */
     public void onRestored() {
         restoredIndex = appliedIndex;
+    }
+
+    public void setDirectory(@Nullable ReplicaDirectory files) {
+        directory = files;
+    }
+
+    public @Nullable ReplicaDirectory directory() {
+        return directory;
     }
 
     public long restoredIndex() {

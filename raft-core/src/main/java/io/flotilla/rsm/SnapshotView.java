@@ -3,9 +3,11 @@ package io.flotilla.rsm;
 import io.flotilla.statemachine.SnapshotFiles;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StopSignal;
+import io.flotilla.statemachine.directory.Checkpoint;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +40,13 @@ public final class SnapshotView implements AutoCloseable {
     public void save(OutputStream out, SnapshotFiles files) throws Exception {
         saved = true;
         machine.saveSnapshot(context, out, files, stop);
+    }
+
+    /** An alternative to {@link #save} for a directory state machine. The caller must finish the checkpoint. */
+    public Checkpoint takeCheckpoint() {
+        Checkpoint checkpoint = (Checkpoint) Objects.requireNonNull(context);
+        saved = true;
+        return checkpoint;
     }
 
     /** Gives the view back, if it was not saved, with a raised stop signal and a stream that fails. */

@@ -1,8 +1,7 @@
 package io.flotilla.snapshot;
 
-import io.flotilla.spi.SnapshotStorage;
-import io.flotilla.spi.SnapshotStorage.NewFile;
-import io.flotilla.spi.SnapshotStorage.StoredFile;
+import io.flotilla.statemachine.directory.ReplicaDirectory;
+import java.io.Closeable;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -11,21 +10,33 @@ import org.jspecify.annotations.Nullable;
  * announced length and checksum. Used by one thread at a time.
  */
 public final class IncomingSnapshot {
-    private final SnapshotStorage storage;
+    /** Where the chunks go. Its methods block. */
+    interface Target extends Closeable {
+        void write(byte[] chunk) throws IOException;
+
+        /** Makes the snapshot durable, and returns its header if it is intact and has that checksum. */
+        SnapshotHeader finish(long checksum) throws IOException;
+    }
+
+    private final HostSnapshots storage;
+    private final @Nullable ReplicaDirectory directory;
     private final String name;
     private final long length;
     private final long checksum;
-    private @Nullable NewFile file;
+    private @Nullable Target file;
     private long received;
     private @Nullable SnapshotHeader header;
 
     /**
+     * @param directory that of a directory state machine; otherwise null
      * @param name a unique name for the local file
      * @param length in bytes, as announced
      * @param checksum as announced
      */
-    public IncomingSnapshot(SnapshotStorage storage, String name, long length, long checksum) {
+    public IncomingSnapshot(
+            HostSnapshots storage, @Nullable ReplicaDirectory directory, String name, long length, long checksum) {
         this.storage = storage;
+        this.directory = directory;
         this.name = name;
         this.length = length;
         this.checksum = checksum;
@@ -48,33 +59,19 @@ public final class IncomingSnapshot {
                 throw new CorruptSnapshotException("a chunk of " + chunk.length + " bytes does not fit at offset "
                         + received + " of a snapshot of " + length + " bytes");
             }
-            NewFile target = file;
+            Target target = file;
             if (target == null) {
-                target = storage.create(name);
+                target = storage.receive(name, directory);
                 file = target;
             }
-            target.write(chunk, 0, chunk.length);
+            target.write(chunk);
             received += chunk.length;
             if (received == length) {
-                target.commit();
-                target.close();
-                header = verifyAndReadHeader();
+                header = target.finish(checksum);
             }
         } catch (Throwable e) {
             discard();
             throw e;
-        }
-    }
-
-    private SnapshotHeader verifyAndReadHeader() throws IOException {
-        try (StoredFile whole = storage.open(name)) {
-            SnapshotReader reader = new SnapshotReader(whole);
-            reader.verify();
-            if (reader.checksum() != checksum) {
-                throw new CorruptSnapshotException("checksum " + Long.toHexString(checksum)
-                        + " was announced, the file has " + Long.toHexString(reader.checksum()));
-            }
-            return reader.header();
         }
     }
 
@@ -90,7 +87,7 @@ public final class IncomingSnapshot {
 
     /** Deletes the file. Blocks. If that fails, the file is deleted at the next start. */
     public void discard() {
-        NewFile target = file;
+        Target target = file;
         if (target == null) {
             return;
         }

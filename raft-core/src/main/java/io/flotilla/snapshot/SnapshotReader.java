@@ -36,18 +36,23 @@ public final class SnapshotReader {
      */
     public SnapshotReader(StoredFile file) throws IOException {
         this.file = file;
-        byte[] magic = readBytes(SnapshotWriter.MAGIC.length);
-        if (!Arrays.equals(magic, SnapshotWriter.MAGIC)) {
+        compressed = isCompressed(readBytes(SnapshotWriter.MAGIC.length + Integer.BYTES));
+        header = SnapshotHeader.decode(requireBlock("header"));
+        stateStart = position;
+    }
+
+    /** Checks the magic number and the version at the start of {@code bytes}. Returns whether blocks may be compressed. */
+    static boolean isCompressed(byte[] bytes) throws CorruptSnapshotException {
+        int length = SnapshotWriter.MAGIC.length;
+        if (!Arrays.equals(bytes, 0, length, SnapshotWriter.MAGIC, 0, length)) {
             throw new CorruptSnapshotException("the file is not a snapshot: wrong magic number");
         }
-        int version = readInt();
-        compressed = version == SnapshotWriter.COMPRESSED_VERSION;
-        if (version != SnapshotWriter.VERSION && !compressed) {
+        int version = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getInt(length);
+        if (version != SnapshotWriter.VERSION && version != SnapshotWriter.COMPRESSED_VERSION) {
             throw new CorruptSnapshotException(
                     "version must be 1 or 2, found " + version + "; a newer release wrote it");
         }
-        header = SnapshotHeader.decode(requireBlock("header"));
-        stateStart = position;
+        return version == SnapshotWriter.COMPRESSED_VERSION;
     }
 
     public SnapshotHeader header() {
@@ -156,7 +161,7 @@ public final class SnapshotReader {
 
     private void skipSection() throws IOException {
         for (int length = readInt(); length != 0; length = readInt()) {
-            position += Integer.BYTES + checkedLength(length);
+            position += Integer.BYTES + checkedLength(length, compressed);
         }
     }
 
@@ -175,7 +180,7 @@ public final class SnapshotReader {
         if (lengthField == 0) {
             return null;
         }
-        int length = checkedLength(lengthField);
+        int length = checkedLength(lengthField, compressed);
         int sum = readInt();
         byte[] block = readBytes(length);
         CRC32C crc = new CRC32C();
@@ -187,7 +192,7 @@ public final class SnapshotReader {
         return lengthField < 0 ? SnapshotCompression.decompress(block) : block;
     }
 
-    private int checkedLength(int lengthField) throws CorruptSnapshotException {
+    static int checkedLength(int lengthField, boolean compressed) throws CorruptSnapshotException {
         int length = compressed && lengthField < 0 ? -lengthField : lengthField;
         if (length < 0 || length > SnapshotWriter.MAX_BLOCK_BYTES) {
             throw new CorruptSnapshotException(

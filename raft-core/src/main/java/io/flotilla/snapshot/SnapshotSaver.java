@@ -1,9 +1,10 @@
 package io.flotilla.snapshot;
 
-import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.SnapshotStorage.NewFile;
 import io.flotilla.spi.SnapshotStorage.StoredFile;
 import io.flotilla.statemachine.SnapshotFiles;
+import io.flotilla.statemachine.StopSignal;
+import io.flotilla.statemachine.directory.Checkpoint;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
@@ -21,14 +22,14 @@ public final class SnapshotSaver {
         void writeTo(OutputStream out, SnapshotFiles files) throws Exception;
     }
 
-    private final SnapshotStorage storage;
+    private final HostSnapshots storage;
     private final Path scratch;
     private final SnapshotMeter meter = new SnapshotMeter();
     private @Nullable Throwable fault;
     private long checksum;
 
     /** @param scratch a directory for the files that state machines add; it is created when needed */
-    public SnapshotSaver(SnapshotStorage storage, Path scratch) {
+    public SnapshotSaver(HostSnapshots storage, Path scratch) {
         this.storage = storage;
         this.scratch = scratch;
     }
@@ -76,6 +77,28 @@ public final class SnapshotSaver {
             });
         } catch (Throwable e) { // the state machine may have wrapped the storage's exception in an Error
             requireNoFault();
+            throw e;
+        }
+    }
+
+    /**
+     * Finishes a checkpoint, and makes it readable under {@code name} without copying it. Blocks; runs user code. After an
+     * exception, the checkpoint is deleted.
+     *
+     * @return length of the snapshot in bytes
+     */
+    public long save(String name, SnapshotHeader header, Checkpoint checkpoint, StopSignal stop) throws Exception {
+        try {
+            DirectorySnapshot snapshot = new DirectorySnapshot(header, checkpoint.finish(stop), meter, stop);
+            checksum = snapshot.checksum();
+            storage.publish(name, snapshot, checkpoint);
+            return snapshot.length();
+        } catch (Throwable e) {
+            try {
+                checkpoint.delete();
+            } catch (IOException notDeleted) {
+                e.addSuppressed(notDeleted);
+            }
             throw e;
         }
     }

@@ -50,10 +50,20 @@ public final class SnapshotWriter extends OutputStream {
         this(out, header, new SnapshotMeter());
     }
 
+    /** Writes all that precedes the state of a snapshot whose blocks are not compressed. */
+    static void writeUncompressedHead(OutputStream out, SnapshotHeader header) throws IOException {
+        var unused = new SnapshotWriter(out, header, new SnapshotMeter(), false);
+    }
+
     SnapshotWriter(OutputStream out, SnapshotHeader header, SnapshotMeter meter) throws IOException {
+        this(out, header, meter, header.membership().membership().features().compression() == Compression.LZ4);
+    }
+
+    private SnapshotWriter(OutputStream out, SnapshotHeader header, SnapshotMeter meter, boolean compresses)
+            throws IOException {
         this.meter = meter;
         this.out = out;
-        this.compresses = header.membership().membership().features().compression() == Compression.LZ4;
+        this.compresses = compresses;
         put(MAGIC, MAGIC.length);
         putInt(compresses ? COMPRESSED_VERSION : VERSION);
         putBlock(header.encode());

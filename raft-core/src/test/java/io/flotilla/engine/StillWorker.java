@@ -19,6 +19,7 @@ import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.replica.Completions;
 import io.flotilla.replica.RequestMemory;
 import io.flotilla.request.Measurements;
+import io.flotilla.snapshot.HostSnapshots;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.StoreCapacity;
 import io.flotilla.spi.Transport;
@@ -65,7 +66,11 @@ final class StillWorker {
                 BackgroundThreads.forHashes(clock),
                 BackgroundThreads.forCleanup(clock),
                 new SnapshotTransfers(
-                        SnapshotLimits.DEFAULT, 1 << 20, new SnapshotDisk().open(), Path.of("in-memory"), clock),
+                        SnapshotLimits.DEFAULT,
+                        1 << 20,
+                        new HostSnapshots(new SnapshotDisk().open()),
+                        Path.of("in-memory"),
+                        clock),
                 new Completions(Runnable::run),
                 new StoreStall(1),
                 new RequestMemory(1 << 20, clock),

@@ -58,7 +58,7 @@ final class FakeSnapshotServices implements SnapshotServices {
     }
 
     @Override
-    public String newSnapshotName(ReplicaKey key, long index, boolean onlyForTransfer) {
+    public String newSnapshotName(ReplicaKey key, long index, String suffix) {
         throw new UnsupportedOperationException();
     }
 

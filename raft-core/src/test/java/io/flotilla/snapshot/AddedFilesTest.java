@@ -28,7 +28,7 @@ class AddedFilesTest {
     void filesMayBeDeletedAtOnceAndKeepNoDescriptor(@TempDir Path directory) throws Exception {
         Path scratch = directory.resolve("scratch");
         long before = openDescriptors();
-        new SnapshotSaver(disk.open(), scratch).save("s", SnapshotFileTest.HEADER, (out, files) -> {
+        new SnapshotSaver(new HostSnapshots(disk.open()), scratch).save("s", SnapshotFileTest.HEADER, (out, files) -> {
             for (int id = FILES; id > 0; id--) {
                 Path file = Files.writeString(directory.resolve("file"), "content " + id);
                 files.add(id, file, new byte[] {(byte) id});
@@ -49,7 +49,8 @@ class AddedFilesTest {
     @Test
     void fileThatCannotBeAddedFailsTheSnapshotEvenIfTheStateMachineGoesOn(@TempDir Path directory) throws IOException {
         Path file = Files.createFile(directory.resolve("file"));
-        SnapshotSaver saver = new SnapshotSaver(disk.open(), file); // no directory can be created there
+        SnapshotSaver saver =
+                new SnapshotSaver(new HostSnapshots(disk.open()), file); // no directory can be created there
 
         assertThatThrownBy(() -> saver.save(
                         "s",

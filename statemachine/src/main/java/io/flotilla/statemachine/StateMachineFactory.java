@@ -1,13 +1,17 @@
 package io.flotilla.statemachine;
 
 import io.flotilla.statemachine.managed.ManagedConcurrent;
+import io.flotilla.statemachine.managed.ManagedDirectory;
 import io.flotilla.statemachine.managed.ManagedInMemory;
 import io.flotilla.statemachine.managed.ManagedOnDisk;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
+import java.nio.file.Path;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the state machines of replicas. Obtain one from {@link #inMemory}, {@link #concurrent} or {@link #onDisk}.
+ * Creates the state machines of replicas. Obtain one from {@link #inMemory}, {@link #concurrent}, {@link #onDisk} or
+ * {@link #inDirectory}.
  */
 public final class StateMachineFactory {
     /** Makes a state machine for a replica. */
@@ -18,8 +22,14 @@ public final class StateMachineFactory {
 
     private final StateMachineKind kind;
     private final Maker<ManagedStateMachine> maker;
+    private final @Nullable Path root;
 
     private StateMachineFactory(StateMachineKind kind, Maker<ManagedStateMachine> maker) {
+        this(kind, maker, null);
+    }
+
+    private StateMachineFactory(StateMachineKind kind, Maker<ManagedStateMachine> maker, @Nullable Path root) {
+        this.root = root;
         this.kind = kind;
         this.maker = maker;
     }
@@ -43,6 +53,26 @@ public final class StateMachineFactory {
         return new StateMachineFactory(
                 StateMachineKind.ON_DISK,
                 (group, replica) -> new ManagedOnDisk<>(requireMachine(maker.make(group, replica))));
+    }
+
+    /**
+     * Returns a factory for {@link DirectoryStateMachine} instances.
+     *
+     * @param root holds a directory {@code GROUP-REPLICA} for each replica, which the library creates and deletes. The
+     *     groups of one host may share it, but two hosts must not
+     */
+    public static StateMachineFactory inDirectory(Path root, Maker<? extends DirectoryStateMachine> maker) {
+        Path absolute = root.toAbsolutePath().normalize();
+        return new StateMachineFactory(
+                StateMachineKind.ON_DISK,
+                (group, replica) -> new ManagedDirectory(
+                        absolute, group, replica, () -> requireMachine(maker.make(group, replica))),
+                absolute);
+    }
+
+    /** The absolute root of the replicas' directories; null unless this factory is from {@link #inDirectory}. */
+    public @Nullable Path directoryRoot() {
+        return root;
     }
 
     /** The kind of every state machine this factory makes. */

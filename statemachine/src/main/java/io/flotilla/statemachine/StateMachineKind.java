@@ -9,7 +9,7 @@ public enum StateMachineKind {
     IN_MEMORY(1),
     /** {@link ConcurrentStateMachine}. */
     CONCURRENT(2),
-    /** {@link OnDiskStateMachine}. */
+    /** {@link OnDiskStateMachine} and {@link DirectoryStateMachine}. */
     ON_DISK(3);
 
     private final int code;

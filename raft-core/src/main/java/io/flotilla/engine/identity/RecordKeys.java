@@ -1,5 +1,6 @@
 package io.flotilla.engine.identity;
 
+import io.flotilla.model.ReplicaKey;
 import java.util.List;
 
 /** The keys of the metadata records in the log store. */
@@ -17,6 +18,7 @@ public final class RecordKeys {
     static final String DESTROYED_PREFIX = "destroyed/";
     private static final String CLEANUP_PREFIX = "cleanup/";
     private static final String REBUILD_PREFIX = "rebuild/";
+    private static final String DIRECTORY_PREFIX = "directory/";
     static final String INITIAL_STORES_PREFIX = "initial-stores/";
 
     private RecordKeys() {}
@@ -148,5 +150,14 @@ public final class RecordKeys {
 
     public static boolean isRebuildKey(String key) {
         return key.startsWith(REBUILD_PREFIX);
+    }
+
+    /** Key of the record of a replica's directory. It is not among the {@link #replicaKeys}, because it outlives the replica. */
+    public static String directoryKey(ReplicaKey replica) {
+        return DIRECTORY_PREFIX + replica.groupId() + "/" + replica.replicaId();
+    }
+
+    public static boolean isDirectoryKey(String key) {
+        return key.startsWith(DIRECTORY_PREFIX);
     }
 }

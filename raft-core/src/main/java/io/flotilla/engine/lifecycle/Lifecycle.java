@@ -31,7 +31,9 @@ import io.flotilla.replica.ProposalBatcher;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaServices;
+import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.spi.RandomSource;
+import io.flotilla.statemachine.StateMachineKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
@@ -185,15 +187,20 @@ public final class Lifecycle {
             start.handle().publishQuarantine(quarantine);
             return;
         }
-        if (start.bootstrap() == null) {
+        // While the record says that a restore is pending, its snapshot must stay, and a directory must get no updates.
+        ReplicaMachine machine = start.handle().machine();
+        boolean endsRestore = machine.kind() == StateMachineKind.ON_DISK && machine.restoredIndex() > 0;
+        if (start.bootstrap() == null && !endsRestore) {
             start.records().forEach(writes::add);
             activateOrWait(start);
             return;
         }
         starting.bootstrapping.put(groupId, start);
-        writes.add(start.bootstrap());
+        if (start.bootstrap() != null) {
+            writes.add(start.bootstrap());
+        }
         start.records().forEach(writes::add);
-        writes.whenDurable(() -> {
+        writes.whenAllDurable(() -> {
             if (starting.bootstrapping.remove(groupId, start)) {
                 activateOrWait(start);
             }
@@ -278,7 +285,7 @@ public final class Lifecycle {
         }
         Replica replica = createReplica(handle, raft);
         add(replica);
-        transferWatch.onStarted(replica, !start.records().isEmpty());
+        transferWatch.onStarted(replica);
         groups.policy().onStarted(replica);
         if ((isOnlyVoter(replica) || (start.bootstrap() != null && campaignsFirst(handle)))
                 && groups.policy().tryAcquireElectionSlot(replica)) {

@@ -117,12 +117,18 @@ public final class SnapshotFetcher {
             fetch.accept(known);
             return;
         }
-        String name = transfers.newFileName(replica.key(), offer.index(), replica.isOnDisk());
+        String name = transfers.newFileName(
+                replica.key(), offer.index(), replica.snapshots().transferSuffix());
         Download download = new Download(
                 replica,
                 offer,
                 fromHost,
-                new IncomingSnapshot(transfers.storage(), name, offer.length(), offer.checksum()),
+                new IncomingSnapshot(
+                        transfers.storage(),
+                        replica.handle().machine().directory(),
+                        name,
+                        offer.length(),
+                        offer.checksum()),
                 known);
         byGroup.put(offer.groupId(), download);
         LOG.info(

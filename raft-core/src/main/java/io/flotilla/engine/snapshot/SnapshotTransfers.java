@@ -1,16 +1,15 @@
 package io.flotilla.engine.snapshot;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.SnapshotLimits;
 import io.flotilla.engine.runtime.ApplyPool;
 import io.flotilla.model.ReplicaKey;
+import io.flotilla.snapshot.HostSnapshots;
 import io.flotilla.snapshot.OutgoingSnapshot;
 import io.flotilla.snapshot.SnapshotSaver;
 import io.flotilla.snapshot.SnapshotSlots;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
-import io.flotilla.spi.SnapshotStorage;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -26,7 +25,7 @@ public final class SnapshotTransfers {
 
     private static final int OPENING_THREADS = 2;
 
-    private final SnapshotStorage storage;
+    private final HostSnapshots storage;
     private final Path scratch;
     private final AtomicLong fileNumbers;
     private final SnapshotSlots outgoing;
@@ -40,7 +39,7 @@ public final class SnapshotTransfers {
 
     /** @param scratch a directory for the files that state machines add to snapshots; what it holds is deleted */
     public SnapshotTransfers(
-            SnapshotLimits limits, long maxChunkBytes, SnapshotStorage storage, Path scratch, Clock clock) {
+            SnapshotLimits limits, long maxChunkBytes, HostSnapshots storage, Path scratch, Clock clock) {
         this.scratch = scratch;
         this.fileNumbers = new AtomicLong(clock.nanoTime());
         IoUtil.delete(scratch.toFile(), true);
@@ -57,7 +56,7 @@ public final class SnapshotTransfers {
         this.obsolete = new ObsoleteFiles(storage, files::offer, clock.nanoTime());
     }
 
-    SnapshotStorage storage() {
+    HostSnapshots storage() {
         return storage;
     }
 
@@ -84,10 +83,10 @@ public final class SnapshotTransfers {
     }
 
     /** Returns a name that this process uses only once, because an earlier file may still wait for its deletion. */
-    public String newFileName(ReplicaKey key, long index, boolean onlyForTransfer) {
+    public String newFileName(ReplicaKey key, long index, String suffix) {
         return key.groupId() + "-" + key.replicaId() + "-" + index + "-"
                 + Long.toHexString(fileNumbers.getAndIncrement())
-                + (onlyForTransfer ? SnapshotRecord.TRANSFER_SUFFIX : "");
+                + suffix;
     }
 
     public SnapshotSaver newSaver() {

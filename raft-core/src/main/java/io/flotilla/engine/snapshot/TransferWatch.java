@@ -15,20 +15,10 @@ import java.util.TreeMap;
  * have only for a transfer or an export. Owned by the step worker.
  */
 public final class TransferWatch {
-    private static final class Entry {
-        final Replica replica;
-        /** Whether the stored record may still say that the file has to be restored. */
-        boolean awaitsRecord;
-
-        Entry(Replica replica) {
-            this.replica = replica;
-        }
-    }
-
     private final ActiveReplicas groups;
     private final PendingWrites writes;
     private final SnapshotTransfers transfers;
-    private final TreeMap<Long, Entry> byGroup = new TreeMap<>();
+    private final TreeMap<Long, Replica> byGroup = new TreeMap<>();
 
     TransferWatch(ActiveReplicas groups, PendingWrites writes, SnapshotTransfers transfers) {
         this.groups = groups;
@@ -38,32 +28,17 @@ public final class TransferWatch {
 
     /** Watches a running replica, for as long as it has transfers or a file to delete. */
     public void add(Replica replica) {
-        entryOf(replica);
+        Replica earlier = byGroup.put(replica.groupId(), replica);
+        if (earlier != null && earlier != replica) {
+            onGone(earlier);
+        }
     }
 
-    /**
-     * Called when a replica has started.
-     *
-     * @param hasNewRecords whether its start has written records that may not be durable yet
-     */
-    public void onStarted(Replica replica, boolean hasNewRecords) {
+    /** Called when a replica has started. The end of a restore must be durable by then, or its file would be lost. */
+    public void onStarted(Replica replica) {
         if (hasTransferFile(replica)) {
-            Entry entry = entryOf(replica);
-            entry.awaitsRecord = hasNewRecords;
-            writes.whenAllDurable(() -> entry.awaitsRecord = false);
+            add(replica);
         }
-    }
-
-    private Entry entryOf(Replica replica) {
-        Entry entry = byGroup.get(replica.groupId());
-        if (entry == null || entry.replica != replica) {
-            if (entry != null) {
-                entry.replica.snapshots().endTransfers();
-            }
-            entry = new Entry(replica);
-            byGroup.put(replica.groupId(), entry);
-        }
-        return entry;
     }
 
     public boolean hasWork() {
@@ -72,18 +47,17 @@ public final class TransferWatch {
 
     /** Call about once a second. */
     public void runHousekeeping() {
-        for (Entry entry : List.copyOf(byGroup.values())) {
-            if (!check(entry)) {
-                byGroup.remove(entry.replica.groupId());
+        for (Replica replica : List.copyOf(byGroup.values())) {
+            if (!check(replica)) {
+                byGroup.remove(replica.groupId());
             }
         }
     }
 
     /** Returns whether the replica needs further checks. */
-    private boolean check(Entry entry) {
-        Replica replica = entry.replica;
+    private boolean check(Replica replica) {
         if (!groups.contains(replica) || replica.failure() != null) {
-            replica.snapshots().endTransfers();
+            onGone(replica);
             return false;
         }
         boolean hasTransfers = replica.snapshots().updateTransfers();
@@ -91,7 +65,7 @@ public final class TransferWatch {
         if (record == null || !hasTransferFile(replica)) {
             return hasTransfers;
         }
-        if (entry.awaitsRecord || replica.snapshots().needsFile(record)) {
+        if (replica.snapshots().needsFile(record)) {
             return true;
         }
         // The deletion does not wait for the record, which a full disk would refuse. A start expects the file to be
@@ -103,6 +77,15 @@ public final class TransferWatch {
         return hasTransfers;
     }
 
+    /** The next start of the replica deletes or keeps a file, but no start needs a checkpoint. */
+    private void onGone(Replica replica) {
+        replica.snapshots().endTransfers();
+        SnapshotRecord record = replica.handle().snapshot();
+        if (record != null && record.isDisposable() && record.isDirectory()) {
+            transfers.delete(record.name());
+        }
+    }
+
     private static boolean hasTransferFile(Replica replica) {
         SnapshotRecord record = replica.handle().snapshot();
         return record != null && record.isDisposable();
@@ -110,7 +93,7 @@ public final class TransferWatch {
 
     /** Called when the worker has stopped. */
     public void close() {
-        byGroup.values().forEach(entry -> entry.replica.snapshots().endTransfers());
+        byGroup.values().forEach(this::onGone);
         byGroup.clear();
     }
 }

@@ -7,12 +7,15 @@ import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.TermRuns;
 import io.flotilla.snapshot.FileSnapshotStorage;
+import io.flotilla.snapshot.ReceivedDirectory;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.RecoveredLog;
 import io.flotilla.spi.StoreInfo;
 import io.flotilla.spi.WriteBatch;
 import io.flotilla.statemachine.StateMachineKind;
+import io.flotilla.statemachine.directory.ReplicaDirectory;
 import java.io.IOException;
+import java.nio.file.Files;
 
 /** Verifies and truncates logs for {@link io.flotilla.StoppedHost}. Not thread safe. */
 public final class OfflineLogs {
@@ -24,9 +27,28 @@ public final class OfflineLogs {
 
     public void verify(long groupId) {
         try {
-            storedLog(groupId).verify();
+            StoredLog stored = storedLog(groupId);
+            stored.verify();
+            verifyDirectory(stored);
         } catch (LogDbException | IOException | CorruptBlockException e) {
             throw damaged(groupId, e);
+        }
+    }
+
+    /** Checks that the state which the next start would open exists. Only the state machine can read its files. */
+    private void verifyDirectory(StoredLog stored) throws IOException {
+        ReplicaDirectory directory = host.directoryOf(stored.log().key());
+        SnapshotRecord snapshot = stored.snapshot();
+        SnapshotRecord pending = snapshot != null && snapshot.installing() ? snapshot : null;
+        if (directory == null || (pending != null && !pending.isDirectory())) {
+            return;
+        }
+        String generation = pending != null ? pending.name() : directory.live();
+        if (generation == null || !Files.isDirectory(directory.stateOf(generation))) {
+            throw new IOException("the state in " + directory.path() + " is missing");
+        }
+        if (pending != null) {
+            ReceivedDirectory.readHeader(directory, generation);
         }
     }
 

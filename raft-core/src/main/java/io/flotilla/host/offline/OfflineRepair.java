@@ -25,15 +25,21 @@ import io.flotilla.raft.Repair;
 import io.flotilla.spi.RecoveredLog;
 import io.flotilla.spi.WriteBatch;
 import io.flotilla.spi.WriteBatch.RecordWrite;
+import io.flotilla.statemachine.directory.ReplicaDirectory;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Repairs groups and discards replicas for {@link io.flotilla.StoppedHost}. Not thread safe. */
 public final class OfflineRepair {
+    private static final Logger LOG = LoggerFactory.getLogger(OfflineRepair.class);
+
     /** A repair skips this many replica ids, because lost members may have assigned them. */
     private static final long PASSED_IDS = 1000;
 
@@ -166,5 +172,13 @@ public final class OfflineRepair {
                 batch, RecordKeys.removedKey(groupId), new RemovedRecord(groupId, group.replicaId(), group.groupUid()));
         host.save(batch);
         host.logs.remove(new ReplicaKey(groupId, group.replicaId()));
+        ReplicaDirectory directory = host.directoryOf(new ReplicaKey(groupId, group.replicaId()));
+        try {
+            if (directory != null) {
+                directory.delete(); // the next start removes its record
+            }
+        } catch (IOException e) {
+            LOG.warn("cannot delete {}; the next start tries again: {}", directory.path(), e.toString());
+        }
     }
 }

@@ -11,6 +11,7 @@ import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.runtime.FileDirectoryGuard;
 import io.flotilla.engine.runtime.JvmFlags;
 import io.flotilla.engine.runtime.SplitMixRandom;
+import io.flotilla.host.replicas.StateDirectories;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.DirectoryGuard;
 import io.flotilla.spi.LogDb;
@@ -19,6 +20,7 @@ import io.flotilla.spi.RandomSource;
 import io.flotilla.spi.RecoveredLog;
 import io.flotilla.spi.WriteBatch;
 import io.flotilla.spi.WriteBatch.RecordWrite;
+import io.flotilla.statemachine.directory.ReplicaDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.SortedMap;
@@ -90,6 +92,15 @@ public final class StoredHost {
     <R extends StoredRecord> R record(String key, Class<R> type) {
         byte[] bytes = records.get(key);
         return HostIdentity.decode(key, bytes == null ? new byte[0] : bytes, type);
+    }
+
+    /** The directory of a replica's directory state machine; null if it has none, or it may belong to another host. */
+    @Nullable
+    ReplicaDirectory directoryOf(ReplicaKey replica) {
+        String key = RecordKeys.directoryKey(replica);
+        return records.containsKey(key)
+                ? StateDirectories.resolve(config.directory(), record(key, StoredRecord.DirectoryRecord.class))
+                : null;
     }
 
     public static void put(WriteBatch batch, String key, StoredRecord record) {

@@ -74,6 +74,7 @@ public record StoredLog(RecoveredLog log, LogDb store, Map<String, byte[]> recor
     private boolean hasFile(StoredRecord.SnapshotRecord snapshot) {
         try {
             return snapshot.hasFile()
+                    && !snapshot.isDirectory()
                     && (!snapshot.isDisposable() || snapshots.names().contains(snapshot.name()));
         } catch (IOException e) {
             return true; // reading the file reports the failure

@@ -42,9 +42,12 @@ public record RecoveryContext(
                 || lifecycle.failures().hasFailedToOpen(groupId);
     }
 
-    /** Whether a successor of this replica would start empty. An on-disk state machine needs {@code deleteState} for that. */
+    /** Whether a successor of this replica would start empty. An on-disk state machine needs {@code deleteState} for that, unless it is in a directory. */
     boolean canDeleteState(ReplicaCatalog.Entry entry) {
-        return deletesState || entry.isWitness() || entry.group.kindCode() != StateMachineKind.ON_DISK.code();
+        return deletesState
+                || lifecycle.directories.has(entry.key())
+                || entry.isWitness()
+                || entry.group.kindCode() != StateMachineKind.ON_DISK.code();
     }
 
     /** Whether the application's resolver overrides {@code deleteState}, whose default does nothing. */

@@ -10,6 +10,7 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.TermRuns;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.rsm.ReplicaMachine;
+import io.flotilla.snapshot.ReceivedDirectory;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.snapshot.SnapshotReader;
@@ -19,6 +20,7 @@ import io.flotilla.statemachine.SnapshotFile;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StopSignal;
+import io.flotilla.statemachine.directory.ReplicaDirectory;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,6 +42,7 @@ public final class MachineOpener {
     static final String REMEDY = "; call Groups.rebuild on this host to fetch a fresh copy from the group";
 
     private final SnapshotStorage snapshots;
+    private final StateDirectories directories;
     /** A directory for the extra files of a snapshot while it is restored. */
     private final Path scratch;
 
@@ -47,11 +50,17 @@ public final class MachineOpener {
     private final int maxSessions;
     private final MemoryBudget resultMemory;
 
-    MachineOpener(SnapshotStorage snapshots, Path scratch, InternalLimits.Source source, MemoryBudget resultMemory) {
+    MachineOpener(
+            SnapshotStorage snapshots,
+            StateDirectories directories,
+            Path scratch,
+            InternalLimits.Source source,
+            MemoryBudget resultMemory) {
         this.resultMemory = resultMemory;
         this.source = source;
         this.maxSessions = source.internalLimits().maxSessions();
         this.snapshots = snapshots;
+        this.directories = directories;
         this.scratch = scratch;
     }
 
@@ -76,13 +85,19 @@ public final class MachineOpener {
             StopSignal stop) {
         ManagedStateMachine machine = null;
         try {
+            Path root = factory.directoryRoot();
+            ReplicaDirectory directory = root == null ? null : directories.claim(key, root);
             machine = source.wrap(factory.make(key.groupId(), key.replicaId()));
+            ReplicaMachine opened;
             if (snapshot != null && (machine.kind() != StateMachineKind.ON_DISK || snapshot.installing())) {
-                return recover(key, machine, snapshot, meter, stop);
+                opened = recover(key, machine, directory, snapshot, meter, stop);
+            } else {
+                long commandIndex = machine.open(stop);
+                opened = new ReplicaMachine(
+                        machine, appliedIndex(commandIndex, snapshot), commandIndex, maxSessions, resultMemory);
             }
-            long commandIndex = machine.open(stop);
-            return new ReplicaMachine(
-                    machine, appliedIndex(commandIndex, snapshot), commandIndex, maxSessions, resultMemory);
+            opened.setDirectory(directory);
+            return opened;
         } catch (Throwable e) { // user code may throw anything
             if (machine != null) {
                 close(key, machine);
@@ -117,37 +132,89 @@ public final class MachineOpener {
     }
 
     private ReplicaMachine recover(
-            ReplicaKey key, ManagedStateMachine machine, SnapshotRecord record, SnapshotMeter meter, StopSignal stop)
+            ReplicaKey key,
+            ManagedStateMachine machine,
+            @Nullable ReplicaDirectory directory,
+            SnapshotRecord record,
+            SnapshotMeter meter,
+            StopSignal stop)
             throws Exception {
-        machine.open(stop);
-        String which = key + " needs snapshot \"" + record.name() + "\" of index " + record.index() + ", which ";
+        if (directory == null) {
+            machine.open(stop); // a directory is replaced without being opened, so its old state may be damaged
+        }
+        SnapshotHeader header;
+        try {
+            header = directory != null && record.isDirectory()
+                    ? switchToDownload(key, directory, record)
+                    : restoreFile(key, machine, record, meter, stop);
+        } catch (IOException e) {
+            throw unusable(key, record, "cannot be read: " + e, e);
+        }
+        if (directory != null) {
+            long opened = machine.open(stop);
+            if (opened < header.commandIndex() || opened > header.index()) {
+                throw unusable(
+                        key,
+                        record,
+                        "the state machine has opened at index " + opened + ", although its last command is "
+                                + header.commandIndex() + "; a checkpoint must hold the applied index of its moment",
+                        null);
+            }
+            if (record.isDirectory()) {
+                snapshots.delete(record.name()); // only forgets the download, which is now the state
+            }
+        }
+        ReplicaMachine recovered =
+                new ReplicaMachine(machine, header.index(), header.commandIndex(), maxSessions, resultMemory);
+        if (header.membership().membership().features().supports(GroupFeatures.SESSIONS)) {
+            recovered.restoreSessions(recovered.decodeSessions(header.sessions(), header.index()), header.index());
+        }
+        recovered.onRestored();
+        return recovered;
+    }
+
+    /** Repeatable, although an earlier attempt may have opened and so changed the download: it is never read again. */
+    private static SnapshotHeader switchToDownload(ReplicaKey key, ReplicaDirectory directory, SnapshotRecord record)
+            throws IOException {
+        SnapshotHeader header = ReceivedDirectory.readHeader(directory, record.name());
+        requireMatch(key, header, record, StateMachineKind.ON_DISK);
+        directory.switchTo(record.name());
+        return header;
+    }
+
+    private SnapshotHeader restoreFile(
+            ReplicaKey key, ManagedStateMachine machine, SnapshotRecord record, SnapshotMeter meter, StopSignal stop)
+            throws IOException {
         try (StoredFile file = meter.measure(snapshots.open(record.name()))) {
-            SnapshotHeader header;
             SnapshotReader reader;
             try {
                 reader = new SnapshotReader(file);
                 reader.verify();
-                header = reader.header();
             } catch (IOException e) {
-                throw unavailable(which + "is damaged: " + e.getMessage() + REMEDY, e);
+                throw unusable(key, record, "is damaged: " + e.getMessage(), e);
             }
-            if (header.groupUid() != record.groupUid()
-                    || header.index() != record.index()
-                    || header.term() != record.term()
-                    || header.kindCode() != machine.kind().code()) {
-                throw unavailable(which + "does not match the stored file: " + header + REMEDY, null);
-            }
+            requireMatch(key, reader.header(), record, machine.kind());
             recover(key, machine, reader, meter, stop);
-            ReplicaMachine recovered =
-                    new ReplicaMachine(machine, header.index(), header.commandIndex(), maxSessions, resultMemory);
-            if (header.membership().membership().features().supports(GroupFeatures.SESSIONS)) {
-                recovered.restoreSessions(recovered.decodeSessions(header.sessions(), header.index()), header.index());
-            }
-            recovered.onRestored();
-            return recovered;
-        } catch (IOException e) {
-            throw unavailable(which + "cannot be read: " + e + REMEDY, e);
+            return reader.header();
         }
+    }
+
+    private static void requireMatch(
+            ReplicaKey key, SnapshotHeader header, SnapshotRecord record, StateMachineKind kind) {
+        if (header.groupUid() != record.groupUid()
+                || header.index() != record.index()
+                || header.term() != record.term()
+                || header.kindCode() != kind.code()) {
+            throw unusable(key, record, "does not match the stored file: " + header, null);
+        }
+    }
+
+    private static FlotillaException unusable(
+            ReplicaKey key, SnapshotRecord record, String problem, @Nullable Throwable cause) {
+        return unavailable(
+                key + " needs snapshot \"" + record.name() + "\" of index " + record.index() + ", which " + problem
+                        + REMEDY,
+                cause);
     }
 
     private void recover(

@@ -54,6 +54,7 @@ public final class ReplicaLifecycle {
     private final Engine engine;
     private final ReplicaCatalog catalog;
     public final ReplicaStarter starter;
+    public final StateDirectories directories;
     private final @Nullable ReplicaResolver resolver;
     final StateCleanup cleanup;
     private final StartFailures failures;
@@ -75,12 +76,13 @@ public final class ReplicaLifecycle {
         this.hostId = config.hostId();
         this.engine = engine;
         this.catalog = catalog;
-        this.starter = new ReplicaStarter(config, engine, catalog);
+        this.directories = new StateDirectories(config.directory(), engine, catalog);
+        this.starter = new ReplicaStarter(config, engine, catalog, directories);
         this.replicas = replicas;
         this.resolver = resolver;
         this.completions = new Completions(config.completionExecutor());
         this.failures = new StartFailures(engine.clock());
-        this.cleanup = new StateCleanup(resolver, engine);
+        this.cleanup = new StateCleanup(resolver, directories, engine);
         catalog.pendingCleanups().forEach(this::resumeCleanup);
     }
 

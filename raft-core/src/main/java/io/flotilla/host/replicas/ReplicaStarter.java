@@ -67,6 +67,7 @@ public final class ReplicaStarter {
     private final Engine engine;
     private final ReplicaCatalog catalog;
     private final MachineOpener machines;
+    private final StateDirectories directories;
 
     /**
      * A replica with an open state machine. The caller adds {@code entry} to the catalog when it submits {@code
@@ -74,12 +75,14 @@ public final class ReplicaStarter {
      */
     record Prepared(ReplicaCatalog.Entry entry, Control.Start command) {}
 
-    ReplicaStarter(NodeHostConfig config, Engine engine, ReplicaCatalog catalog) {
+    ReplicaStarter(NodeHostConfig config, Engine engine, ReplicaCatalog catalog, StateDirectories directories) {
+        this.directories = directories;
         this.config = config;
         this.engine = engine;
         this.catalog = catalog;
         this.machines = new MachineOpener(
                 engine.snapshots(),
+                directories,
                 config.directory().resolve("recovering"),
                 InternalLimits.Source.of(config.agentRunner()),
                 new MemoryBudget(
@@ -326,6 +329,9 @@ public final class ReplicaStarter {
      */
     private ReplicaMachine open(
             ReplicaCatalog.Entry entry, TermRuns log, StateMachineFactory factory, StopSignal stop) {
+        if (entry.snapshot != null && entry.snapshot.isDirectory() && !entry.snapshot.installing()) {
+            entry.snapshot = entry.snapshot.withoutFile(); // a checkpoint ends with the run of its replica
+        }
         SnapshotRecord snapshot = entry.snapshot;
         ReplicaMachine machine = machines.open(entry.key(), factory, snapshot, stop);
         long compacted = log.firstIndex() - 1;
@@ -486,11 +492,12 @@ public final class ReplicaStarter {
         }
         records.addAll(catalog.preserveTombstone(entry.group));
         records.addAll(settingsWrites(entry, handle));
+        records.addAll(directories.recordWrites(entry.key()));
         SnapshotRecord snapshot = entry.snapshot;
         if (snapshot != null) {
-            handle.publishSnapshot(snapshot.withInstalling(false));
+            handle.publishSnapshot(snapshot.restored());
             if (snapshot.installing()) {
-                records.add(snapshotRecordWrite(snapshot.withInstalling(false)));
+                records.add(snapshotRecordWrite(snapshot.restored()));
             }
             if (snapshot.installing() && handle.machine().kind() == StateMachineKind.ON_DISK) {
                 entry.sessions = handle.machine().checkpointSessions();

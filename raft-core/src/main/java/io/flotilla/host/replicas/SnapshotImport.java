@@ -146,7 +146,8 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
                 was.commandIndex(),
                 was.kindCode(),
                 firstEntry(members, versionOf(was)));
-        String name = groupId + "-" + founding.replicaId() + "-" + was.index();
+        String name = groupId + "-" + founding.replicaId() + "-" + was.index()
+                + (was.kindCode() == StateMachineKind.ON_DISK.code() ? SnapshotRecord.TRANSFER_SUFFIX : "");
         long length;
         long checksum;
         try (NewFile copy = storage.create(name)) {

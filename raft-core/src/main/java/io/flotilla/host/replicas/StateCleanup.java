@@ -15,7 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls {@link ReplicaResolver#deleteState} after a replica is deleted, so that the application deletes its data too.
+ * Deletes the directory of a deleted replica, and calls {@link ReplicaResolver#deleteState} for any other data.
  * A record in the log store marks each pending call, so that the call is repeated after a restart. The calls run on
  * their own threads. Their queue needs no limit, because a group has at most one. Thread safe.
  */
@@ -26,6 +26,7 @@ final class StateCleanup {
     private static final int MAX_SUBMITTED = BackgroundThreads.THREADS + Limits.MAX_REPLACED_THREADS / 2;
 
     private final @Nullable ReplicaResolver resolver;
+    private final StateDirectories directories;
     private final Engine engine;
 
     private record Pending(ReplicaKey key, CompletableFuture<@Nullable Void> done) {}
@@ -35,7 +36,8 @@ final class StateCleanup {
 
     private int running;
 
-    StateCleanup(@Nullable ReplicaResolver resolver, Engine engine) {
+    StateCleanup(@Nullable ReplicaResolver resolver, StateDirectories directories, Engine engine) {
+        this.directories = directories;
         this.resolver = resolver;
         this.engine = engine;
     }
@@ -43,7 +45,7 @@ final class StateCleanup {
     /** Queues a cleanup. Completes normally even if the cleanup fails, and never if the host closes first. */
     CompletableFuture<@Nullable Void> start(ReplicaKey key) {
         CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
-        if (resolver == null) {
+        if (resolver == null && !directories.has(key)) {
             done.complete(null);
             return done;
         }
@@ -86,6 +88,7 @@ final class StateCleanup {
     }
 
     private void run(ReplicaKey key) {
+        directories.delete(key);
         if (resolver == null) {
             return;
         }

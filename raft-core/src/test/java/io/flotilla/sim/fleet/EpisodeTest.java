@@ -4,6 +4,7 @@ import io.flotilla.sim.Quiet;
 import java.nio.file.Path;
 import java.util.function.LongConsumer;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -30,6 +31,12 @@ class EpisodeTest {
     void snapshotFaultStaysContained(SnapshotFaults.Kind kind) {
         // These episodes take a second each.
         forEachSeed((SEEDS + 2) / 3, seed -> SnapshotFaults.run(seed, kind));
+    }
+
+    @Tag("long")
+    @Test
+    void directoriesStayWhole() {
+        forEachSeed(DirectoryFaults::run);
     }
 
     private static void forEachSeed(LongConsumer episode) {

@@ -61,6 +61,7 @@ public final class FleetCoverage {
             "subscriber got SESSION_COMMAND",
             "time recorded",
             "timer fired",
+            "episode with directories",
             "writes lost in a repair"));
 
     public FleetCoverage() {

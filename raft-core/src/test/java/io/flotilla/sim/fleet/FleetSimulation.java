@@ -102,9 +102,7 @@ public final class FleetSimulation {
         }
         cluster.hosts.forEach(FleetHost::close);
         runEpisode(exports);
-        if (cluster.numbers.chance(25)) {
-            runSnapshotFault();
-        }
+        runLongEpisode();
         World world = cluster.world;
         return new RunReport(
                 seed, world.events(), generator.performed(), world.passedNs(), calls.succeeded(), true, world.hash());
@@ -125,11 +123,20 @@ public final class FleetSimulation {
         }
     }
 
-    private void runSnapshotFault() {
-        SnapshotFaults.Kind kind = cluster.pick(List.of(SnapshotFaults.Kind.values()));
-        cluster.log("episode " + kind);
-        cluster.reach("episode " + kind);
-        SnapshotFaults.run(seed, kind);
+    /** Two of four consecutive seeds are fleet seeds. A quarter of those take the kinds in turn, so that few seeds reach them all. */
+    private void runLongEpisode() {
+        long turn = 2 * Math.floorDiv(seed, 4) + (seed & 1);
+        if (Math.floorMod(turn, 4) == 0) {
+            List<SnapshotFaults.Kind> kinds = List.of(SnapshotFaults.Kind.values());
+            SnapshotFaults.Kind kind = kinds.get(Math.floorMod(turn / 4, kinds.size()));
+            cluster.log("episode " + kind);
+            cluster.reach("episode " + kind);
+            SnapshotFaults.run(seed, kind);
+        } else if (Math.floorMod(turn, 8) == 1) {
+            cluster.log("episode with directories");
+            cluster.reach("episode with directories");
+            DirectoryFaults.run(seed);
+        }
     }
 
     private void runLastingFault() {

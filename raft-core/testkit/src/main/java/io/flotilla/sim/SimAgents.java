@@ -7,6 +7,7 @@ import io.flotilla.sim.check.Invariant;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.EngineAgent;
 import io.flotilla.spi.LogDb;
+import io.flotilla.statemachine.managed.ManagedDirectory;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,6 +41,8 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
 
     private final InternalLimits limits;
 
+    private final List<ManagedDirectory> directories = new ArrayList<>();
+
     SimAgents(World world, SimHost host) {
         this(world, host, InternalLimits.PRODUCTION);
     }
@@ -57,6 +60,10 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
 
     @Override
     public ManagedStateMachine wrap(ManagedStateMachine machine) {
+        if (machine instanceof ManagedDirectory inDirectory) {
+            directories.removeIf(ManagedDirectory::isClosed);
+            directories.add(inDirectory);
+        }
         return SlowStateMachine.isNeeded(world.shape())
                 ? new SlowStateMachine(machine, world.shape(), this::block)
                 : machine;
@@ -126,6 +133,18 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
     /** Stops running all agents. */
     void crash() {
         dead = true;
+    }
+
+    /** After a crash, frees what the end of a process would free for state machines in directories, such as file locks. */
+    void abandonDirectories() {
+        for (ManagedDirectory machine : directories) {
+            try {
+                machine.abandon();
+            } catch (Exception e) {
+                // its disk may have crashed too
+            }
+        }
+        directories.clear();
     }
 
     /** Hangs the agents of these roles, as if a call did not return. Pass none to resume all. */

@@ -196,12 +196,13 @@ public final class Stage {
         return hosts;
     }
 
-    /** Crashes a host. Its unsynced writes are lost. */
+    /** Crashes a host. Its unsynced writes are lost. State machines in directories are closed, which frees their locks. */
     public void crash(String hostId) {
         RunningHost life = running.remove(hostId);
         if (life != null) {
             life.endpoint.vanish();
             life.agents.crash();
+            life.agents.abandonDirectories();
         }
         hostOf(hostId).disk().crash();
     }

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ManagedOnDisk<C> implements ManagedStateMachine {
     private final OnDiskStateMachine<C> machine;
+    private final Object user;
     private final @Nullable OptionalCalls optional;
     /** Held by everything that changes or captures the state. */
     private final Object exclusive = new Object();
@@ -36,8 +37,14 @@ public final class ManagedOnDisk<C> implements ManagedStateMachine {
     private long replacedIndex;
 
     public ManagedOnDisk(OnDiskStateMachine<C> machine) {
+        this(machine, machine);
+    }
+
+    /** @param user the user's object, which may implement the optional interfaces */
+    ManagedOnDisk(OnDiskStateMachine<C> machine, Object user) {
         this.machine = machine;
-        this.optional = OptionalCalls.of(machine, this::runExclusively);
+        this.user = user;
+        this.optional = OptionalCalls.of(user, this::runExclusively);
     }
 
     @Override
@@ -81,12 +88,12 @@ public final class ManagedOnDisk<C> implements ManagedStateMachine {
 
     @Override
     public @Nullable LeaderAware leaderAware() {
-        return machine instanceof LeaderAware ? optional : null;
+        return user instanceof LeaderAware ? optional : null;
     }
 
     @Override
     public @Nullable TimedStateMachine timed() {
-        return machine instanceof TimedStateMachine ? optional : null;
+        return user instanceof TimedStateMachine ? optional : null;
     }
 
     private <E extends Exception> long runExclusively(OptionalCalls.Call<E> call) throws E {

@@ -80,6 +80,8 @@ public enum Invariant {
     SERVING_LEADERS("a replica that cannot serve is not ready, and neither gets nor keeps leadership"),
     FAULT_CONTAINED("one faulty host or stuck move does not stop groups that have a healthy quorum"),
     HONEST_HEALTH("health reports a host that cannot serve, and a move that cannot proceed, with the reason"),
+    DIRECTORIES_WHOLE(
+            "a directory state machine counts every write once through faults at any step, and no file is left over"),
     GROUPS_ISOLATED("a dead, slow or hung group leaves the others their memory and threads, and no cleanup is dropped"),
     SNAPSHOTS_CONTAINED(
             "groups that do not depend on a lasting snapshot fault keep serving, gain members and compact their logs");

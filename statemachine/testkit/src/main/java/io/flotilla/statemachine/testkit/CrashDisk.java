@@ -1,5 +1,6 @@
 package io.flotilla.statemachine.testkit;
 
+import io.flotilla.statemachine.testkit.fs.CrashFileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -26,10 +27,30 @@ public interface CrashDisk extends AutoCloseable {
         return new LoopDisk(scratch, megabytes);
     }
 
+    /**
+     * Simulates a power failure on a {@link CrashFileSystem}, which is in memory. It needs no privileges, but suits only
+     * state machines that reach their files through {@code java.nio}.
+     */
+    static CrashDisk inMemory() {
+        CrashFileSystem system = new CrashFileSystem(0);
+        return new CrashDisk() {
+            @Override
+            public Path directory() {
+                return system.getPath("/");
+            }
+
+            @Override
+            public Path crash() {
+                system.crash(0);
+                return directory();
+            }
+        };
+    }
+
     /** Returns the directory for the state machine, which is empty at first. */
     Path directory() throws IOException;
 
-    /** Returns another directory with the files that a crash would leave now. Call once. Blocks. */
+    /** Returns a directory with the files that a crash would leave now. Call once. Blocks. */
     Path crash() throws IOException, InterruptedException;
 
     /** Releases both directories. Close their state machines first. */

@@ -1,0 +1,69 @@
+package io.flotilla.example.documents.benchmark;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** What a process uses, as Linux reports it. */
+record Usage(long pid) {
+    /** All bytes that the process has sent to the storage layer, including the Raft log and RocksDB's compactions. */
+    long writtenBytes() {
+        return field("io", "write_bytes:");
+    }
+
+    long residentBytes() {
+        return 1024 * field("status", "VmRSS:");
+    }
+
+    long threads() {
+        return field("status", "Threads:");
+    }
+
+    long descriptors() {
+        try (Stream<Path> all = Files.list(Path.of("/proc/" + pid + "/fd"))) {
+            return all.count();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private long field(String file, String name) {
+        try (Stream<String> lines = Files.lines(Path.of("/proc/" + pid + "/" + file))) {
+            return lines.filter(line -> line.startsWith(name))
+                    .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
+                    .sum();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** The size of the files in a tree. A file with several hard links counts once. */
+    static long diskBytes(Path tree) {
+        Set<Object> seen = new HashSet<>();
+        long[] bytes = {0};
+        try {
+            Files.walkFileTree(tree, new SimpleFileVisitor<>() {
+                @Override
+                public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
+                    bytes[0] += seen.add(attributes.fileKey()) ? attributes.size() : 0;
+                    return FileVisitResult.CONTINUE;
+                }
+
+                @Override
+                public FileVisitResult visitFileFailed(Path file, IOException cause) {
+                    return FileVisitResult.CONTINUE; // the host has just deleted it
+                }
+            });
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes[0];
+    }
+}

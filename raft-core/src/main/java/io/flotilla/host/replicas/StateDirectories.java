@@ -1,0 +1,161 @@
+package io.flotilla.host.replicas;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.codec.RecordCodec;
+import io.flotilla.codec.StoredRecord.DirectoryRecord;
+import io.flotilla.engine.Engine;
+import io.flotilla.engine.identity.HostIdentity;
+import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.model.ReplicaKey;
+import io.flotilla.spi.WriteBatch.RecordWrite;
+import io.flotilla.statemachine.directory.ReplicaDirectory;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Knows where directory state machines keep their files, and deletes those of deleted replicas. The record of a directory
+ * outlives its replica until that is done, so a restart repeats the deletion. Thread safe.
+ */
+public final class StateDirectories {
+    private static final Logger LOG = LoggerFactory.getLogger(StateDirectories.class);
+
+    /** Its lock orders a deletion and the start of another replica with the same ids. */
+    private static final class Location {
+        volatile DirectoryRecord record;
+        /** The record that the log store is known to have; null for none. */
+        volatile @Nullable DirectoryRecord stored;
+
+        volatile boolean obsolete;
+
+        Location(DirectoryRecord record) {
+            this.record = record;
+        }
+    }
+
+    private final Path hostDirectory;
+    private final Engine engine;
+    private final Map<ReplicaKey, Location> locations = new ConcurrentHashMap<>();
+
+    /** Starts to delete the directories that have no replica. */
+    StateDirectories(Path hostDirectory, Engine engine, ReplicaCatalog catalog) {
+        this.hostDirectory = hostDirectory;
+        this.engine = engine;
+        catalog.store().records().forEach((name, bytes) -> {
+            if (RecordKeys.isDirectoryKey(name)) {
+                Location location = new Location(HostIdentity.decode(name, bytes, DirectoryRecord.class));
+                ReplicaKey key = new ReplicaKey(location.record.groupId(), location.record.replicaId());
+                ReplicaCatalog.Entry entry = catalog.get(key.groupId());
+                location.stored = location.record;
+                location.obsolete = entry == null || !entry.key().equals(key);
+                locations.put(key, location);
+                if (location.obsolete) {
+                    var unused = engine.runCleanup(() -> tryDelete(key, location));
+                }
+            }
+        });
+    }
+
+    /**
+     * The directory that a record names; null if it may belong to another host. A root outside the host's directory counts
+     * only for the path at which it was recorded, because a copy of that directory must not delete the original's state.
+     */
+    public static @Nullable ReplicaDirectory resolve(Path hostDirectory, DirectoryRecord record) {
+        Path host = hostDirectory.toAbsolutePath().normalize();
+        if (!record.hostDirectory().isEmpty() && !record.hostDirectory().equals(host.toString())) {
+            return null;
+        }
+        Path root = record.hostDirectory().isEmpty() ? host.resolve(record.root()) : Path.of(URI.create(record.root()));
+        return new ReplicaDirectory(root, record.groupId(), record.replicaId());
+    }
+
+    private DirectoryRecord recordOf(ReplicaKey key, Path root) {
+        Path host = hostDirectory.toAbsolutePath().normalize();
+        return root.startsWith(host)
+                ? new DirectoryRecord(
+                        key.groupId(),
+                        key.replicaId(),
+                        "",
+                        host.relativize(root).toString())
+                // The URI of a directory ends with a slash only once it exists.
+                : new DirectoryRecord(
+                        key.groupId(),
+                        key.replicaId(),
+                        host.toString(),
+                        root.toUri().toString().replaceFirst("(?<=[^/])/$", ""));
+    }
+
+    /** Called before a replica's state machine opens. Blocks while an earlier replica's directory is being deleted. */
+    ReplicaDirectory claim(ReplicaKey key, Path root) {
+        Location earlier = locations.get(key);
+        if (earlier != null && !tryDelete(key, earlier)) {
+            throw new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED,
+                    key
+                            + " cannot start, because the directory of an earlier replica with these ids cannot be deleted; see the log",
+                    null);
+        }
+        DirectoryRecord record = recordOf(key, root);
+        Location location = locations.computeIfAbsent(key, unused -> new Location(record));
+        location.record = record;
+        if (!record.equals(location.stored)) {
+            location.stored = null;
+        }
+        return new ReplicaDirectory(root, key.groupId(), key.replicaId());
+    }
+
+    /** The write that records a claimed directory, if it may not be recorded yet. */
+    List<RecordWrite> recordWrites(ReplicaKey key) {
+        Location location = locations.get(key);
+        return location == null || location.record.equals(location.stored)
+                ? List.of()
+                : List.of(new RecordWrite(RecordKeys.directoryKey(key), RecordCodec.encode(location.record)));
+    }
+
+    public boolean has(ReplicaKey key) {
+        return locations.containsKey(key);
+    }
+
+    /** Deletes the directory of a deleted replica, if it has one. Blocks. A failure is retried when the host is next opened. */
+    void delete(ReplicaKey key) {
+        Location location = locations.get(key);
+        if (location != null) {
+            location.obsolete = true;
+            tryDelete(key, location);
+        }
+    }
+
+    /** Returns false if the directory is obsolete and still exists. */
+    private boolean tryDelete(ReplicaKey key, Location location) {
+        synchronized (location) {
+            if (!location.obsolete || locations.get(key) != location) {
+                return true;
+            }
+            try {
+                ReplicaDirectory directory = resolve(hostDirectory, location.record);
+                if (directory == null) {
+                    LOG.warn(
+                            "{} was deleted, but its state in {} stays, because the host's directory has moved",
+                            key,
+                            location.record.root());
+                } else {
+                    directory.delete();
+                }
+            } catch (IOException | RuntimeException e) {
+                LOG.error("{} cannot delete its directory, and tries again when the host is next opened", key, e);
+                return false;
+            }
+            var unused =
+                    engine.workers().saveRecord(key.groupId(), new RecordWrite(RecordKeys.directoryKey(key), null));
+            locations.remove(key);
+            return true;
+        }
+    }
+}

@@ -1,0 +1,92 @@
+package io.flotilla.rocksdb;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import org.rocksdb.Checkpoint;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteOptions;
+
+/**
+ * One replica's RocksDB. The key {@code 0x00} holds the applied index and the group time, as big-endian i64. Each key of
+ * the user follows a byte {@code 0x01}.
+ *
+ * <p>Writes go to RocksDB's WAL, and {@link #sync} syncs that. The engine syncs every few seconds, so a flush for each
+ * sync would fill level 0 with tiny files.
+ */
+final class Database implements AutoCloseable {
+    private static final byte[] PROGRESS_KEY = {0};
+
+    /** The last entry that was applied, and its group time. */
+    record Progress(long index, long timeMs) {}
+
+    private final Options options;
+    private final RocksDB db;
+    private final WriteOptions unsynced;
+
+    /** Takes over {@code options}, even if it throws. */
+    Database(Options options, Path directory) throws RocksDBException {
+        this.options = options;
+        try {
+            this.db = RocksDB.open(options, directory.toString());
+        } catch (RocksDBException | RuntimeException e) {
+            options.close();
+            throw e;
+        }
+        this.unsynced = new WriteOptions();
+    }
+
+    static UncheckedIOException failure(RocksDBException cause) {
+        return new UncheckedIOException(new IOException("RocksDB failed: " + cause.getMessage(), cause));
+    }
+
+    Progress progress() throws RocksDBException {
+        byte[] stored = db.get(PROGRESS_KEY);
+        if (stored == null) {
+            return new Progress(0, 0);
+        }
+        ByteBuffer fields = ByteBuffer.wrap(stored);
+        return new Progress(fields.getLong(), fields.getLong());
+    }
+
+    SnapshotView newSnapshot() {
+        return new SnapshotView(db);
+    }
+
+    BatchView newBatch() {
+        return new BatchView(db);
+    }
+
+    /** Stores a batch's writes and its progress atomically. */
+    void commit(BatchView batch, Progress progress) throws RocksDBException {
+        batch.writes.put(
+                PROGRESS_KEY,
+                ByteBuffer.allocate(2 * Long.BYTES)
+                        .putLong(progress.index)
+                        .putLong(progress.timeMs)
+                        .array());
+        db.write(unsynced, batch.writes);
+    }
+
+    void sync() throws RocksDBException {
+        db.flushWal(true);
+    }
+
+    /** Flushes the memtable, and hard-links the table files. */
+    void checkpoint(Path target) throws RocksDBException {
+        try (Checkpoint checkpoint = Checkpoint.create(db)) {
+            checkpoint.createCheckpoint(target.toString());
+        }
+    }
+
+    @Override
+    public void close() throws RocksDBException {
+        try (options;
+                unsynced) {
+            db.closeE();
+        }
+    }
+}

@@ -1,0 +1,31 @@
+package io.flotilla.rocksdb;
+
+import io.flotilla.statemachine.Command;
+import io.flotilla.statemachine.Result;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A state machine whose whole state is a sorted map in RocksDB. Keep no replicated state in its fields. The module stores
+ * the applied index, and does the syncs, snapshots and state hashes. The class may also implement
+ * {@link io.flotilla.statemachine.LeaderAware}; for timers, implement {@link Timed}.
+ */
+public interface RocksDbStateMachine {
+    /**
+     * Applies one committed command. It must be deterministic. Calls run one at a time. An exception quarantines the
+     * replica, so reject an invalid command through its result.
+     */
+    Result update(Command command, WriteView store) throws Exception;
+
+    /** Answers a query. It may overlap updates and other lookups. An exception fails only this read. */
+    @Nullable
+    Object lookup(Object query, ReadView store) throws Exception;
+
+    /** Adds timers, as {@link io.flotilla.statemachine.TimedStateMachine} does. The module stores the group time. */
+    interface Timed extends RocksDbStateMachine {
+        /** The earliest deadline in group time, or {@code TimedStateMachine.NO_DEADLINE}. Called after each batch. */
+        long nextDeadlineMs(ReadView store);
+
+        /** Handles and removes the deadlines up to {@code timer.timeMs()}. It is possible that none is due. */
+        void onTimer(Command timer, WriteView store) throws Exception;
+    }
+}

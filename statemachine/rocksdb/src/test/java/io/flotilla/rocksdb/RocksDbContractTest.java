@@ -1,0 +1,149 @@
+package io.flotilla.rocksdb;
+
+import static io.flotilla.rocksdb.Notes.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.statemachine.Command;
+import io.flotilla.statemachine.Result;
+import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.managed.ManagedStateMachine;
+import io.flotilla.statemachine.testkit.CommandList;
+import io.flotilla.statemachine.testkit.CrashDisk;
+import io.flotilla.statemachine.testkit.DirectoryStateMachineContract;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.CompressionType;
+
+class RocksDbContractTest extends DirectoryStateMachineContract {
+    private static final long MEMORY_BYTES = 16 << 20;
+
+    private final List<RocksDbStores> opened = new ArrayList<>();
+
+    @AfterEach
+    void closeStores() {
+        opened.forEach(RocksDbStores::close);
+    }
+
+    private RocksDbStores stores(Path directory) {
+        opened.add(new RocksDbStores(directory, MEMORY_BYTES));
+        return opened.get(opened.size() - 1);
+    }
+
+    @Override
+    protected StateMachineFactory factory(Path directory) {
+        return stores(directory).factory((group, replica) -> new Notes());
+    }
+
+    @Override
+    protected byte[] command(int number) {
+        return bytes("k" + number % 13 + (number % 5 == 4 ? "" : "=" + number));
+    }
+
+    @Override
+    protected Object query(int number) {
+        return "all";
+    }
+
+    @Override
+    protected CrashDisk crashDisk(Path scratch) throws Exception {
+        return CrashDisk.powerFailure(scratch, 16);
+    }
+
+    private static ManagedStateMachine open(StateMachineFactory factory, long group) throws Exception {
+        ManagedStateMachine machine = factory.make(group, 1);
+        machine.open(() -> false);
+        return machine;
+    }
+
+    private static CommandList commands(long firstIndex, String... texts) {
+        return new CommandList(firstIndex, Stream.of(texts).map(Notes::bytes).toList());
+    }
+
+    @Test
+    void scanSeesTheBatchsWritesWithinItsBounds(@TempDir Path directory) throws Exception {
+        List<String> seen = new ArrayList<>();
+        StateMachineFactory factory = stores(directory).factory((group, replica) -> new Notes() {
+            @Override
+            public Result update(Command command, WriteView store) {
+                Result result = super.update(command, store);
+                seen.add(list(store, "b", "e", 2));
+                return result;
+            }
+        });
+        try (ManagedStateMachine machine = open(factory, 1)) {
+            machine.update(commands(1, "=empty", "b=1", "e=1"));
+            machine.update(commands(4, "d=2", "c=2", "b"));
+
+            assertThat(seen).containsExactly("", "b=1", "b=1", "b=1 d=2", "b=1 c=2", "c=2 d=2");
+            assertThat(machine.lookup("all")).isEqualTo("=empty c=2 d=2 e=1");
+        }
+    }
+
+    @Test
+    void viewThatOutlivesItsCallThrows(@TempDir Path directory) throws Exception {
+        List<ReadView> leaked = new ArrayList<>();
+        StateMachineFactory factory = stores(directory).factory((group, replica) -> new Notes() {
+            @Override
+            public Object lookup(Object query, ReadView store) {
+                return leaked.add(store);
+            }
+        });
+        try (ManagedStateMachine machine = open(factory, 1)) {
+            machine.lookup("all");
+        }
+        assertThatThrownBy(() -> leaked.get(0).get(bytes("k"))).isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> leaked.get(0).scan(bytes("k"), null, 1)).isInstanceOf(IllegalStateException.class);
+    }
+
+    @Test
+    void groupsShareTheMemoryLimit(@TempDir Path directory) throws Exception {
+        RocksDbStores stores = stores(directory);
+        StateMachineFactory factory = stores.factory((group, replica) -> new Notes() {
+            @Override
+            public Result update(Command command, WriteView store) {
+                store.put(command.copyBytes(), new byte[100_000]);
+                return Result.NONE;
+            }
+        });
+        List<ManagedStateMachine> machines = new ArrayList<>();
+        for (int group = 0; group < 20; group++) {
+            machines.add(open(factory, group));
+        }
+        for (int index = 1; index <= 30; index++) {
+            for (ManagedStateMachine machine : machines) {
+                machine.update(commands(index, "key " + index));
+            }
+        }
+        for (ManagedStateMachine machine : machines) {
+            machine.sync();
+        }
+
+        // The groups have written 60 MB, and none has filled a memtable of its own.
+        assertThat(stores.usedMemoryBytes()).isBetween(1L << 20, 2 * MEMORY_BYTES);
+        stores.close(); // the databases may outlive it
+        for (ManagedStateMachine machine : machines) {
+            machine.update(commands(31, "last"));
+            machine.close();
+        }
+    }
+
+    @Test
+    void optionsCanBeAdjustedUnlessTheyEndangerTheState(@TempDir Path directory) throws Exception {
+        try (var plain = new RocksDbStores(
+                        directory,
+                        MEMORY_BYTES,
+                        options -> options.setCompressionType(CompressionType.NO_COMPRESSION));
+                var elsewhere = new RocksDbStores(directory, MEMORY_BYTES, options -> options.setWalDir("wal"));
+                ManagedStateMachine refused =
+                        elsewhere.factory((group, replica) -> new Notes()).make(2, 1)) {
+            open(plain.factory((group, replica) -> new Notes()), 1).close();
+            assertThatThrownBy(() -> refused.open(() -> false)).hasMessageContaining("leave walDir");
+        }
+    }
+}

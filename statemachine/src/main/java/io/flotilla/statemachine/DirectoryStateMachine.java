@@ -1,0 +1,80 @@
+package io.flotilla.statemachine;
+
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A state machine that keeps its state, and the index of its last command, in a directory. The library creates,
+ * transfers, replaces and deletes that directory, so there is no method to restore a snapshot. Its kind is
+ * {@link StateMachineKind#ON_DISK}. Create its factory with {@link StateMachineFactory#inDirectory}.
+ *
+ * <p><b>Durability.</b> Store the applied index <em>atomically</em> with the changes of {@link #update}. Neither needs
+ * to be durable until {@link #sync}, but after a crash the state must reflect a prefix of the commands.
+ *
+ * <p><b>Threading.</b> {@link #open} is called first, and once: a replica that installs a snapshot closes its state
+ * machine and makes a new one. {@code update}, {@code sync} and {@link #checkpoint} run one at a time, on changing
+ * threads. {@link #finishCheckpoint} may overlap updates. {@link #lookup} may overlap other lookups and any call except
+ * {@code open} and {@link #close}.
+ *
+ * <p><b>Errors.</b> An exception from {@code update} or {@code sync} quarantines this replica, except for a
+ * {@link StorageFullException} from {@code sync}. One from {@code open} fails the start, and one from a checkpoint fails
+ * only that snapshot.
+ */
+public interface DirectoryStateMachine extends AutoCloseable {
+    /**
+     * Opens the state in {@code directory}. The directory exists, and is empty for a new replica. It may also be a
+     * checkpoint of any replica, so store no absolute paths and no replica ids in it.
+     *
+     * @return the index of the last applied command, or 0 if there is none; commands up to it are not applied again
+     * @throws StoppedException if {@code stop} was signalled
+     */
+    long open(Path directory, StopSignal stop) throws Exception;
+
+    /** Applies committed commands in order, giving each its result. Need not be durable when it returns. */
+    void update(CommandBatch batch) throws Exception;
+
+    /** Answers a query. Must be thread safe. An exception fails only this read. */
+    @Nullable
+    Object lookup(Object query) throws Exception;
+
+    /** See {@link OnDiskStateMachine#updateMayBlock}. */
+    default boolean updateMayBlock() {
+        return false;
+    }
+
+    /** See {@link OnDiskStateMachine#lookupMayBlock}. */
+    default boolean lookupMayBlock(Object query) {
+        return false;
+    }
+
+    /** See {@link OnDiskStateMachine#sync}. It is also called just before each {@link #checkpoint}. */
+    void sync() throws Exception;
+
+    /** See {@link OnDiskStateMachine#durableIndex}. */
+    default long durableIndex() {
+        return -1;
+    }
+
+    /**
+     * Creates the directory {@code target} with the current state, so that {@link #open} could open it. Updates wait
+     * meanwhile, so it should be fast. Hard-link only files that never change. To copy files that do, fix a view of the
+     * state here, and copy it in {@link #finishCheckpoint}.
+     *
+     * <p>The checkpoint may hold regular files and directories, and need not be durable. The library deletes it.
+     *
+     * @param target does not exist yet; it is on the same file system as the state
+     */
+    void checkpoint(Path target) throws Exception;
+
+    /**
+     * Completes a checkpoint while updates continue, and frees its view. It follows every {@link #checkpoint} that has
+     * returned normally, and comes before the next. If the snapshot was abandoned, {@code stop} is already raised.
+     *
+     * @throws StoppedException if {@code stop} was signalled
+     */
+    default void finishCheckpoint(Path target, StopSignal stop) throws Exception {}
+
+    /** Releases resources. Called once, after all other calls have returned, and also if {@link #open} failed or never ran. */
+    @Override
+    default void close() throws Exception {}
+}

@@ -1,0 +1,162 @@
+package io.flotilla.statemachine.directory;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All files of one replica. They share a directory, because hard links cannot cross mounts. Methods block.
+ *
+ * <pre>
+ * root/GROUP-REPLICA/
+ *   CURRENT              the name of the live generation, and a line feed
+ *   GENERATION/state/    what the state machine opens
+ *   GENERATION/header    the snapshot's header, if the generation was received from a peer
+ *   checkpoint-N/        a checkpoint that is being sent or exported
+ * </pre>
+ *
+ * <p>Safety argument. A generation is durable before {@code CURRENT} names it, {@code CURRENT} is replaced atomically, and
+ * it is durable before any other generation is deleted. So a crash at any step leaves the old state or the new one.
+ */
+public final class ReplicaDirectory {
+    private static final String POINTER = "CURRENT";
+    private static final String NEW_POINTER = "CURRENT.new";
+    private static final String FIRST_GENERATION = "initial";
+    private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9-]{0,200}");
+    private static final int MAX_POINTER_BYTES = 256;
+
+    /** Shared by all instances, because a predecessor's checkpoint may still wait for its deletion. */
+    private static final AtomicLong NAMES = new AtomicLong();
+
+    private final Path path;
+
+    /** @param root an absolute path */
+    public ReplicaDirectory(Path root, long groupId, long replicaId) {
+        this.path = root.resolve(groupId + "-" + replicaId);
+    }
+
+    public Path path() {
+        return path;
+    }
+
+    /** The directory of a generation, which holds its {@link #stateOf state}. */
+    public Path generation(String name) {
+        return path.resolve(name);
+    }
+
+    public Path stateOf(String generation) {
+        return generation(generation).resolve("state");
+    }
+
+    /** The name of the live generation; null if there is none yet. */
+    public @Nullable String live() throws IOException {
+        Path pointer = path.resolve(POINTER);
+        try {
+            String name = Files.size(pointer) > MAX_POINTER_BYTES
+                    ? ""
+                    : new String(Files.readAllBytes(pointer), US_ASCII).strip();
+            if (!NAME.matcher(name).matches()) {
+                throw new IOException(pointer + " is damaged");
+            }
+            return name;
+        } catch (NoSuchFileException e) {
+            return null;
+        }
+    }
+
+    /** Returns the live state, which is new and empty if the replica has none. */
+    public Path openLive() throws IOException {
+        String live = live();
+        if (live == null) {
+            live = FIRST_GENERATION;
+            Directories.createDurably(path);
+            for (Path entry : Directories.list(path)) {
+                if (!entry.equals(generation(live)) && !entry.equals(path.resolve(NEW_POINTER))) {
+                    throw new IOException(path + " holds " + entry.getFileName() + ", but no file " + POINTER);
+                }
+            }
+            createGeneration(live);
+        }
+        switchTo(live);
+        return stateOf(live);
+    }
+
+    /** Creates a generation, with a durable name, and returns the directory for its state. */
+    public Path createGeneration(String name) throws IOException {
+        Directories.createDurably(path);
+        Directories.createDurably(generation(name));
+        Directories.createDurably(stateOf(name));
+        return stateOf(name);
+    }
+
+    /** Makes a generation, whose files must be durable, the live one. Repeatable; durable when it returns. */
+    public void switchTo(String name) throws IOException {
+        if (!Files.isDirectory(stateOf(name))) {
+            throw new NoSuchFileException(stateOf(name).toString(), null, "the replica's state is missing");
+        }
+        if (!name.equals(liveIfReadable())) {
+            Path next = path.resolve(NEW_POINTER);
+            try (FileChannel file = FileChannel.open(
+                    next, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
+                for (ByteBuffer text = US_ASCII.encode(name + "\n"); text.hasRemaining(); ) {
+                    file.write(text);
+                }
+                file.force(true);
+            }
+            Files.move(next, path.resolve(POINTER), StandardCopyOption.ATOMIC_MOVE);
+        }
+        Directories.sync(path); // a killed process may have left the pointer in the page cache
+    }
+
+    private @Nullable String liveIfReadable() {
+        try {
+            return live();
+        } catch (IOException e) {
+            return null; // the pointer is about to be replaced
+        }
+    }
+
+    /** Deletes all but the live generation. Call it after {@link #openLive}, before a checkpoint or a download begins. */
+    public void deleteLeftovers() throws IOException {
+        String live = live();
+        for (Path entry : Directories.list(path)) {
+            if (live != null && !entry.equals(generation(live)) && !entry.equals(path.resolve(POINTER))) {
+                Directories.delete(entry);
+            }
+        }
+    }
+
+    public void deleteUnlessLive(String name) throws IOException {
+        if (!name.equals(live())) {
+            Directories.delete(generation(name));
+        }
+    }
+
+    /** Returns a name that begins with {@code prefix}, is not in use, and is not returned again. */
+    public String newName(String prefix) {
+        String name;
+        do {
+            name = prefix + "-" + String.format("%012x", NAMES.incrementAndGet());
+        } while (Files.exists(path.resolve(name)));
+        return name;
+    }
+
+    /** Deletes everything, durably. The state machine must be closed. */
+    public void delete() throws IOException {
+        Directories.delete(path);
+        Path root = path.getParent();
+        if (root != null && Files.isDirectory(root)) {
+            Directories.sync(root);
+        }
+    }
+}
