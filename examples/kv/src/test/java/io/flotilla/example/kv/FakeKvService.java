@@ -97,12 +97,12 @@ public final class FakeKvService implements KvService {
     }
 
     @Override
-    public CompletableFuture<List<OpResult>> batch(List<KvBatch.Op> ops) {
+    public CompletableFuture<List<OpResult>> batch(List<KvBatch.Op> ops, ResponseMemory.Permit permit) {
         throw unsupported();
     }
 
     @Override
-    public CompletableFuture<ScanResult> scan(KvQuery.Scan scan, boolean linearizable) {
+    public CompletableFuture<ScanResult> scan(KvQuery.Scan scan, boolean linearizable, ResponseMemory.Permit permit) {
         throw unsupported();
     }
 
@@ -112,7 +112,7 @@ public final class FakeKvService implements KvService {
     }
 
     @Override
-    public CompletableFuture<TxnResult> transact(KvTxn txn) {
+    public CompletableFuture<TxnResult> transact(KvTxn txn, ResponseMemory.Permit permit) {
         throw unsupported();
     }
 

@@ -90,16 +90,4 @@ class TransactionTest extends NodesTestBase {
         nodes.start(flags + " --key.tags", 2);
         assertThat(nodes.send(2, "GET", "/raft/members")).contains("\"flotilla-kv\"");
     }
-
-    @Test
-    void limitsConcurrentTransactionsWithGets() {
-        nodes.launch(nodes.members(1, 2) + " --groups=1 --request.timeout=3s", 1); // no quorum, so requests stay open
-        List<CompletableFuture<String>> answers = IntStream.range(0, 40)
-                .mapToObj(i -> CompletableFuture.supplyAsync(
-                        () -> txn("{'else':[{'get':'a'}]}"), task -> new Thread(task).start()))
-                .toList();
-        assertThat(answers)
-                .map(CompletableFuture::join)
-                .anyMatch(answer -> answer.startsWith("429") && answer.contains("with gets"));
-    }
 }

@@ -46,6 +46,16 @@ public final class Json {
         return GSON.fromJson(new String(bytes, UTF_8), type);
     }
 
+    /** Whether the bytes are valid UTF-8. Copies them only if they are not ASCII. */
+    public static boolean isUtf8(byte[] bytes) {
+        for (byte b : bytes) {
+            if (b < 0) {
+                return text(bytes) != null;
+            }
+        }
+        return true;
+    }
+
     /** Returns the bytes as text; null if they are not UTF-8. */
     public static @Nullable String text(byte[] bytes) {
         String text = new String(bytes, UTF_8);

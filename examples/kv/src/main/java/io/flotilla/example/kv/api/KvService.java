@@ -8,9 +8,6 @@ import io.flotilla.example.kv.store.KvCommand;
 import io.flotilla.example.kv.store.KvQuery;
 import io.flotilla.example.kv.store.KvTxn;
 import io.flotilla.example.kv.store.KvValue;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,17 +45,19 @@ public interface KvService {
     /**
      * Runs operations, atomically within each group. The future fails only if no operation was started; otherwise each
      * operation has its own result.
+     *
+     * @param permit reserves the memory for the results before any operation starts
      */
-    CompletableFuture<List<OpResult>> batch(List<KvBatch.Op> ops);
+    CompletableFuture<List<OpResult>> batch(List<KvBatch.Op> ops, ResponseMemory.Permit permit);
 
     /** Lists keys of all groups in unsigned byte order. Fails if any group cannot be read. */
-    CompletableFuture<ScanResult> scan(KvQuery.Scan scan, boolean linearizable);
+    CompletableFuture<ScanResult> scan(KvQuery.Scan scan, boolean linearizable, ResponseMemory.Permit permit);
 
     /** Stores a value that expires. {@code ifRevision} is as in {@link #compareAndSet}, or {@link KvBatch#ANY_REVISION}. */
     CompletableFuture<Swap> putWithTtl(byte[] key, byte[] value, long ttlMs, long ifRevision);
 
     /** Runs a transaction atomically and linearizably. Its keys must belong to one group. */
-    CompletableFuture<TxnResult> transact(KvTxn txn);
+    CompletableFuture<TxnResult> transact(KvTxn txn, ResponseMemory.Permit permit);
 
     /**
      * Opens a watch, which the caller must close.
@@ -124,23 +123,9 @@ public interface KvService {
      */
     static void checkKey(byte[] key) {
         KvCommand.checkKey(key);
-        if (isAscii(key)) {
-            return;
-        }
-        try {
-            StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(key));
-        } catch (CharacterCodingException e) {
+        if (!Json.isUtf8(key)) {
             throw new FlotillaException.InvalidRequest("the key is not UTF-8");
         }
-    }
-
-    private static boolean isAscii(byte[] text) {
-        for (byte b : text) {
-            if (b < 0) {
-                return false;
-            }
-        }
-        return true;
     }
 
     /** Returns why this node cannot serve requests; empty if it is ready. */

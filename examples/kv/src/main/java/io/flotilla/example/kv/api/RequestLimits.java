@@ -20,6 +20,11 @@ public final class RequestLimits {
 
     private RequestLimits() {}
 
+    /** The size up to which a request or response needs no reserved memory, because the limit on connections bounds them. */
+    public static int smallBytes(long heapBytes) {
+        return (int) Math.min(1 << 20, heapBytes / 16_384);
+    }
+
     /** Checks the number of operations, their keys, and the total size of keys and values. */
     public static List<KvBatch.Op> checkedBatch(List<KvBatch.Op> ops) {
         checkOpCount(ops.size());

@@ -1,7 +1,7 @@
 package io.flotilla.example.kv.api;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.Outcome;
+import io.flotilla.example.kv.store.KvCommand;
 import io.flotilla.example.kv.store.KvValue;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -12,11 +12,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the memory of a node's large responses until they are written. Small ones are not counted, because the limit on
- * connections bounds them. Thread safe.
+ * Limits the memory of a node's large responses. A request reserves the most that it can read before it starts, and holds
+ * what it has read until the response is written. Small responses are not counted, because the limit on connections bounds
+ * them. Thread safe.
  */
 public final class ResponseMemory {
     private final long limitBytes;
@@ -28,86 +30,103 @@ public final class ResponseMemory {
     private boolean granting;
 
     /**
-     * @param timeout how long a read waits for memory
-     * @param executor starts the reads of large values, and encodes their responses
+     * @param timeout how long a request waits for memory
+     * @param executor starts the requests that have waited, and builds large responses
      */
     public ResponseMemory(long heapBytes, Duration timeout, Executor executor) {
         this.limitBytes = heapBytes / 4;
-        this.smallBytes = (int) Math.min(1 << 20, heapBytes / 16_384);
+        this.smallBytes = RequestLimits.smallBytes(heapBytes);
         this.timeout = timeout;
         this.executor = executor;
     }
 
     /** A response that can hold memory until the server has written it, or has failed to. */
     public interface Sized<R> {
-        int bodyBytes();
+        /** The memory that the response holds. */
+        long heapBytes();
 
         R withRelease(Runnable release);
     }
 
     /**
-     * Reads a key and encodes the response. If the value turns out to be large, it is read again once memory is reserved.
+     * Runs a request, and builds its response.
      *
-     * @param maxBytes the size of the response for the largest value
+     * @param request starts the request. It must call {@link Permit#reserve} before it reads large values
      */
+    public <T, R extends Sized<R>> CompletableFuture<R> respond(
+            Function<Permit, CompletableFuture<T>> request, Function<T, R> encode) {
+        Permit permit = new Permit();
+        return request.apply(permit)
+                .thenApplyAsync(encode, task -> runEncoder(permit, task))
+                .handle((response, failure) -> {
+                    if (failure != null) {
+                        permit.release();
+                        throw new CompletionException(Failure.unwrap(failure));
+                    }
+                    return hold(permit, response);
+                });
+    }
+
+    /** Reads a key and builds the response. If the value turns out to be large, it is read again once memory is reserved. */
     public <R extends Sized<R>> CompletableFuture<R> get(
-            KvService service, byte[] key, boolean linearizable, int maxBytes, Function<KvValue, R> encode) {
-        return service.getIfSmall(key, linearizable, smallBytes).thenCompose(small -> {
-            if (small.isPresent()) {
-                return CompletableFuture.completedFuture(encode.apply(small.get()));
-            }
-            Permit permit = enqueue(maxBytes);
-            return permit.granted
-                    .thenComposeAsync(granted -> service.get(key, linearizable), executor)
-                    .thenApplyAsync(encode, executor)
-                    .handle((response, failure) -> {
-                        if (failure != null) {
-                            permit.release();
-                            Throwable cause = Failure.unwrap(failure);
-                            throw cause instanceof TimeoutException ? exhausted(false) : new CompletionException(cause);
-                        }
-                        permit.resize(response.bodyBytes());
-                        return response.withRelease(permit::release);
-                    });
-        });
+            KvService service, byte[] key, boolean linearizable, Function<KvValue, R> encode) {
+        return service.getIfSmall(key, linearizable, smallBytes)
+                .thenCompose(small -> small.isPresent()
+                        ? CompletableFuture.completedFuture(encode.apply(small.get()))
+                        : respond(
+                                permit ->
+                                        permit.reserve(KvCommand.MAX_VALUE_BYTES, () -> service.get(key, linearizable)),
+                                encode));
     }
 
     /**
-     * Reserves memory for a response that exists already, and so cannot wait.
+     * Reserves memory for a response to an operator's read, such as the metrics. It does not wait behind reads of keys.
      *
-     * @param wrote whether the request may have changed keys
-     * @throws FlotillaException if the response must be dropped
+     * @throws FlotillaException.Busy if the response must be dropped
      */
-    public <R extends Sized<R>> R admit(R response, boolean wrote) {
-        if (response.bodyBytes() <= smallBytes) {
+    public <R extends Sized<R>> R admit(R response) {
+        if (response.heapBytes() <= smallBytes) {
             return response;
         }
-        Permit permit = new Permit(response.bodyBytes());
         synchronized (this) {
             if (heldBytes >= limitBytes) {
-                throw exhausted(wrote);
+                throw exhausted();
             }
-            heldBytes += permit.bytes;
         }
+        return hold(new Permit(), response);
+    }
+
+    /** The memory that is reserved now. */
+    public synchronized long heldBytes() {
+        return heldBytes;
+    }
+
+    /** Keeps large results off the engine's threads. The request may have written keys, so it must not be refused now. */
+    private void runEncoder(Permit permit, Runnable encoder) {
+        if (permit.bytes <= smallBytes) {
+            encoder.run();
+            return;
+        }
+        try {
+            executor.execute(encoder);
+        } catch (FlotillaException rejected) {
+            encoder.run();
+        }
+    }
+
+    private <R extends Sized<R>> R hold(Permit permit, R response) {
+        long bytes = response.heapBytes();
+        if (bytes <= smallBytes) {
+            permit.release();
+            return response;
+        }
+        permit.resize(bytes);
         return response.withRelease(permit::release);
     }
 
-    private FlotillaException exhausted(boolean wrote) {
-        String reason = "this node has no memory left for large responses (limit: " + limitBytes + " bytes); ";
-        return wrote
-                ? new FlotillaException.Unavailable(
-                        Outcome.UNKNOWN, reason + "read the keys to learn the result of the writes", null)
-                : new FlotillaException.Busy(reason + "try again");
-    }
-
-    private Permit enqueue(int bytes) {
-        Permit permit = new Permit(bytes);
-        synchronized (this) {
-            queue.add(permit);
-        }
-        grant();
-        var unused = permit.granted.orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS);
-        return permit;
+    private FlotillaException exhausted() {
+        return new FlotillaException.Busy("this node has no memory left for large responses (limit: " + limitBytes
+                + " bytes); try again, or use another node");
     }
 
     /** Only one call grants at a time. A read that fails at once calls this again, which could overflow the stack. */
@@ -123,9 +142,8 @@ public final class ResponseMemory {
         }
     }
 
-    /** Reads that can wait leave half of the memory to the responses that cannot. */
     private synchronized @Nullable Permit takeNext() {
-        if (queue.isEmpty() || heldBytes >= limitBytes / 2) {
+        if (queue.isEmpty() || !hasMemory()) {
             granting = false;
             return null;
         }
@@ -135,16 +153,65 @@ public final class ResponseMemory {
         return first;
     }
 
-    /** Its bytes count as held unless it is queued. */
-    private final class Permit {
-        final CompletableFuture<Boolean> granted = new CompletableFuture<>();
-        int bytes;
+    /** The last quarter is for the permit that crosses this threshold, and for {@link #admit}. */
+    private boolean hasMemory() {
+        return heldBytes < limitBytes / 4 * 3;
+    }
 
-        Permit(int bytes) {
-            this.bytes = bytes;
+    /** The memory of one request. Its bytes count as held unless it is queued. */
+    public final class Permit {
+        private final CompletableFuture<Boolean> granted = new CompletableFuture<>();
+
+        /** Written with the lock of the {@link ResponseMemory}. */
+        private volatile long bytes;
+
+        private Permit() {}
+
+        /**
+         * Starts a read once memory is reserved, in FIFO order. Call it at most once. After the timeout, the result fails
+         * with {@link FlotillaException.Busy}, and the read never starts.
+         *
+         * @param maxBytes the most that the read can hold at a time; with 0 it starts at once
+         */
+        public <T> CompletableFuture<T> reserve(long maxBytes, Supplier<CompletableFuture<T>> read) {
+            if (maxBytes == 0 || takeOrEnqueue(maxBytes)) {
+                return CompletableFuture.completedFuture(read).thenCompose(Supplier::get);
+            }
+            return granted.orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+                    .exceptionally(failure -> {
+                        throw failure instanceof TimeoutException ? exhausted() : new CompletionException(failure);
+                    })
+                    .thenComposeAsync(isGranted -> read.get(), executor);
         }
 
-        void resize(int newBytes) {
+        /**
+         * Returns memory that the read turns out not to need, so that a request that waits for one unavailable group holds
+         * little. Does nothing once the request has ended.
+         */
+        public void reduceTo(long maxBytes) {
+            synchronized (ResponseMemory.this) {
+                if (maxBytes >= bytes) {
+                    return;
+                }
+                heldBytes -= bytes - maxBytes;
+                bytes = maxBytes;
+            }
+            grant();
+        }
+
+        private boolean takeOrEnqueue(long maxBytes) {
+            synchronized (ResponseMemory.this) {
+                bytes = maxBytes;
+                if (queue.isEmpty() && hasMemory()) {
+                    heldBytes += maxBytes;
+                    return true;
+                }
+                queue.add(this);
+                return false;
+            }
+        }
+
+        private void resize(long newBytes) {
             synchronized (ResponseMemory.this) {
                 heldBytes += newBytes - (queue.remove(this) ? 0 : bytes);
                 bytes = newBytes;
@@ -152,8 +219,10 @@ public final class ResponseMemory {
             grant();
         }
 
-        void release() {
-            resize(0);
+        private void release() {
+            if (bytes > 0) {
+                resize(0);
+            }
         }
     }
 }

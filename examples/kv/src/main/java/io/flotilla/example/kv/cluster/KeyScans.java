@@ -1,6 +1,7 @@
 package io.flotilla.example.kv.cluster;
 
 import io.flotilla.example.kv.api.KeyGroups;
+import io.flotilla.example.kv.api.ResponseMemory;
 import io.flotilla.example.kv.api.ScanResult;
 import io.flotilla.example.kv.api.WatchCursor;
 import io.flotilla.example.kv.store.KeyFilter;
@@ -9,6 +10,7 @@ import io.flotilla.example.kv.store.KvQuery;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 
 /** Scans the groups that can hold a prefix, and adds the cursor for a watch. Thread safe. */
 public final class KeyScans {
@@ -27,20 +29,25 @@ public final class KeyScans {
         this.gate = gate;
     }
 
-    public CompletableFuture<ScanResult> scan(KvQuery.Scan scan, boolean linearizable) {
-        if (clusterId.isKnown()) {
-            return readPage(scan, linearizable);
-        }
-        // Storing the id is a write to group 0. A restart would invalidate a cursor from before that write.
-        return readPage(scan, linearizable)
-                .thenCompose(first -> first.cursor() == null
-                        ? CompletableFuture.completedFuture(first)
-                        : readPage(scan, linearizable));
+    /** Reads a page once the permit has reserved its memory. */
+    public CompletableFuture<ScanResult> scan(KvQuery.Scan scan, boolean linearizable, ResponseMemory.Permit permit) {
+        KeyGroups.Range range = groups.groupsOf(new KeyFilter(scan.prefix(), false));
+        return permit.reserve(MergedScan.maxBytes(range.size()), () -> {
+            if (clusterId.isKnown()) {
+                return readPage(scan, range, linearizable, permit::reduceTo);
+            }
+            // Storing the id is a write to group 0. A restart would invalidate a cursor from before that write.
+            return readPage(scan, range, linearizable, keptForTheSecondRead -> {})
+                    .thenCompose(first -> first.cursor() == null
+                            ? CompletableFuture.completedFuture(first)
+                            : readPage(scan, range, linearizable, permit::reduceTo));
+        });
     }
 
-    private CompletableFuture<ScanResult> readPage(KvQuery.Scan scan, boolean linearizable) {
-        KeyGroups.Range range = groups.groupsOf(new KeyFilter(scan.prefix(), false));
-        MergedScan merged = new MergedScan(scan, range, (group, part) -> reads.scan(group, part, linearizable));
+    private CompletableFuture<ScanResult> readPage(
+            KvQuery.Scan scan, KeyGroups.Range range, boolean linearizable, LongConsumer neededBytes) {
+        MergedScan merged =
+                new MergedScan(scan, range, (group, part) -> reads.scan(group, part, linearizable), neededBytes);
         return merged.run().thenCompose(page -> {
             long[] positions = merged.positions();
             if (range.size() > WatchCursor.MAX_GROUPS

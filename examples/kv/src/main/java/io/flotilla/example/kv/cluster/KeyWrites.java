@@ -10,6 +10,7 @@ import io.flotilla.example.kv.api.Excerpts;
 import io.flotilla.example.kv.api.Failure;
 import io.flotilla.example.kv.api.KeyGroups;
 import io.flotilla.example.kv.api.OpResult;
+import io.flotilla.example.kv.api.ResponseMemory;
 import io.flotilla.example.kv.api.Swap;
 import io.flotilla.example.kv.api.TxnResult;
 import io.flotilla.example.kv.store.KvBatch;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -90,8 +92,17 @@ public final class KeyWrites {
     }
 
     /** @throws FlotillaException.InvalidRequest if the keys are not in one group */
-    public CompletableFuture<TxnResult> transact(KvTxn txn) {
+    public CompletableFuture<TxnResult> transact(KvTxn txn, ResponseMemory.Permit permit) {
         long group = commonGroup(txn.keys());
+        boolean hasGets = txn.allOps().stream().anyMatch(KvBatch.Op::isGet);
+        return permit.reserve(hasGets ? KvTxn.MAX_RESULT_BYTES : 0, () -> transact(group, txn))
+                .thenApply(result -> {
+                    permit.reduceTo(valueBytes(result.results()));
+                    return result;
+                });
+    }
+
+    private CompletableFuture<TxnResult> transact(long group, KvTxn txn) {
         return unknownIfResultLost(gate.prepare(group).thenCompose(ready -> writer.proposeEncoded(group, txn.encode())))
                 .thenApply(result -> {
                     boolean succeeded = result.value() == KvBatch.APPLIED;
@@ -122,43 +133,70 @@ public final class KeyWrites {
      * Nothing is proposed before every group with a write has a session, so a cluster that is being upgraded refuses the
      * whole batch. A group with only gets is read with ReadIndex.
      */
-    public CompletableFuture<List<OpResult>> batch(List<KvBatch.Op> ops) {
-        Map<Long, List<Integer>> positions = new HashMap<>();
-        Set<Long> reading = new HashSet<>();
-        Set<Long> writing = new HashSet<>();
-        Set<CompletableFuture<?>> prepared = new HashSet<>();
-        for (int i = 0; i < ops.size(); i++) {
-            long group = groups.groupOf(ops.get(i).key());
-            if (ops.get(i).ttlMs() != 0) {
-                prepared.add(gate.prepare(group));
+    public CompletableFuture<List<OpResult>> batch(List<KvBatch.Op> ops, ResponseMemory.Permit permit) {
+        BatchRun batch = new BatchRun(ops, permit);
+        return permit.reserve(batch.neededBytes.get(), batch::start);
+    }
+
+    /** One batch, split by group. */
+    private final class BatchRun {
+        private final List<KvBatch.Op> ops;
+        private final ResponseMemory.Permit permit;
+        private final Map<Long, List<Integer>> positions = new HashMap<>();
+        private final Set<Long> reading = new HashSet<>();
+        private final Set<Long> writing = new HashSet<>();
+        private final Set<Long> expiring = new HashSet<>();
+        private final OpResult[] results;
+
+        /** The limit on the results of each group. */
+        private final int shareBytes;
+
+        /** The values that were read, plus the shares of the groups that have not answered. */
+        private final AtomicLong neededBytes;
+
+        BatchRun(List<KvBatch.Op> ops, ResponseMemory.Permit permit) {
+            this.ops = ops;
+            this.permit = permit;
+            for (int i = 0; i < ops.size(); i++) {
+                KvBatch.Op op = ops.get(i);
+                long group = groups.groupOf(op.key());
+                positions.computeIfAbsent(group, id -> new ArrayList<>()).add(i);
+                (op.isGet() ? reading : writing).add(group);
+                if (op.ttlMs() != 0) {
+                    expiring.add(group);
+                }
             }
-            positions.computeIfAbsent(group, id -> new ArrayList<>()).add(i);
-            if (ops.get(i).kind() == KvBatch.Kind.GET) {
-                reading.add(group);
-            } else {
-                writing.add(group);
-            }
+            results = new OpResult[ops.size()];
+            shareBytes = Math.min(Limits.MAX_PAYLOAD_BYTES, MAX_RESULT_BYTES / Math.max(1, reading.size()));
+            neededBytes = new AtomicLong((long) shareBytes * reading.size());
         }
-        int share = Math.min(Limits.MAX_PAYLOAD_BYTES, MAX_RESULT_BYTES / Math.max(1, reading.size()));
-        OpResult[] results = new OpResult[ops.size()];
-        writing.forEach(group -> prepared.add(writer.requireSessions(group)));
-        return NodeCalls.all(prepared)
-                .thenCompose(all -> NodeCalls.all(positions.entrySet().stream()
-                        .map(part -> run(
-                                        part.getKey(),
-                                        new KvBatch(
-                                                part.getValue().stream()
-                                                        .map(ops::get)
-                                                        .toList(),
-                                                KvBatch.ANY_REVISION,
-                                                share))
-                                .thenAccept(own -> {
-                                    for (int i = 0; i < own.size(); i++) {
-                                        results[part.getValue().get(i)] = own.get(i);
-                                    }
-                                }))
-                        .toList()))
-                .thenApply(all -> List.of(results));
+
+        CompletableFuture<List<OpResult>> start() {
+            Set<CompletableFuture<?>> prepared = new HashSet<>();
+            expiring.forEach(group -> prepared.add(gate.prepare(group)));
+            writing.forEach(group -> prepared.add(writer.requireSessions(group)));
+            return NodeCalls.all(prepared)
+                    .thenCompose(all -> NodeCalls.all(positions.entrySet().stream()
+                            .map(part -> runPart(part.getKey(), part.getValue()))
+                            .toList()))
+                    .thenApply(all -> List.of(results));
+        }
+
+        private CompletableFuture<?> runPart(long group, List<Integer> part) {
+            KvBatch batch = new KvBatch(part.stream().map(ops::get).toList(), KvBatch.ANY_REVISION, shareBytes);
+            return run(group, batch).thenAccept(own -> {
+                for (int i = 0; i < own.size(); i++) {
+                    results[part.get(i)] = own.get(i);
+                }
+                if (reading.contains(group)) {
+                    permit.reduceTo(neededBytes.addAndGet(valueBytes(own) - shareBytes));
+                }
+            });
+        }
+    }
+
+    private static long valueBytes(List<OpResult> results) {
+        return results.stream().mapToLong(result -> result.value().valueBytes()).sum();
     }
 
     private CompletableFuture<List<OpResult>> run(long group, KvBatch batch) {

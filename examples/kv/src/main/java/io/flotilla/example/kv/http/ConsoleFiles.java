@@ -2,6 +2,7 @@ package io.flotilla.example.kv.http;
 
 import static java.util.Objects.requireNonNull;
 
+import io.flotilla.example.kv.api.Json;
 import io.flotilla.example.kv.api.Role;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,7 +27,9 @@ final class ConsoleFiles {
     static List<Route> routes() {
         List<Route> routes = new ArrayList<>();
         routes.add(Route.immediate(
-                "/ui", Role.NONE, () -> Response.json(308, "/ui/").withHeader("location", "/ui/")));
+                "/ui",
+                Role.NONE,
+                () -> Response.json(308, Body.of(Json.bytes("/ui/"))).withHeader("location", "/ui/")));
         routes.add(file("/ui/", OWN + "index.html"));
         List.of("console.css", "console.js", "dom.js", "charts.js", "groups.js", "keys.js")
                 .forEach(name -> routes.add(file("/ui/" + name, OWN + name)));

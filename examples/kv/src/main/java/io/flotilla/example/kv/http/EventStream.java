@@ -1,17 +1,15 @@
 package io.flotilla.example.kv.http;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.example.kv.api.AccessRevokedException;
 import io.flotilla.example.kv.api.Json;
 import io.flotilla.example.kv.api.Watch;
 import io.flotilla.example.kv.security.WatchGuard;
+import io.flotilla.example.kv.server.Chunks;
 import io.flotilla.example.kv.server.TimeoutHandler;
 import io.flotilla.example.kv.store.Change;
 import io.flotilla.example.kv.store.KvValue;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
@@ -43,8 +41,7 @@ final class EventStream {
     private static final ThreadLocal<WeakReference<Encoded>> LAST_ENCODED =
             ThreadLocal.withInitial(() -> new WeakReference<>(null));
 
-    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
-    private record Encoded(Watch.Burst burst, byte[] bytes) {}
+    private record Encoded(Watch.Burst burst, Body events) {}
 
     private final ChannelHandlerContext ctx;
     private final TimeoutHandler timeouts;
@@ -52,7 +49,7 @@ final class EventStream {
     private final Watch watch;
     private final boolean chunked;
     private final boolean isEventSource;
-    private final Consumer<ByteBuf> finish;
+    private final Consumer<Chunks> finish;
     private String cursor = "";
 
     /** @param finish writes the last bytes, and closes the connection */
@@ -63,7 +60,7 @@ final class EventStream {
             Watch watch,
             boolean chunked,
             boolean isEventSource,
-            Consumer<ByteBuf> finish) {
+            Consumer<Chunks> finish) {
         this.ctx = ctx;
         this.timeouts = timeouts;
         this.guard = guard;
@@ -90,56 +87,56 @@ final class EventStream {
     }
 
     private static String errorEvent(Response error) {
-        return "event: error\ndata: " + new String(error.body(), UTF_8) + "\n\n";
+        return "event: error\ndata: " + error.body().text() + "\n\n";
     }
 
     /**
      * Encodes a burst. Its last event has the cursor as its id. Without changes, an EventSource gets a cursor event, because
      * some ignore an id without data. Other clients get the id alone: the command of release 0.4 takes all data for a change.
      */
-    static byte[] encode(Watch.Burst burst, boolean isEventSource) {
-        StringBuilder text = new StringBuilder();
+    static Body encode(Watch.Burst burst, boolean isEventSource) {
+        Body.Builder text = new Body.Builder();
         if (isEventSource && burst.changes().isEmpty()) {
-            text.append("retry: 1000\nevent: cursor\ndata: ")
-                    .append(Json.write(Map.of("cursor", burst.cursor())))
-                    .append('\n');
+            text.add("retry: 1000\nevent: cursor\ndata: ")
+                    .add(Json.write(Map.of("cursor", burst.cursor())))
+                    .add("\n");
         }
+        String separator = "";
         for (Change change : burst.changes()) {
-            text.append(text.isEmpty() ? "" : "\n").append(change.value() == null ? "event: delete" : "event: put");
-            text.append("\ndata: ")
-                    .append(Json.write(BatchJson.item(change.key(), new KvValue(change.value(), change.revision()))))
-                    .append('\n');
+            text.add(separator)
+                    .add(change.value() == null ? "event: delete" : "event: put")
+                    .add("\ndata: ");
+            ResultJson.addItem(text, change.key(), new KvValue(change.value(), change.revision()));
+            text.add("\n");
+            separator = "\n";
         }
-        return text.append("id: ")
-                .append(burst.cursor())
-                .append("\n\n")
-                .toString()
-                .getBytes(UTF_8);
+        return text.add("id: ").add(burst.cursor()).add("\n\n").build();
     }
 
-    private static byte[] encodeOnce(Watch.Burst burst) {
+    private static Body encodeOnce(Watch.Burst burst) {
         Encoded last = LAST_ENCODED.get().get();
         if (last == null || !last.burst.equals(burst)) {
             last = new Encoded(burst, encode(burst, false));
             LAST_ENCODED.set(new WeakReference<>(last));
         }
-        return last.bytes;
+        return last.events;
     }
 
     void start(Response first, boolean isHead) {
-        ByteBuf head = ascii("HTTP/1.1 200 OK\r\ncontent-type: " + CONTENT_TYPE
-                + "\r\ncache-control: no-store\r\nx-accel-buffering: no\r\nconnection: close"
-                + (chunked ? "\r\ntransfer-encoding: chunked" : "") + "\r\n\r\n");
+        Body.Builder head = new Body.Builder()
+                .add("HTTP/1.1 200 OK\r\ncontent-type: " + CONTENT_TYPE
+                        + "\r\ncache-control: no-store\r\nx-accel-buffering: no\r\nconnection: close"
+                        + (chunked ? "\r\ntransfer-encoding: chunked" : "") + "\r\n\r\n");
         if (isHead) {
-            finish.accept(head);
+            finish.accept(head.build().chunks());
         } else {
-            send(Unpooled.wrappedBuffer(head, chunk(first.body())));
+            send(head.add(chunk(first.body())).build());
         }
     }
 
-    private void send(ByteBuf bytes) {
+    private void send(Body bytes) {
         timeouts.markWriting();
-        ctx.writeAndFlush(bytes).addListener(written -> {
+        bytes.chunks().writeTo(ctx).addListener(written -> {
             if (written.isSuccess()) {
                 timeouts.markServing();
                 watch.next(HEARTBEAT.minusNanos(Math.floorMod(System.nanoTime(), HEARTBEAT_SLOT_NS)))
@@ -153,25 +150,24 @@ final class EventStream {
     private void onBurst(Watch.Burst burst, @Nullable Throwable failure) {
         if (failure != null || guard.isRevoked()) {
             Response error = Failures.ofRead(failure != null ? failure : new AccessRevokedException());
-            byte[] event = errorEvent(error).getBytes(UTF_8);
-            finish.accept(Unpooled.wrappedBuffer(chunk(event), chunk(new byte[0])));
+            Body.Builder end = new Body.Builder().add(chunk(Body.of(errorEvent(error))));
+            finish.accept(end.add(chunk(Body.EMPTY)).build().chunks());
         } else if (burst.changes().isEmpty() && burst.cursor().equals(cursor)) {
-            send(chunk(":\n\n".getBytes(UTF_8)));
+            send(chunk(Body.of(":\n\n")));
         } else {
             cursor = burst.cursor();
             send(chunk(burst.changes().isEmpty() ? encode(burst, isEventSource) : encodeOnce(burst)));
         }
     }
 
-    private ByteBuf chunk(byte[] body) {
-        if (!chunked) {
-            return Unpooled.wrappedBuffer(body);
-        }
-        byte[] size = (Integer.toHexString(body.length) + "\r\n").getBytes(US_ASCII);
-        return Unpooled.copiedBuffer(size, body, new byte[] {'\r', '\n'});
-    }
-
-    private static ByteBuf ascii(String text) {
-        return Unpooled.wrappedBuffer(text.getBytes(US_ASCII));
+    /** Applies HTTP's chunked transfer coding. */
+    private Body chunk(Body body) {
+        return chunked
+                ? new Body.Builder()
+                        .add(Long.toHexString(body.length()) + "\r\n")
+                        .add(body)
+                        .add("\r\n")
+                        .build()
+                : body;
     }
 }

@@ -128,12 +128,13 @@ final class HttpConnection extends ClientConnection {
                 bytes,
                 Sender.of(request.headers(), ctx.channel(), router.access(), guard));
         CompletableFuture<Response> result = router.handle(whole);
+        Request withoutBody = whole.withoutBody(); // the body would stay in memory, uncounted, until the response
         Watch watch = guard.watch();
         if (watch != null) {
             markLongRequest(ctx, guard::release);
         }
         serve(ctx, result, routed -> {
-            Response response = EventStream.adaptRefusal(whole, routed);
+            Response response = EventStream.adaptRefusal(withoutBody, routed);
             if (watch != null && routed.contentType().equals(EventStream.CONTENT_TYPE)) {
                 new EventStream(
                                 ctx,
@@ -141,7 +142,7 @@ final class HttpConnection extends ClientConnection {
                                 guard,
                                 watch,
                                 !isOld,
-                                whole.sender().isEventSource(),
+                                withoutBody.sender().isEventSource(),
                                 last -> respondAndClose(ctx, last))
                         .start(response, isHead);
             } else if (isKept && !closesAfterNextResponse()) {

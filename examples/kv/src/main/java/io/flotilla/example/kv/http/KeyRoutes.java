@@ -3,6 +3,7 @@ package io.flotilla.example.kv.http;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.example.kv.api.Durations;
+import io.flotilla.example.kv.api.Json;
 import io.flotilla.example.kv.api.KeyWait;
 import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.api.RequestLimits;
@@ -12,13 +13,11 @@ import io.flotilla.example.kv.api.Watch;
 import io.flotilla.example.kv.api.WatchCursor;
 import io.flotilla.example.kv.store.KvBatch;
 import io.flotilla.example.kv.store.KvCommand;
-import io.flotilla.example.kv.store.KvPage;
+import io.flotilla.example.kv.store.KvQuery;
 import io.flotilla.example.kv.store.KvTxn;
 import io.flotilla.example.kv.store.KvValue;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -26,9 +25,6 @@ import org.jspecify.annotations.Nullable;
 /** Reads and writes of keys: single ones, batches, transactions, scans and watches. */
 final class KeyRoutes {
     private static final Duration DEFAULT_WAIT = Duration.ofSeconds(30);
-
-    /** The most JSON that one byte of a value can take. */
-    private static final int JSON_ESCAPE_BYTES = 6;
 
     private final KvService service;
 
@@ -57,16 +53,9 @@ final class KeyRoutes {
             Response response = valueResponse(value, raw).withRevision(value.revision());
             return value.hasTtl() ? response.withHeader("flotilla-ttl-ms", Long.toString(value.expiresMs())) : response;
         };
-        int maxBytes = KvCommand.MAX_VALUE_BYTES * (raw ? 1 : JSON_ESCAPE_BYTES);
         return waits
                 ? awaitChange(request, parameters, key).thenApply(encode)
-                : service.responseMemory().get(service, key, linearizable, maxBytes, encode);
-    }
-
-    private Response admit(Response response, List<KvBatch.Op> ops) {
-        return ops.stream().anyMatch(KvBatch.Op::isGet)
-                ? service.responseMemory().admit(response, Role.neededFor(ops) != Role.READ)
-                : response;
+                : service.responseMemory().get(service, key, linearizable, encode);
     }
 
     private CompletableFuture<KvValue> awaitChange(Request request, Parameters parameters, byte[] key)
@@ -86,10 +75,10 @@ final class KeyRoutes {
                 RequestLimits.checkedPrefix(parameters.orEmpty("prefix")),
                 cursor.isEmpty() ? null : WatchCursor.parse(cursor));
         request.sender().watchOwner().accept(watch);
+        boolean isEventSource = request.sender().isEventSource();
         return watch.start()
-                .thenApply(first -> Response.content(
-                        EventStream.CONTENT_TYPE,
-                        EventStream.encode(first, request.sender().isEventSource())));
+                .thenApply(
+                        first -> Response.content(EventStream.CONTENT_TYPE, EventStream.encode(first, isEventSource)));
     }
 
     private CompletableFuture<Response> transact(Request request) throws BadRequestException {
@@ -98,7 +87,8 @@ final class KeyRoutes {
         }
         KvTxn txn = BatchJson.parseTxn(request.body());
         Router.authorize(request, Role.neededFor(txn.allOps()));
-        return service.transact(txn).thenApply(result -> admit(BatchJson.toResponse(txn, result), txn.allOps()));
+        return service.responseMemory()
+                .respond(permit -> service.transact(txn, permit), result -> ResultJson.ofTxn(txn, result));
     }
 
     private CompletableFuture<Response> put(Request request) throws BadRequestException {
@@ -140,7 +130,8 @@ final class KeyRoutes {
                         ? Response.DONE
                         : Response.json(
                                 412,
-                                new Mismatch(412, swap.mismatchMessage(ifRevision), "not_applied", swap.revision())))
+                                Body.of(Json.bytes(new Mismatch(
+                                        412, swap.mismatchMessage(ifRevision), "not_applied", swap.revision())))))
                 .withRevision(swap.revision()));
     }
 
@@ -153,27 +144,16 @@ final class KeyRoutes {
         }
         List<KvBatch.Op> ops = BatchJson.parse(request.body());
         Router.authorize(request, Role.neededFor(ops));
-        return service.batch(ops).thenApply(results -> admit(BatchJson.toResponse(ops, results), ops));
+        return service.responseMemory()
+                .respond(permit -> service.batch(ops, permit), results -> ResultJson.ofBatch(ops, results));
     }
 
     private CompletableFuture<Response> scan(Request request) throws BadRequestException {
         Parameters parameters = request.parameters().allowOnly("prefix", "after", "limit", "sync");
         long limit = parameters.orEmpty("limit").length == 0 ? RequestLimits.DEFAULT_PAGE : parameters.number("limit");
-        return service.scan(
-                        RequestLimits.checkedScan(parameters.orEmpty("prefix"), parameters.orEmpty("after"), limit),
-                        parameters.isTrue("sync"))
-                .thenApply(scanned -> {
-                    KvPage page = scanned.page();
-                    Map<String, @Nullable Object> result = new LinkedHashMap<>();
-                    result.put(
-                            "items",
-                            page.items().stream()
-                                    .map(item -> BatchJson.item(item.key(), item.value()))
-                                    .toList());
-                    result.put("next", page.more() ? new String(page.lastKey(), UTF_8) : null);
-                    result.put("cursor", scanned.cursor());
-                    return service.responseMemory().admit(Response.ok(result), false);
-                });
+        KvQuery.Scan scan = RequestLimits.checkedScan(parameters.orEmpty("prefix"), parameters.orEmpty("after"), limit);
+        boolean linearizable = parameters.isTrue("sync");
+        return service.responseMemory().respond(permit -> service.scan(scan, linearizable, permit), ResultJson::ofScan);
     }
 
     private static Response valueResponse(KvValue found, boolean raw) {
@@ -181,13 +161,7 @@ final class KeyRoutes {
         if (raw) {
             return bytes == null ? Response.ABSENT : Response.raw(bytes);
         }
-        Map<String, @Nullable Object> result = new LinkedHashMap<>();
-        result.put("value", bytes == null ? null : new String(bytes, UTF_8));
-        result.put("revision", found.revision());
-        if (found.hasTtl()) {
-            result.put("ttlMs", found.expiresMs());
-        }
-        return Response.ok(result);
+        return ResultJson.ofGet(found);
     }
 
     private static byte[] keyOf(Parameters parameters) throws BadRequestException {

@@ -61,6 +61,10 @@ record Request(
         return slash < 0 ? "/" : uri.substring(slash);
     }
 
+    Request withoutBody() {
+        return new Request(method, path, query, contentType, new byte[0], sender, auditDetails);
+    }
+
     /** The parameters of the query alone, for a request whose body is JSON. */
     Parameters queryParameters() throws BadRequestException {
         Parameters parameters = new Parameters();

@@ -1,7 +1,5 @@
 package io.flotilla.example.kv.http;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.flotilla.Outcome;
 import io.flotilla.example.kv.api.Excerpts;
 import io.flotilla.example.kv.api.Json;
@@ -18,8 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param headers further headers, each preceded by CRLF
  * @param release frees the reserved memory; the server runs it when the write has ended
  */
-@SuppressWarnings("ArrayRecordComponent") // instances are never compared
-record Response(int status, String contentType, byte[] body, int retryAfterSeconds, String headers, Runnable release)
+record Response(int status, String contentType, Body body, int retryAfterSeconds, String headers, Runnable release)
         implements ResponseMemory.Sized<Response> {
     static final String JSON = "application/json; charset=utf-8";
     private static final String BYTES = "application/octet-stream";
@@ -31,13 +28,13 @@ record Response(int status, String contentType, byte[] body, int retryAfterSecon
     /** The response to a raw read of an absent key. */
     static final Response ABSENT = error(404, "key not found", Outcome.NOT_APPLIED);
 
-    Response(int status, String contentType, byte[] body, int retryAfterSeconds, String headers) {
+    Response(int status, String contentType, Body body, int retryAfterSeconds, String headers) {
         this(status, contentType, body, retryAfterSeconds, headers, () -> {});
     }
 
     @Override
-    public int bodyBytes() {
-        return body.length;
+    public long heapBytes() {
+        return body.heapBytes();
     }
 
     @Override
@@ -65,7 +62,7 @@ record Response(int status, String contentType, byte[] body, int retryAfterSecon
         envelope.put("code", 0);
         envelope.put("msg", message);
         envelope.put("result", result);
-        return new Response(status, JSON, Json.write(envelope).getBytes(UTF_8), 0, "");
+        return new Response(status, JSON, Body.of(Json.bytes(envelope)), 0, "");
     }
 
     /** Success, with a binary body. */
@@ -80,7 +77,7 @@ record Response(int status, String contentType, byte[] body, int retryAfterSecon
         envelope.put("msg", Excerpts.message(message));
         envelope.put("outcome", outcome == Outcome.NOT_APPLIED ? "not_applied" : "unknown");
         int retryAfter = status == 503 || status == 429 ? RETRY_AFTER_SECONDS : 0;
-        return new Response(status, JSON, Json.write(envelope).getBytes(UTF_8), retryAfter, "");
+        return new Response(status, JSON, Body.of(Json.bytes(envelope)), retryAfter, "");
     }
 
     /** Adds an Allow header, unless {@code methods} is empty. */
@@ -100,11 +97,15 @@ record Response(int status, String contentType, byte[] body, int retryAfterSecon
 
     /** Success, with a body that is not an envelope. */
     static Response content(String type, byte[] body) {
+        return content(type, Body.of(body));
+    }
+
+    static Response content(String type, Body body) {
         return new Response(200, type, body, 0, "");
     }
 
     /** A JSON response with a custom envelope. */
-    static Response json(int status, Object envelope) {
-        return new Response(status, JSON, Json.bytes(envelope), 0, "");
+    static Response json(int status, Body envelope) {
+        return new Response(status, JSON, envelope, 0, "");
     }
 }

@@ -2,13 +2,13 @@ package io.flotilla.example.kv.http;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.flotilla.example.kv.server.Chunks;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.Arrays;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
@@ -48,14 +48,18 @@ final class ResponseCodec {
     private ResponseCodec() {}
 
     /** @param isHead whether the request was HEAD, whose response has a Content-Length but no body */
-    static ByteBuf encode(Response response, Connection connection, boolean isHead) {
+    static Chunks encode(Response response, Connection connection, boolean isHead) {
         long second = TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis());
         Second at = now;
         if (at.number != second) {
             at = Second.of(second);
             now = at;
         }
-        return Unpooled.wrappedBuffer(bytes(response, connection, isHead, at.date));
+        return new Body.Builder()
+                .add(head(response, connection, at.date))
+                .add(isHead ? Body.EMPTY : response.body())
+                .build()
+                .chunks();
     }
 
     /** Returns the interim response 100 Continue. */
@@ -63,7 +67,7 @@ final class ResponseCodec {
         return Unpooled.wrappedBuffer(CONTINUE);
     }
 
-    private static byte[] bytes(Response response, Connection connection, boolean isHead, String date) {
+    private static String head(Response response, Connection connection, String date) {
         StringBuilder head = new StringBuilder(200)
                 .append("HTTP/1.1 ")
                 .append(response.status())
@@ -72,19 +76,13 @@ final class ResponseCodec {
                 .append("\r\ncontent-type: ")
                 .append(response.contentType())
                 .append("\r\ncontent-length: ")
-                .append(response.body().length)
+                .append(response.body().length())
                 .append(date)
                 .append(connection.header)
                 .append(response.headers());
         if (response.retryAfterSeconds() > 0) {
             head.append("\r\nretry-after: ").append(response.retryAfterSeconds());
         }
-        byte[] start = head.append("\r\n\r\n").toString().getBytes(US_ASCII);
-        if (isHead) {
-            return start;
-        }
-        byte[] all = Arrays.copyOf(start, start.length + response.body().length);
-        System.arraycopy(response.body(), 0, all, start.length, response.body().length);
-        return all;
+        return head.append("\r\n\r\n").toString();
     }
 }

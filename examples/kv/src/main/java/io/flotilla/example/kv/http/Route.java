@@ -3,6 +3,7 @@ package io.flotilla.example.kv.http;
 import io.flotilla.example.kv.api.Role;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * The handler of one method on one path. A GET route also serves HEAD.
@@ -18,6 +19,11 @@ record Route(String method, String path, Role role, Handler handler) {
     /** A GET route that responds synchronously. */
     static Route immediate(String path, Role role, Supplier<Response> response) {
         return new Route("GET", path, role, request -> CompletableFuture.completedFuture(response.get()));
+    }
+
+    /** Returns this route with a further step for its responses. */
+    Route andThen(UnaryOperator<Response> step) {
+        return new Route(method, path, role, request -> handler.handle(request).thenApply(step));
     }
 
     boolean isRead() {

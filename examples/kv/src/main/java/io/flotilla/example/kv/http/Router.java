@@ -44,8 +44,8 @@ final class Router {
         this(
                 Stream.of(
                                 new KeyRoutes(service).routes(),
-                                new NodeRoutes(service).routes(),
-                                new AdminRoutes(service).routes(),
+                                admitting(service, new NodeRoutes(service).routes()),
+                                admitting(service, new AdminRoutes(service).routes()),
                                 ConsoleFiles.routes())
                         .flatMap(List::stream)
                         .toList(),
@@ -59,6 +59,15 @@ final class Router {
                 byPath.computeIfAbsent(route.path(), path -> new ArrayList<>()).add(route));
         this.security = security;
         this.fallback = fallback != null ? fallback : this::handleUnknownPath;
+    }
+
+    /** Counts the responses of operators' reads, which grow with the number of groups. Probes need no memory. */
+    private static List<Route> admitting(KvService service, List<Route> routes) {
+        return routes.stream()
+                .map(route -> route.isRead() && route.role() != Role.NONE
+                        ? route.andThen(response -> service.responseMemory().admit(response))
+                        : route)
+                .toList();
     }
 
     AccessControl access() {

@@ -30,7 +30,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -38,12 +37,10 @@ import org.jspecify.annotations.Nullable;
 public final class HostKvService implements KvService {
     private static final Duration OBSERVE_TIMEOUT = Duration.ofSeconds(1);
 
-    /** Scans, and batches and transactions with gets, can each hold megabytes, so only this many run at a time. */
-    private static final int MAX_LARGE_READS = 32;
-
     private final NodeHost host;
     private final NodeParts parts;
-    private final Semaphore largeReads = new Semaphore(MAX_LARGE_READS);
+    private final RequestMemory requests =
+            new RequestMemory(Runtime.getRuntime().maxMemory());
 
     HostKvService(NodeHost host, NodeParts parts) {
         this.host = host;
@@ -67,7 +64,7 @@ public final class HostKvService implements KvService {
 
     @Override
     public CompletableFuture<Long> put(byte[] key, byte[] value) {
-        return parts.writes.write(KvCommand.put(key, value));
+        return requests.run(value.length, () -> parts.writes.write(KvCommand.put(key, value)));
     }
 
     @Override
@@ -77,31 +74,31 @@ public final class HostKvService implements KvService {
 
     @Override
     public CompletableFuture<Swap> compareAndSet(byte[] key, byte @Nullable [] value, long ifRevision) {
-        return parts.writes.compareAndSet(key, value, ifRevision);
+        return requests.run(value == null ? 0 : value.length, () -> parts.writes.compareAndSet(key, value, ifRevision));
     }
 
     @Override
-    public CompletableFuture<List<OpResult>> batch(List<KvBatch.Op> ops) {
-        return ops.stream().anyMatch(op -> op.kind() == KvBatch.Kind.GET)
-                ? withLargeReadLimit(() -> parts.writes.batch(ops))
-                : parts.writes.batch(ops);
+    public CompletableFuture<List<OpResult>> batch(List<KvBatch.Op> ops, ResponseMemory.Permit permit) {
+        return requests.run(RequestMemory.bytesOf(ops), () -> parts.writes.batch(ops, permit));
     }
 
     @Override
-    public CompletableFuture<ScanResult> scan(KvQuery.Scan scan, boolean linearizable) {
-        return withLargeReadLimit(() -> parts.scans.scan(scan, linearizable));
+    public CompletableFuture<ScanResult> scan(KvQuery.Scan scan, boolean linearizable, ResponseMemory.Permit permit) {
+        return parts.scans.scan(scan, linearizable, permit);
     }
 
     @Override
     public CompletableFuture<Swap> putWithTtl(byte[] key, byte[] value, long ttlMs, long ifRevision) {
-        return parts.writes.putWithTtl(key, value, ttlMs, ifRevision);
+        return requests.run(value.length, () -> parts.writes.putWithTtl(key, value, ttlMs, ifRevision));
     }
 
     @Override
-    public CompletableFuture<TxnResult> transact(KvTxn txn) {
-        return txn.allOps().stream().anyMatch(KvBatch.Op::isGet)
-                ? withLargeReadLimit(() -> parts.writes.transact(txn))
-                : parts.writes.transact(txn);
+    public CompletableFuture<TxnResult> transact(KvTxn txn, ResponseMemory.Permit permit) {
+        long comparedBytes = txn.comparisons().stream()
+                .mapToLong(comparison -> comparison.key().length)
+                .sum();
+        return requests.run(
+                comparedBytes + RequestMemory.bytesOf(txn.allOps()), () -> parts.writes.transact(txn, permit));
     }
 
     @Override
@@ -113,16 +110,6 @@ public final class HostKvService implements KvService {
     @Override
     public boolean keyTags() {
         return parts.keyGroups.tags();
-    }
-
-    private <T> CompletableFuture<T> withLargeReadLimit(Supplier<CompletableFuture<T>> read) {
-        if (!largeReads.tryAcquire()) {
-            return CompletableFuture.failedFuture(new FlotillaException.Busy(
-                    MAX_LARGE_READS + " scans, batches and transactions with gets are in progress; try again"));
-        }
-        return CompletableFuture.completedFuture(read)
-                .thenCompose(Supplier::get)
-                .whenComplete((value, failure) -> largeReads.release());
     }
 
     @Override

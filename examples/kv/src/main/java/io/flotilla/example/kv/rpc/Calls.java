@@ -14,27 +14,29 @@ import io.flotilla.example.kv.api.KeyWait;
 import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.api.OpResult;
 import io.flotilla.example.kv.api.RequestLimits;
+import io.flotilla.example.kv.api.ResponseMemory;
 import io.flotilla.example.kv.api.Role;
 import io.flotilla.example.kv.api.Swap;
+import io.flotilla.example.kv.api.TxnResult;
 import io.flotilla.example.kv.api.Watch;
 import io.flotilla.example.kv.api.WatchCursor;
 import io.flotilla.example.kv.security.AccessControl;
 import io.flotilla.example.kv.store.KvBatch;
-import io.flotilla.example.kv.store.KvCommand;
-import io.flotilla.example.kv.store.KvPage;
+import io.flotilla.example.kv.store.KvQuery;
 import io.flotilla.example.kv.store.KvTxn;
-import io.flotilla.example.kv.store.KvValue;
 import io.flotilla.example.kv.thrift.KeyValue;
 import io.flotilla.example.kv.thrift.KeyValueException;
 import io.flotilla.example.kv.thrift.Leaders;
 import io.flotilla.example.kv.thrift.Op;
 import io.flotilla.example.kv.thrift.OpKind;
+import io.flotilla.example.kv.thrift.OpReply;
 import io.flotilla.example.kv.thrift.Outcome;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.thrift.TApplicationException;
 import org.apache.thrift.TBase;
@@ -150,23 +152,12 @@ final class Calls {
                                         service,
                                         requireKey(arguments.isSetKey(), arguments.getKey()),
                                         arguments.isLinearizable(),
-                                        KvCommand.MAX_VALUE_BYTES,
                                         found -> Reply.result(
                                                 call,
                                                 new KeyValue.get_result().setSuccess(value(found)),
-                                                length(found))))
+                                                found.valueBytes())))
                 .exceptionally(thrown ->
                         failed(call, new KeyValue.get_result().setFailure(toThriftException(Failure.ofRead(thrown)))));
-    }
-
-    private static int length(KvValue found) {
-        byte[] bytes = found.value();
-        return bytes == null ? 0 : bytes.length;
-    }
-
-    private Reply admit(TMessage call, TBase<?, ?> body, List<OpResult> results, Role role) {
-        int bytes = results.stream().mapToInt(result -> length(result.value())).sum();
-        return service.responseMemory().admit(Reply.result(call, body, bytes), role != Role.READ);
     }
 
     private CompletableFuture<Reply> put(TMessage call, KeyValue.put_args arguments, Caller caller) {
@@ -242,40 +233,34 @@ final class Calls {
     private CompletableFuture<Reply> batch(TMessage call, KeyValue.batch_args arguments, Caller caller) {
         List<Op> ops = requireNonNullElse(arguments.getOps(), List.of());
         Role role = ops.stream().allMatch(op -> op.getKind() == OpKind.GET) ? Role.READ : Role.WRITE;
-        KeyValue.batch_result result = new KeyValue.batch_result();
-        return startAuthorized(
-                        caller,
-                        role,
-                        () -> service.batch(RequestLimits.checkedBatch(
-                                ops.stream().map(ThriftValues::toBatchOp).toList())))
-                .thenApply(results -> admit(
-                        call,
-                        result.setSuccess(
-                                results.stream().map(ThriftValues::toOpReply).toList()),
-                        results,
-                        role))
+        return startAuthorized(caller, role, () -> {
+                    List<KvBatch.Op> checked = RequestLimits.checkedBatch(
+                            ops.stream().map(ThriftValues::toBatchOp).toList());
+                    return respond(permit -> service.batch(checked, permit), results -> batchReply(call, results));
+                })
                 .exceptionally(thrown -> failed(
                         call, new KeyValue.batch_result().setFailure(toThriftException(Failure.ofWrite(thrown)))));
     }
 
+    private static Reply batchReply(TMessage call, List<OpResult> results) {
+        List<OpReply> replies = results.stream().map(ThriftValues::toOpReply).toList();
+        return Reply.result(call, new KeyValue.batch_result().setSuccess(replies), ReplySizes.of(results));
+    }
+
     private CompletableFuture<Reply> scan(TMessage call, KeyValue.scan_args arguments, Caller caller) {
-        KeyValue.scan_result result = new KeyValue.scan_result();
         byte[] none = {};
-        return startAuthorized(
-                        caller,
-                        Role.READ,
-                        () -> service.scan(
-                                RequestLimits.checkedScan(
-                                        requireNonNullElse(arguments.getPrefix(), none),
-                                        requireNonNullElse(arguments.getAfter(), none),
-                                        arguments.getLimit() == 0 ? RequestLimits.DEFAULT_PAGE : arguments.getLimit()),
-                                arguments.isLinearizable()))
-                .thenApply(scanned -> {
-                    int bytes = scanned.page().items().stream()
-                            .mapToInt(KvPage.Item::bytes)
-                            .sum();
-                    return service.responseMemory()
-                            .admit(Reply.result(call, result.setSuccess(toThriftPage(scanned)), bytes), false);
+        boolean linearizable = arguments.isLinearizable();
+        return startAuthorized(caller, Role.READ, () -> {
+                    KvQuery.Scan scan = RequestLimits.checkedScan(
+                            requireNonNullElse(arguments.getPrefix(), none),
+                            requireNonNullElse(arguments.getAfter(), none),
+                            arguments.getLimit() == 0 ? RequestLimits.DEFAULT_PAGE : arguments.getLimit());
+                    return respond(
+                            permit -> service.scan(scan, linearizable, permit),
+                            scanned -> Reply.result(
+                                    call,
+                                    new KeyValue.scan_result().setSuccess(toThriftPage(scanned)),
+                                    ReplySizes.of(scanned)));
                 })
                 .exceptionally(thrown ->
                         failed(call, new KeyValue.scan_result().setFailure(toThriftException(Failure.ofRead(thrown)))));
@@ -302,16 +287,23 @@ final class Calls {
     }
 
     private CompletableFuture<Reply> txn(TMessage call, KeyValue.txn_args arguments, Caller caller) {
-        KeyValue.txn_result result = new KeyValue.txn_result();
         return startAuthorized(caller, Role.READ, () -> {
                     KvTxn txn = ThriftValues.toTxn(arguments);
                     Role role = Role.neededFor(txn.allOps());
-                    return startAuthorized(caller, role, () -> service.transact(txn))
-                            .thenApply(done -> admit(
-                                    call, result.setSuccess(ThriftValues.toTxnReply(done)), done.results(), role));
+                    return startAuthorized(
+                            caller,
+                            role,
+                            () -> respond(permit -> service.transact(txn, permit), done -> txnReply(call, done)));
                 })
                 .exceptionally(thrown ->
                         failed(call, new KeyValue.txn_result().setFailure(toThriftException(Failure.ofWrite(thrown)))));
+    }
+
+    private static Reply txnReply(TMessage call, TxnResult done) {
+        return Reply.result(
+                call,
+                new KeyValue.txn_result().setSuccess(ThriftValues.toTxnReply(done)),
+                ReplySizes.of(done.results()));
     }
 
     private CompletableFuture<Reply> awaitChange(
@@ -332,7 +324,7 @@ final class Calls {
                 })
                 .handle((found, thrown) -> thrown != null
                         ? failed(call, result.setFailure(toThriftException(Failure.ofRead(thrown))))
-                        : Reply.result(call, result.setSuccess(value(found)), 0));
+                        : Reply.result(call, result.setSuccess(value(found)), found.valueBytes()));
     }
 
     private CompletableFuture<Reply> watch(
@@ -349,7 +341,7 @@ final class Calls {
                 })
                 .handle((burst, thrown) -> thrown != null
                         ? failed(call, result.setFailure(toThriftException(Failure.ofRead(thrown))))
-                        : Reply.result(call, result.setSuccess(ThriftValues.toEvents(burst)), 0));
+                        : Reply.result(call, result.setSuccess(ThriftValues.toEvents(burst)), ReplySizes.of(burst)));
     }
 
     private CompletableFuture<Reply> leaders(TMessage call, Caller caller) {
@@ -362,6 +354,11 @@ final class Calls {
                                 : result.setSuccess(
                                         new Leaders(routes.leaders(), routes.nodes()).setKeyTags(service.keyTags())),
                         0));
+    }
+
+    private <T> CompletableFuture<Reply> respond(
+            Function<ResponseMemory.Permit, CompletableFuture<T>> request, Function<T, Reply> encode) {
+        return service.responseMemory().respond(request, encode);
     }
 
     /** Checks the caller's role and starts the call. An exception becomes a failed future. */

@@ -45,6 +45,11 @@ record Reply(TMessage head, TSerializable body, int bodyBytes, boolean last, Run
     }
 
     @Override
+    public long heapBytes() {
+        return bodyBytes;
+    }
+
+    @Override
     public Reply withRelease(Runnable task) {
         return new Reply(head, body, bodyBytes, last, task);
     }

@@ -1,6 +1,7 @@
 package io.flotilla.example.kv.rpc;
 
 import io.flotilla.example.kv.security.WatchGuard;
+import io.flotilla.example.kv.server.Chunks;
 import io.flotilla.example.kv.server.ClientConnection;
 import io.flotilla.example.kv.server.TimeoutHandler;
 import io.flotilla.example.kv.thrift.KeyValue;
@@ -31,12 +32,12 @@ final class ThriftConnection extends ClientConnection {
     @Override
     protected void onMessage(ChannelHandlerContext ctx, Object message) {
         if (message instanceof FrameDecoder.BadLength bad) {
-            respondAndClose(ctx, refusal(bad.length(), bad.call()));
+            respondAndClose(ctx, Chunks.of(refusal(bad.length(), bad.call())));
             return;
         }
         if (message instanceof FrameDecoder.NoMemory dropped) {
             String busy = "the node has no memory left for this call and did not execute it; try again";
-            respondAndClose(ctx, error(dropped.call(), TApplicationException.INTERNAL_ERROR, busy));
+            respondAndClose(ctx, Chunks.of(error(dropped.call(), TApplicationException.INTERNAL_ERROR, busy)));
             return;
         }
         if (FrameDecoder.isOneway((byte[]) message)) {
@@ -51,11 +52,11 @@ final class ThriftConnection extends ClientConnection {
         }
         serve(ctx, result, reply -> {
             if (reply.last() || closesAfterNextResponse()) {
-                respondAndClose(ctx, reply.encodeFramed(), reply.release());
+                respondAndClose(ctx, Chunks.of(reply.encodeFramed()), reply.release());
             } else if (reply.body() instanceof KeyValue.pipeline_result) {
                 ctx.pipeline().replace(this, null, new PipelinedConnection(calls, watch, reply));
             } else {
-                respond(ctx, reply.encodeFramed(), reply.release());
+                respond(ctx, Chunks.of(reply.encodeFramed()), reply.release());
             }
         });
     }
@@ -65,7 +66,8 @@ final class ThriftConnection extends ClientConnection {
         String message = "the call did not arrive within " + limits.timeouts().requestMs() + " ms";
         respondAndClose(
                 ctx,
-                Reply.fatalError(TApplicationException.PROTOCOL_ERROR, message).encodeFramed());
+                Chunks.of(Reply.fatalError(TApplicationException.PROTOCOL_ERROR, message)
+                        .encodeFramed()));
     }
 
     private ByteBuf refusal(int length, TMessage call) {

@@ -3,6 +3,7 @@ package io.flotilla.example.kv.rpc;
 import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.security.AccessControl;
 import io.flotilla.example.kv.security.PortSecurity;
+import io.flotilla.example.kv.server.Chunks;
 import io.flotilla.example.kv.server.ClientConnection;
 import io.flotilla.example.kv.server.Listener;
 import io.flotilla.example.kv.server.RequestQueue;
@@ -86,8 +87,8 @@ public final class ThriftServer implements AutoCloseable {
             String message = "all " + limits.connections() + " connections are in use; try again";
             pipeline.addLast(ClientConnection.rejecting(
                     watch,
-                    Reply.fatalError(TApplicationException.INTERNAL_ERROR, message)
-                            .encodeFramed()));
+                    Chunks.of(Reply.fatalError(TApplicationException.INTERNAL_ERROR, message)
+                            .encodeFramed())));
         } else {
             pipeline.addLast(
                     new FrameDecoder(limits.frameBytes(), memory),

@@ -1,7 +1,5 @@
 package io.flotilla.example.kv.rpc;
 
-import static java.util.Objects.requireNonNull;
-
 import io.flotilla.FlotillaException;
 import io.flotilla.example.kv.api.Failure;
 import io.flotilla.example.kv.api.HistoryGoneException;
@@ -30,6 +28,7 @@ import io.flotilla.example.kv.thrift.Outcome;
 import io.flotilla.example.kv.thrift.Page;
 import io.flotilla.example.kv.thrift.TxnReply;
 import io.flotilla.example.kv.thrift.Value;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -75,9 +74,11 @@ final class ThriftValues {
         }
         byte[] value = result.value().value();
         Failure failure = result.failure();
-        return failure != null
-                ? reply.setFailure(toThriftException(failure))
-                : value != null ? reply.setValue(value) : reply;
+        if (failure != null) {
+            return reply.setFailure(toThriftException(failure));
+        }
+        reply.value = withoutCopy(value);
+        return reply;
     }
 
     static Page toThriftPage(ScanResult scanned) {
@@ -88,10 +89,8 @@ final class ThriftValues {
 
     private static Item toItem(KvPage.Item found) {
         KvValue value = found.value();
-        Item item = new Item()
-                .setKey(found.key())
-                .setValue(requireNonNull(value.value()))
-                .setRevision(value.revision());
+        Item item = new Item().setKey(found.key()).setRevision(value.revision());
+        item.value = withoutCopy(value.value());
         return value.hasTtl() ? item.setTtlMs(value.expiresMs()) : item;
     }
 
@@ -119,8 +118,8 @@ final class ThriftValues {
         if (found.hasTtl()) {
             value.setTtlMs(found.expiresMs());
         }
-        byte[] bytes = found.value();
-        return bytes == null ? value : value.setValue(bytes);
+        value.value = withoutCopy(found.value());
+        return value;
     }
 
     static KeyValueException toThriftException(Failure failure) {
@@ -154,8 +153,13 @@ final class ThriftValues {
 
     private static Event toEvent(Change change) {
         Event event = new Event().setKey(change.key()).setRevision(change.revision());
-        byte[] value = change.value();
-        return value == null ? event : event.setValue(value);
+        event.value = withoutCopy(change.value());
+        return event;
+    }
+
+    /** The generated setters copy their argument, which would double the memory of a reply. */
+    private static @Nullable ByteBuffer withoutCopy(byte @Nullable [] value) {
+        return value == null ? null : ByteBuffer.wrap(value);
     }
 
     private static <A, B> List<B> convert(@Nullable List<A> list, Function<A, B> each) {

@@ -50,7 +50,7 @@ public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Returns a handler for a connection over the limit. It sends {@code response} and reads no request. */
-    public static ClientConnection rejecting(TimeoutHandler watch, Object response) {
+    public static ClientConnection rejecting(TimeoutHandler watch, Chunks response) {
         return new ClientConnection(watch) {
             @Override
             public void channelActive(ChannelHandlerContext ctx) {
@@ -136,9 +136,9 @@ public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Writes a response, and then reads the next request. Runs {@code release} when the write has ended. */
-    protected final void respond(ChannelHandlerContext ctx, Object response, Runnable release) {
+    protected final void respond(ChannelHandlerContext ctx, Chunks response, Runnable release) {
         watch.markWriting();
-        ctx.writeAndFlush(response).addListener(done -> {
+        response.writeTo(ctx).addListener(done -> {
             release.run();
             if (done.isSuccess()) {
                 startNextRequest(ctx);
@@ -156,15 +156,15 @@ public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Writes the final response, shuts down the output, and closes the connection after {@link #LINGER_MS}. */
-    protected final void respondAndClose(ChannelHandlerContext ctx, Object response) {
+    protected final void respondAndClose(ChannelHandlerContext ctx, Chunks response) {
         respondAndClose(ctx, response, () -> {});
     }
 
     /** Also runs {@code release} when the write has ended. */
-    protected final void respondAndClose(ChannelHandlerContext ctx, Object response, Runnable release) {
+    protected final void respondAndClose(ChannelHandlerContext ctx, Chunks response, Runnable release) {
         ending = true;
         watch.markWriting();
-        ctx.writeAndFlush(response).addListener(done -> {
+        response.writeTo(ctx).addListener(done -> {
             release.run();
             if (!done.isSuccess() || !(ctx.channel() instanceof DuplexChannel channel)) {
                 ctx.close();

@@ -20,6 +20,11 @@ public record KvValue(byte @Nullable [] value, long revision, long expiresMs) {
         this(value, revision, 0);
     }
 
+    /** The size of the value; 0 if the key is absent. */
+    public int valueBytes() {
+        return value == null ? 0 : value.length;
+    }
+
     public boolean hasTtl() {
         return expiresMs != 0;
     }

@@ -1,6 +1,5 @@
 package io.flotilla.example.kv.http;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
@@ -109,6 +108,6 @@ class MemberRoutesTest {
     private String answer(String method, String target) {
         Response answer =
                 router.handle(Request.of(method, target, "", new byte[0])).join();
-        return answer.status() + " " + new String(answer.body(), UTF_8);
+        return answer.status() + " " + answer.body().text();
     }
 }
