@@ -11,10 +11,13 @@ import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLContext;
@@ -36,8 +39,10 @@ public final class ServerTls implements AutoCloseable {
     /** Built from the most recently loaded credentials. */
     private volatile JdkSslContext context;
 
-    /** Runs the expensive handshake tasks off the event loops. Each connection has at most one task queued. */
-    private final ScheduledExecutorService handshakeExecutor;
+    /** Runs the expensive handshake steps and the reloads off the event loops. */
+    private final ScheduledExecutorService thread;
+
+    private final HandshakeQueue handshakes;
 
     private final AtomicLong failures = new AtomicLong();
     private final AtomicLong loggedNs = new AtomicLong(System.nanoTime() - PAUSE_NS);
@@ -64,14 +69,18 @@ public final class ServerTls implements AutoCloseable {
             throw new IOException(e.getMessage(), e);
         }
         context = contextOf(credentials.context());
-        handshakeExecutor = Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("kv-tls", true));
-        var unused = handshakeExecutor.scheduleWithFixedDelay(
-                credentials::look, RELOAD_SECONDS, RELOAD_SECONDS, TimeUnit.SECONDS);
+        thread = new ScheduledThreadPoolExecutor(
+                1, new DefaultThreadFactory("kv-tls", true), new ThreadPoolExecutor.DiscardPolicy());
+        handshakes = new HandshakeQueue(thread);
+        var unused = thread.scheduleWithFixedDelay(credentials::look, RELOAD_SECONDS, RELOAD_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Returns the handler to install first on a new connection. */
     public SslHandler handler(Channel channel) {
-        SslHandler handler = context().newHandler(channel.alloc(), handshakeExecutor);
+        InetAddress remote = channel.remoteAddress() instanceof InetSocketAddress socket
+                ? socket.getAddress()
+                : InetAddress.getLoopbackAddress();
+        SslHandler handler = context().newHandler(channel.alloc(), handshakes.executorFor(channel, remote));
         handler.setHandshakeTimeoutMillis(HANDSHAKE_MS);
         var unused = handler.handshakeFuture().addListener(done -> {
             if (!done.isSuccess() && !(done.cause() instanceof ClosedChannelException)) {
@@ -83,7 +92,7 @@ public final class ServerTls implements AutoCloseable {
 
     @Override
     public void close() {
-        handshakeExecutor.shutdownNow();
+        thread.shutdownNow();
     }
 
     private JdkSslContext context() {
