@@ -5,6 +5,7 @@ import io.flotilla.example.kv.api.HistoryGoneException;
 import io.flotilla.example.kv.api.Watch;
 import io.flotilla.example.kv.security.WatchGuard;
 import io.flotilla.example.kv.server.ClientConnection;
+import io.flotilla.example.kv.server.ConnectionLimit;
 import io.flotilla.example.kv.server.TimeoutHandler;
 import io.flotilla.transport.DirectMemory;
 import io.netty.buffer.ByteBuf;
@@ -73,9 +74,24 @@ final class HttpConnection extends ClientConnection {
             refuse(ctx, Response.error(400, "a request must have one Host header, not " + hosts, Outcome.NOT_APPLIED));
         } else if (HttpUtil.getContentLength(request, 0L) > limits.bodyBytes()) {
             refuse(ctx, tooLong(413, "body", limits.bodyBytes()));
+        } else if (!isProbe(request) && !ConnectionLimit.admit(ctx.channel())) {
+            refuse(ctx, overLimit(ctx, request));
         } else if (HttpUtil.is100ContinueExpected(request)) {
             ctx.writeAndFlush(ResponseCodec.continueResponse());
         }
+    }
+
+    /** A probe is answered at once and holds nothing, so it does not count against the limit on connections. */
+    private static boolean isProbe(HttpRequest request) {
+        return NodeRoutes.PROBE_PATHS.contains(Request.pathOf(request.uri()));
+    }
+
+    private Response overLimit(ChannelHandlerContext ctx, HttpRequest request) {
+        String message = "all " + limits.connections() + " connections are in use; try again, or use another node";
+        Sender sender = Sender.of(request.headers(), ctx.channel(), router.access(), watch -> {});
+        return EventStream.adaptRefusal(
+                Request.of(request.method().name(), request.uri(), "", new byte[0], sender),
+                Response.error(503, message, Outcome.NOT_APPLIED));
     }
 
     private void appendContent(ChannelHandlerContext ctx, HttpContent content) {

@@ -1,6 +1,5 @@
 package io.flotilla.example.kv.http;
 
-import io.flotilla.Outcome;
 import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.api.Role;
 import io.flotilla.example.kv.api.SeedInfo;
@@ -100,16 +99,13 @@ public final class HttpServer implements AutoCloseable {
         security.close();
     }
 
-    private void initialize(ChannelPipeline pipeline, boolean overLimit) {
+    private void initialize(ChannelPipeline pipeline) {
         TimeoutHandler watch = new TimeoutHandler(limits.timeouts());
         security.install(pipeline);
-        pipeline.addLast(watch, new RequestDecoder(limits));
-        if (overLimit) {
-            String message = "all " + limits.connections() + " connections are in use";
-            Response response = Response.error(503, message, Outcome.NOT_APPLIED);
-            pipeline.addLast(new RefusedConnection(router, watch, response));
-        } else {
-            pipeline.addLast(new RequestQueue(), new HttpConnection(router, limits, memory, watch));
-        }
+        pipeline.addLast(
+                watch,
+                new RequestDecoder(limits),
+                new RequestQueue(),
+                new HttpConnection(router, limits, memory, watch));
     }
 }

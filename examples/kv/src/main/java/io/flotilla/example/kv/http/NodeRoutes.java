@@ -11,11 +11,14 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 
 /** The health of this node, its replicas, and changes of the membership. */
 final class NodeRoutes {
+    static final Set<String> PROBE_PATHS = Set.of("/healthz", "/readyz");
+
     private final KvService service;
 
     NodeRoutes(KvService service) {

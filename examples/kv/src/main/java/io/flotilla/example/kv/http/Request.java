@@ -38,18 +38,23 @@ record Request(
     static Request of(String method, String uri, String contentTypeHeader, byte[] body, Sender sender) {
         String target = withoutOrigin(uri);
         int question = target.indexOf('?');
-        String path = question < 0 ? target : target.substring(0, question);
         String query = question < 0 ? "" : target.substring(question + 1);
         int semicolon = contentTypeHeader.indexOf(';');
         String type = semicolon < 0 ? contentTypeHeader : contentTypeHeader.substring(0, semicolon);
         return new Request(
                 method,
-                path,
+                pathOf(uri),
                 query,
                 type.strip().toLowerCase(java.util.Locale.ROOT),
                 body,
                 sender,
                 new ConcurrentHashMap<>());
+    }
+
+    static String pathOf(String uri) {
+        String target = withoutOrigin(uri);
+        int question = target.indexOf('?');
+        return question < 0 ? target : target.substring(0, question);
     }
 
     /** A client that expects a proxy sends an absolute URL (RFC 9112 §3.2.2). */

@@ -3,6 +3,7 @@ package io.flotilla.example.kv.rpc;
 import io.flotilla.example.kv.security.WatchGuard;
 import io.flotilla.example.kv.server.Chunks;
 import io.flotilla.example.kv.server.ClientConnection;
+import io.flotilla.example.kv.server.ConnectionLimit;
 import io.flotilla.example.kv.server.TimeoutHandler;
 import io.flotilla.example.kv.thrift.KeyValue;
 import io.netty.buffer.ByteBuf;
@@ -42,6 +43,14 @@ final class ThriftConnection extends ClientConnection {
         }
         if (FrameDecoder.isOneway((byte[]) message)) {
             skipRequest(ctx); // the service has no oneway methods
+            return;
+        }
+        if (!ConnectionLimit.admit(ctx.channel())) {
+            String full = "all " + limits.connections() + " connections are in use; try again";
+            respondAndClose(
+                    ctx,
+                    Chunks.of(Reply.fatalError(TApplicationException.INTERNAL_ERROR, full)
+                            .encodeFramed()));
             return;
         }
         WatchGuard guard = new WatchGuard(ctx.channel(), calls.access(), null);

@@ -3,8 +3,6 @@ package io.flotilla.example.kv.rpc;
 import io.flotilla.example.kv.api.KvService;
 import io.flotilla.example.kv.security.AccessControl;
 import io.flotilla.example.kv.security.PortSecurity;
-import io.flotilla.example.kv.server.Chunks;
-import io.flotilla.example.kv.server.ClientConnection;
 import io.flotilla.example.kv.server.Listener;
 import io.flotilla.example.kv.server.RequestQueue;
 import io.flotilla.example.kv.server.ServerTls;
@@ -13,7 +11,6 @@ import io.flotilla.transport.DirectMemory;
 import io.netty.channel.ChannelPipeline;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import org.apache.thrift.TApplicationException;
 import org.jspecify.annotations.Nullable;
 
 /** The Thrift server of a node. */
@@ -79,21 +76,13 @@ public final class ThriftServer implements AutoCloseable {
         security.close();
     }
 
-    private void initialize(ChannelPipeline pipeline, boolean overLimit) {
+    private void initialize(ChannelPipeline pipeline) {
         security.install(pipeline);
         TimeoutHandler watch = new TimeoutHandler(limits.timeouts());
-        pipeline.addLast(watch);
-        if (overLimit) {
-            String message = "all " + limits.connections() + " connections are in use; try again";
-            pipeline.addLast(ClientConnection.rejecting(
-                    watch,
-                    Chunks.of(Reply.fatalError(TApplicationException.INTERNAL_ERROR, message)
-                            .encodeFramed())));
-        } else {
-            pipeline.addLast(
-                    new FrameDecoder(limits.frameBytes(), memory),
-                    new RequestQueue(),
-                    new ThriftConnection(calls, limits, watch));
-        }
+        pipeline.addLast(
+                watch,
+                new FrameDecoder(limits.frameBytes(), memory),
+                new RequestQueue(),
+                new ThriftConnection(calls, limits, watch));
     }
 }

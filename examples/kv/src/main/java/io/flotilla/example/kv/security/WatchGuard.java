@@ -5,7 +5,7 @@ import io.flotilla.Outcome;
 import io.flotilla.example.kv.api.AccessRevokedException;
 import io.flotilla.example.kv.api.Role;
 import io.flotilla.example.kv.api.Watch;
-import io.flotilla.example.kv.server.Listener;
+import io.flotilla.example.kv.server.ConnectionLimit;
 import io.flotilla.example.kv.server.TimeoutHandler;
 import io.flotilla.example.kv.server.WriteProgress;
 import io.netty.channel.Channel;
@@ -41,7 +41,7 @@ public final class WatchGuard implements Consumer<Watch> {
     @Override
     public void accept(Watch opened) {
         watch = opened;
-        Runnable endExemption = Listener.exemptFromLimit(channel);
+        Runnable endExemption = ConnectionLimit.exempt(channel);
         Future<?> checks = channel.eventLoop()
                 .scheduleWithFixedDelay(() -> check(opened), CHECK_MS, CHECK_MS, TimeUnit.MILLISECONDS);
         ChannelFutureListener onClose = closed -> release();

@@ -49,22 +49,6 @@ public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
         this.watch = watch;
     }
 
-    /** Returns a handler for a connection over the limit. It sends {@code response} and reads no request. */
-    public static ClientConnection rejecting(TimeoutHandler watch, Chunks response) {
-        return new ClientConnection(watch) {
-            @Override
-            public void channelActive(ChannelHandlerContext ctx) {
-                respondAndClose(ctx, response);
-            }
-
-            @Override
-            protected void onMessage(ChannelHandlerContext ctx, Object message) {}
-
-            @Override
-            protected void onRequestTimeout(ChannelHandlerContext ctx) {}
-        };
-    }
-
     /**
      * Handles a message, which is released afterwards. Must lead to {@link #readNext}, {@link #serve} or {@link
      * #respondAndClose}.

@@ -12,14 +12,12 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.util.AttributeKey;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -27,34 +25,29 @@ import org.jspecify.annotations.Nullable;
 /** Accepts a limited number of connections on a port, on its own event loops or on shared ones. */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write or close ends the connection
 public final class Listener implements AutoCloseable {
-    private static final int BACKLOG = 256;
+    /** A full backlog drops new connections, including those of probes, for a second or more. */
+    private static final int BACKLOG = 4096;
+
     private static final int CLOSE_MS = 3_000;
     private static final long CLOSE_POLL_NS = 5_000_000;
 
     /** A client that got a response this recently may have sent another request, which is not read yet. */
     private static final long IDLE_GRACE_NS = 250_000_000;
 
-    private static final AttributeKey<Slot> SLOT = AttributeKey.valueOf(Listener.class, "slot");
-
     private final String protocol;
-    private final int maxConnections;
+    private final ConnectionLimit limit;
     private final Initializer initializer;
     /** Null if the event loops are shared. */
     private final @Nullable EventLoopGroup group;
 
-    private final AtomicInteger connections = new AtomicInteger();
     private final ChannelGroup open = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
     private final Channel listener;
 
     /** Sets up the pipeline of a new connection. */
     @FunctionalInterface
     public interface Initializer {
-        /**
-         * Adds the handlers. Auto-read is off.
-         *
-         * @param overLimit whether the connection exceeds the limit, and must only be sent an error
-         */
-        void initialize(ChannelPipeline pipeline, boolean overLimit);
+        /** Adds the handlers, which must call {@link ConnectionLimit#admit} before they serve a client. Auto-read is off. */
+        void initialize(ChannelPipeline pipeline);
     }
 
     private Listener(
@@ -67,7 +60,7 @@ public final class Listener implements AutoCloseable {
             throws IOException {
 
         this.protocol = protocol;
-        this.maxConnections = maxConnections;
+        this.limit = new ConnectionLimit(maxConnections);
         this.initializer = initializer;
         this.group = group;
         this.listener = bind(server, address);
@@ -79,7 +72,7 @@ public final class Listener implements AutoCloseable {
      * @param protocol the name for threads and error messages
      * @param address port 0 selects a free port
      * @param threads number of event loops, at least 1
-     * @param maxConnections beyond this the longest-idle connection is closed, or the new one if none is idle
+     * @param maxConnections see {@link ConnectionLimit}
      * @throws IOException if the address cannot be bound
      */
     public static Listener start(
@@ -153,7 +146,7 @@ public final class Listener implements AutoCloseable {
         boolean anyBusy = false;
         long nowNs = System.nanoTime();
         for (Channel channel : open) {
-            long idleNs = idleSinceNs(channel);
+            long idleNs = TimeoutHandler.idleSinceNs(channel);
             if (idleNs != TimeoutHandler.BUSY && nowNs - idleNs > IDLE_GRACE_NS) {
                 channel.close();
                 continue;
@@ -165,28 +158,6 @@ public final class Listener implements AutoCloseable {
             }
         }
         return anyBusy;
-    }
-
-    private static long idleSinceNs(Channel channel) {
-        TimeoutHandler watch = channel.pipeline().get(TimeoutHandler.class);
-        return watch == null ? TimeoutHandler.BUSY : watch.idleSinceNs();
-    }
-
-    /** Closes the connection that has been idle longest; false if none is. */
-    private boolean evictIdleConnection() {
-        Channel idlest = null;
-        long sinceNs = TimeoutHandler.BUSY;
-        for (Channel channel : open) {
-            long idleNs = idleSinceNs(channel);
-            if (idleNs != TimeoutHandler.BUSY && (idlest == null || idleNs - sinceNs < 0)) {
-                idlest = channel;
-                sinceNs = idleNs;
-            }
-        }
-        if (idlest != null) {
-            idlest.close();
-        }
-        return idlest != null;
     }
 
     private Channel bind(ServerBootstrap server, InetSocketAddress address) throws IOException {
@@ -212,46 +183,8 @@ public final class Listener implements AutoCloseable {
     }
 
     private void accept(SocketChannel channel) {
-        int count = connections.incrementAndGet();
-        Slot slot = new Slot();
-        channel.attr(SLOT).set(slot);
-        channel.closeFuture().addListener(closed -> slot.release());
-        // Connections whose watches have ended can exceed the limit, and are idle.
-        if (count > 2 * maxConnections && !evictIdleConnection()) {
-            channel.close(); // limits the connections that are open only to receive a rejection
-            return;
-        }
-        initializer.initialize(channel.pipeline(), count > maxConnections && !evictIdleConnection());
+        limit.add(channel);
+        initializer.initialize(channel.pipeline());
         open.add(channel);
-    }
-
-    /**
-     * Stops counting a connection against the limit, until the returned task is run. The caller must apply a limit of its own.
-     * Call both on the connection's event loop.
-     */
-    public static Runnable exemptFromLimit(Channel channel) {
-        Slot slot = channel.attr(SLOT).get();
-        if (slot == null) {
-            return () -> {};
-        }
-        slot.release();
-        return slot::reclaim;
-    }
-
-    /** A connection's share of the limit. It is counted while every release has been reclaimed. */
-    private final class Slot {
-        private int releases;
-
-        void release() {
-            if (releases++ == 0) {
-                connections.decrementAndGet();
-            }
-        }
-
-        void reclaim() {
-            if (--releases == 0) {
-                connections.incrementAndGet();
-            }
-        }
     }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.example.kv.server;
 
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.concurrent.TimeUnit;
@@ -70,8 +71,9 @@ public final class TimeoutHandler extends ChannelInboundHandlerAdapter {
     }
 
     /** When the connection became idle; {@link #BUSY} during a request. Thread safe. */
-    long idleSinceNs() {
-        return idleSinceNs;
+    static long idleSinceNs(Channel channel) {
+        TimeoutHandler timeouts = channel.pipeline().get(TimeoutHandler.class);
+        return timeouts == null ? BUSY : timeouts.idleSinceNs;
     }
 
     /** Makes the next response the final one, because the server is stopping. Thread safe. */

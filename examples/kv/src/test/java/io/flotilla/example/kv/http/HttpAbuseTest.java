@@ -251,6 +251,7 @@ class HttpAbuseTest {
             assertThat(idle.ended()).as("idle, and in the way").isTrue();
             Awaitility.await().until(() -> service.held.get() == 1);
             try (RawClient refused = new RawClient(port)) {
+                refused.request("GET", "/raft/key?key=a");
                 Reply reply = refused.reply();
                 assertError(reply, 503, "not_applied");
                 assertThat(reply.headers()).containsKey("retry-after");
