@@ -3,6 +3,7 @@ package io.flotilla.example.kv.load;
 import static io.flotilla.example.kv.load.SmallNode.bytes;
 import static io.flotilla.example.kv.load.SmallNode.jsonGets;
 import static io.flotilla.example.kv.load.SmallNode.thriftGets;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -104,7 +105,9 @@ class MixedLoadTest {
         kinds.put(
                 "Thrift watch",
                 () -> node.thrift(store -> store.watch(
-                        bytes("doc/"), store.watch(bytes("doc/"), "", 0).getCursor(), 1000)));
+                        bytes("doc/"),
+                        requireNonNull(store.watch(bytes("doc/"), "", 0).getCursor()),
+                        1000)));
         return kinds;
     }
 

@@ -35,7 +35,7 @@ import org.apache.thrift.transport.layered.TFramedTransport;
 
 /** A node in a process with the documented heap, which exits if that runs out, and requests for it. Thread safe. */
 final class SmallNode implements AutoCloseable {
-    static final Duration TIMEOUT = Duration.ofSeconds(120);
+    static final Duration TIMEOUT = Duration.ofMinutes(2);
     static final int GROUPS = 32;
 
     private final List<Integer> ports = Ports.nonEphemeral(3);
@@ -96,6 +96,10 @@ final class SmallNode implements AutoCloseable {
         return ByteBuffer.wrap(text.getBytes(ISO_8859_1));
     }
 
+    int httpPort() {
+        return ports.get(1);
+    }
+
     /** Stores a value, given in ISO 8859-1, under each key. Waits for the node to start. */
     void fill(List<String> keys, String value) {
         keys.forEach(key -> awaitStatus(200, "POST", "/raft/key?key=" + key, "val=" + value));
@@ -120,7 +124,7 @@ final class SmallNode implements AutoCloseable {
 
     /** Sends a request, and leaves its response unread. */
     Socket send(String method, String target, String body) throws IOException {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), ports.get(1));
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), httpPort());
         socket.setSoTimeout((int) TIMEOUT.toMillis());
         String head = method + " " + target + " HTTP/1.1\r\nhost: x\r\nconnection: close\r\n"
                 + "content-type: application/x-www-form-urlencoded\r\ncontent-length: " + body.length() + "\r\n\r\n";
