@@ -123,6 +123,10 @@ public final class KvConfigReader {
         settings = new Settings(arguments, environment, KNOWN, problems);
         String given = settings.get("data.dir");
         dataDir = given == null ? null : path("data.dir", given);
+        if (dataDir != null) {
+            DataDirChecks.checkName(dataDir, problems);
+            DataDirChecks.checkOverride(dataDir, settings.overriddenInFile("data.dir"), problems);
+        }
         applyRecord();
     }
 
@@ -199,7 +203,7 @@ public final class KvConfigReader {
 
     /** Reads the recorded settings of a stopped node, for a command that opens no port. */
     public static KvConfig readForStoppedNode(Path dataDir) throws KvConfigException {
-        if (!Files.isDirectory(dataDir.resolve("raft"))) {
+        if (!DataDirChecks.holdsNode(dataDir)) {
             throw new KvConfigException(List.of("data.dir " + dataDir + " is not a node's data directory"));
         }
         return read(List.of("--data.dir=" + dataDir, "--insecure", "--http.tls=false", "--auth.file="));
@@ -235,6 +239,7 @@ public final class KvConfigReader {
         String unnamed = join == null ? "flotilla-kv" : KvConfig.ANY_DEPLOYMENT;
         String deploymentName = deployment == null ? unnamed : checkedName("deployment", deployment);
         if (!problems.isEmpty() || address == null || listen == null || dataDir == null) {
+            explainComments();
             throw new KvConfigException(problems);
         }
         return new KvConfig(
@@ -258,6 +263,14 @@ public final class KvConfigReader {
                 cluster,
                 clients,
                 logBudgetBytes);
+    }
+
+    /** Adds the likely cause to the problems of invalid values. It omits the values, one of which may be a secret. */
+    private void explainComments() {
+        settings.namesWithComments().stream()
+                .filter(name -> !name.equals("data.dir"))
+                .forEach(name -> problems.add(
+                        name + " has a comment, which becomes part of its value; " + Settings.COMMENT_REMEDY));
     }
 
     private void checkPorts(@Nullable HostPort listen, String listening, int httpPort, int thriftPort) {
@@ -439,6 +452,10 @@ public final class KvConfigReader {
         Path path = value == null ? null : path(name, value);
         if (path != null && !Files.isReadable(path)) {
             problems.add(name + " " + path + " is not a readable file");
+            return null;
+        }
+        if (path != null && path.toFile().length() > TextFile.MAX_BYTES) {
+            problems.add(name + " " + TextFile.tooLarge(path));
             return null;
         }
         return path;

@@ -7,7 +7,7 @@ import io.flotilla.example.kv.api.Durations;
 import io.flotilla.example.kv.api.HostPort;
 import io.flotilla.example.kv.store.Directories;
 import java.io.IOException;
-import java.io.Reader;
+import java.io.StringReader;
 import java.io.StringWriter;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -58,8 +58,8 @@ public final class NodeRecord {
     static Properties load(Path file) throws IOException {
         Properties properties = new Properties();
         if (Files.exists(file)) {
-            try (Reader reader = Files.newBufferedReader(file)) {
-                properties.load(reader);
+            try {
+                properties.load(new StringReader(TextFile.read(file)));
             } catch (IllegalArgumentException e) {
                 throw new IOException(file + " is damaged: " + e.getMessage(), e);
             }

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +24,16 @@ public final class Settings {
     private static final Pattern TOKEN_WITH_LOST_BACKSLASH =
             Pattern.compile("(?m)^\\h*auth\\.token(?:[^\\\\\\r\\n]++|\\\\[\\\\:=#!])*+\\\\.");
 
+    static final String COMMENT_REMEDY = "put the comment on a line of its own";
+
+    /** The start of a comment after a value. A properties file has none, so it becomes part of the value. */
+    private static final Pattern COMMENT = Pattern.compile("\\s#");
+
     private final Map<String, String> values = new TreeMap<>();
+
+    /** The values of the file that the environment has replaced. */
+    private final Map<String, String> overridden = new TreeMap<>();
+
     private final Set<String> known;
     private final List<String> problems;
     private final Set<String> flags = new HashSet<>();
@@ -82,9 +92,31 @@ public final class Settings {
                     environment.get("FLOTILLA_" + name.toUpperCase(Locale.ROOT).replace('.', '_'));
             // Deployment templates turn unset variables into empty ones, which must not turn access control off.
             if (value != null && !flags.contains(name) && !(value.isBlank() && NodeRecord.SECURITY.contains(name))) {
-                values.put(name, unquote(value));
+                String inFile = values.put(name, unquote(value));
+                if (inFile != null && !inFile.isEmpty()) {
+                    overridden.put(name, inFile);
+                }
             }
         }
+    }
+
+    /** Returns the file's value of a setting if the environment has replaced it, and otherwise null. */
+    @Nullable
+    String overriddenInFile(String name) {
+        return overridden.get(name);
+    }
+
+    /** The settings that seem to end with a comment. */
+    List<String> namesWithComments() {
+        return values.entrySet().stream()
+                .filter(setting -> COMMENT.matcher(setting.getValue()).find())
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    static String withoutComment(String value) {
+        Matcher comment = COMMENT.matcher(value);
+        return comment.find() ? unquote(value.substring(0, comment.start())) : value;
     }
 
     private boolean isUnknownSwitch(String argument) {

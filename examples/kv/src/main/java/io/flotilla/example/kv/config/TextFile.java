@@ -1,6 +1,8 @@
 package io.flotilla.example.kv.config;
 
+import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -12,6 +14,9 @@ import java.nio.file.Path;
 
 /** Reads a UTF-8 or UTF-16 text file, with or without a byte-order mark. */
 public final class TextFile {
+    /** Far above any file of settings, rules or certificates, and small enough for the smallest heap. */
+    static final int MAX_BYTES = 4 << 20;
+
     private static final char BYTE_ORDER_MARK = '\ufeff';
 
     private TextFile() {}
@@ -19,10 +24,10 @@ public final class TextFile {
     /**
      * Returns the text without a byte-order mark.
      *
-     * @throws IOException if the file cannot be read or decoded; a decoding error names the line
+     * @throws IOException if the file is too large, or cannot be read or decoded; a decoding error names the line
      */
     public static String read(Path file) throws IOException {
-        byte[] bytes = Files.readAllBytes(file);
+        byte[] bytes = readBytes(file);
         Charset charset = charset(bytes);
         CharBuffer text = CharBuffer.allocate(bytes.length);
         ByteBuffer in = ByteBuffer.wrap(bytes);
@@ -43,6 +48,22 @@ public final class TextFile {
         return text.length() > 0 && text.charAt(0) == BYTE_ORDER_MARK
                 ? text.subSequence(1, text.length()).toString()
                 : text.toString();
+    }
+
+    /** Returns the undecoded contents. It stops at the limit, because a pipe or device has no size to check first. */
+    public static byte[] readBytes(Path file) throws IOException {
+        // The wrapper only reads. In some JDKs, the file's own readNBytes also seeks, which fails on a pipe.
+        try (InputStream in = new DataInputStream(Files.newInputStream(file))) {
+            byte[] bytes = in.readNBytes(MAX_BYTES + 1);
+            if (bytes.length > MAX_BYTES) {
+                throw new IOException(tooLarge(file));
+            }
+            return bytes;
+        }
+    }
+
+    static String tooLarge(Path file) {
+        return file + " is larger than " + MAX_BYTES + " bytes; check that it is the right file";
     }
 
     /**
