@@ -26,14 +26,15 @@ record AccessRules(Map<String, Caller> byTokenHash, Map<String, Caller> byCommon
     private static final int MIN_SECRET_LENGTH = 16;
     private static final Pattern RULE =
             Pattern.compile("(read|write|admin)\\s+(?:token\\s+(\\S+)\\s+([!-~]+)|cert\\s+(.+))");
+    private static final Pattern COMMENT = Pattern.compile("\\s#");
+    private static final Pattern NO_BREAK_SPACE = Pattern.compile("[\\u00a0\\u2007\\u202f]");
 
     /** Errors name the line but never quote it, because it may hold a secret. */
     static AccessRules read(Path file) throws IOException {
         AccessRules rules = new AccessRules(new HashMap<>(), new HashMap<>());
         List<String> lines = TextFile.read(file).lines().map(String::strip).toList();
         for (int i = 0; i < lines.size(); i++) {
-            String problem =
-                    lines.get(i).isEmpty() || lines.get(i).startsWith("#") ? "" : rules.add(RULE.matcher(lines.get(i)));
+            String problem = lines.get(i).isEmpty() || lines.get(i).startsWith("#") ? "" : rules.add(lines.get(i));
             if (!problem.isEmpty()) {
                 throw new IOException("line " + (i + 1) + " of auth.file " + file + " " + problem);
             }
@@ -41,16 +42,28 @@ record AccessRules(Map<String, Caller> byTokenHash, Map<String, Caller> byCommon
         return rules;
     }
 
-    private String add(Matcher rule) {
-        if (!rule.matches()) {
+    private String add(String line) {
+        Matcher rule = RULE.matcher(line);
+        boolean matches = rule.matches();
+        // A token rule that matches is unambiguous, and its secret may begin with #. A certificate's name can be any
+        // text.
+        if (!matches || rule.group(4) != null) {
+            if (NO_BREAK_SPACE.matcher(line).find()) {
+                return "has a no-break space, as in text copied from a web page; replace it with an ordinary space";
+            }
+            if (COMMENT.matcher(line).find()) {
+                return "has a comment after its rule; put the comment on a line of its own, or write \\# for a # in a"
+                        + " certificate's name";
+            }
+        }
+        if (!matches) {
             return "must be \"ROLE token NAME SECRET\" or \"ROLE cert NAME\", with the role read, write or admin";
         }
         Role role = Role.valueOf(rule.group(1).toUpperCase(Locale.ROOT));
         String secret = rule.group(3);
         if (secret == null) {
-            return byCommonName.put(rule.group(4), new Caller("cert:" + rule.group(4), role)) == null
-                    ? ""
-                    : "repeats a certificate name";
+            String name = rule.group(4).replace("\\#", "#");
+            return byCommonName.put(name, new Caller("cert:" + name, role)) == null ? "" : "repeats a certificate name";
         }
         boolean hashed = secret.startsWith("sha256:");
         if (hashed ? !secret.matches("sha256:[0-9a-f]{64}") : secret.length() < MIN_SECRET_LENGTH) {

@@ -1,0 +1,49 @@
+package io.flotilla.example.kv.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class AccessRulesTest {
+    private static final String SECRET = "secret-0123456789";
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init") // set by JUnit before each test
+    Path directory;
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"read cert monitoring # Grafana", "read cert a\t#b", "admin token a " + SECRET + " # Alice"})
+    void commentAfterARuleIsRefused(String line) {
+        assertThatThrownBy(() -> read("# rules\n" + line))
+                .hasMessageContainingAll("line 2", "has a comment", "a line of its own")
+                .hasMessageNotContaining(SECRET);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"read cert monitoring\u00a0", "read\u202fcert a", "admin token a\u00a0" + SECRET, "\u00a0"})
+    void noBreakSpaceIsNamed(String line) {
+        assertThatThrownBy(() -> read(line))
+                .hasMessageContainingAll("line 1", "no-break space")
+                .hasMessageNotContaining(SECRET);
+    }
+
+    @Test
+    void namesAndSecretsCanContainANumberSign() throws IOException {
+        AccessRules rules = read("read cert Agent \\#2\nread cert C#\nadmin token a #" + SECRET);
+
+        assertThat(rules.byCommonName()).containsOnlyKeys("Agent #2", "C#");
+        assertThat(rules.byTokenHash()).containsOnlyKeys(AccessRules.hash("#" + SECRET));
+    }
+
+    private AccessRules read(String text) throws IOException {
+        return AccessRules.read(Files.writeString(directory.resolve("auth.conf"), text));
+    }
+}
