@@ -328,6 +328,13 @@ final class Endpoints {
                         CommandFailure.USAGE, "a client certificate needs --tls.ca, --tls.cert and --tls.key");
             }
             token = tokenFile != null ? TextFile.read(tokenFile).strip() : token;
+            if (token != null && token.isEmpty()) {
+                throw new CommandFailure(
+                        CommandFailure.USAGE,
+                        tokenFile != null
+                                ? "the token file " + tokenFile + " is empty; write the token into it"
+                                : "the token is empty; give one in --token or FLOTILLA_TOKEN, or omit both");
+            }
             if (token != null && !token.matches("[!-~]+")) {
                 throw new CommandFailure(CommandFailure.USAGE, "the token must be printable ASCII without spaces");
             }

@@ -38,7 +38,8 @@ final class OfflineCommands {
 
         final int open(Path dataDir) throws Exception {
             KvConfig config = KvConfigReader.readForStoppedNode(dataDir);
-            try (StoppedHost host = openHost(config);
+            try (DirectoryOwner owner = new DirectoryOwner(dataDir);
+                    StoppedHost host = openHost(config);
                     KvStore store = openStore(config, host)) {
                 return run(config, host, store, host.plans());
             }
@@ -169,7 +170,8 @@ final class OfflineCommands {
         int run() throws Exception {
             KvConfig config = KvConfigReader.readForStoppedNode(dataDir);
             long before;
-            try (ProgressBar bar = progressBar("compact", 3)) {
+            try (DirectoryOwner owner = new DirectoryOwner(dataDir);
+                    ProgressBar bar = progressBar("compact", 3)) {
                 try (StoppedHost host = openHost(config)) {
                     before = bytes();
                     try (KvStore store = openStore(config, host)) {
@@ -235,6 +237,11 @@ final class OfflineCommands {
             throw new CommandFailure(
                     CommandFailure.USAGE,
                     file + " is a directory, not a backup; a node's directory goes into --data.dir");
+        }
+        if (Files.exists(file) && !Files.isRegularFile(file)) {
+            throw new CommandFailure(
+                    CommandFailure.USAGE,
+                    file + " is a pipe or device, from which a backup cannot be read; save the backup to a file first");
         }
         try (ProgressBar bar = action.progressBar("verify", Files.size(file));
                 InputStream in = new ProgressBarWrappedInputStream(Files.newInputStream(file), bar);

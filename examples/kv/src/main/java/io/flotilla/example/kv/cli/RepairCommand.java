@@ -12,6 +12,7 @@ import io.flotilla.example.kv.config.Settings;
 import io.flotilla.example.kv.node.HostWiring;
 import io.flotilla.example.kv.store.KvStoreException;
 import io.flotilla.placement.Placement;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -112,7 +113,7 @@ final class RepairCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() throws KvConfigException, KvStoreException {
+    public Integer call() throws IOException, KvConfigException, KvStoreException {
         List<String> problems = new ArrayList<>();
         readDefaultsFromFile(problems);
         Set<Long> chosen = parseGroups(groups, problems);
@@ -123,7 +124,8 @@ final class RepairCommand implements Callable<Integer> {
         // The command opens no connection, so TLS settings are ignored.
         KvConfig config = KvConfigReader.readForStoppedNode(Path.of(requireNonNull(directory)));
         RepairCheck.requireLogStore(config);
-        try (StoppedHost host = StoppedHost.open(HostWiring.host(config))) {
+        try (DirectoryOwner owner = new DirectoryOwner(config.dataDir());
+                StoppedHost host = StoppedHost.open(HostWiring.host(config))) {
             out.println("node " + config.hostId() + " of deployment " + config.deployment());
             List<RepairPlan> plans = plans(host, chosen);
             Map<Long, String> damage = discard ? Map.of() : RepairCheck.findDamage(config, host, plans);

@@ -114,10 +114,12 @@ final class RestoreCommand extends Action {
                     "the backup comes from \"" + deployment + "\"; give the new cluster another --deployment");
         }
         KvConfig config = config(backup.groups(), backup.keyTags());
+        DirectoryOwner owner = new DirectoryOwner(dataDir);
         Path marker = Files.createFile(Files.createDirectories(dataDir).resolve(NodeRecord.RESTORING));
         try {
             importGroups(config, backup);
             NodeRecord.write(config, null);
+            owner.close(); // before the marker goes, so that a complete restore can always be opened
             Files.delete(marker);
         } catch (IOException | RuntimeException e) {
             undo(existed);

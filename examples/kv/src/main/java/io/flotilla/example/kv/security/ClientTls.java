@@ -4,13 +4,10 @@ import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
@@ -31,12 +28,12 @@ public final class ClientTls {
         try {
             SslContextBuilder builder = SslContextBuilder.forClient().sslProvider(SslProvider.JDK);
             if (serverName == null) {
-                builder.trustManager(ca.toFile());
+                useAuthorities(builder, ca);
             } else {
                 builder.trustManager(new NamedServerTrust(trust(ca), serverName));
             }
             if (certificate != null && key != null) {
-                builder.keyManager(certificate.toFile(), key.toFile());
+                useKey(builder, certificate, key);
             }
             return ((JdkSslContext) builder.build()).context();
         } catch (IllegalArgumentException | GeneralSecurityException e) {
@@ -44,13 +41,30 @@ public final class ClientTls {
         }
     }
 
+    private static void useAuthorities(SslContextBuilder builder, Path ca) throws IOException {
+        try {
+            builder.trustManager(PemFile.open(ca));
+        } catch (IllegalArgumentException e) {
+            throw new IOException("the TLS file " + ca + " cannot be used (expected PEM): " + e.getMessage(), e);
+        }
+    }
+
+    private static void useKey(SslContextBuilder builder, Path certificate, Path key) throws IOException {
+        try {
+            builder.keyManager(PemFile.open(certificate), PemFile.open(key));
+        } catch (IllegalArgumentException e) {
+            throw new IOException(
+                    "the TLS files " + certificate + " and " + key
+                            + " cannot be used (expected PEM, with an unencrypted PKCS#8 key): " + e.getMessage(),
+                    e);
+        }
+    }
+
     private static X509TrustManager trust(Path ca) throws IOException, GeneralSecurityException {
         KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
         store.load(null, null);
-        try (InputStream in = Files.newInputStream(ca)) {
-            for (Certificate each : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-                store.setCertificateEntry(Integer.toString(store.size()), each);
-            }
+        for (Certificate each : PemFile.certificates(ca)) {
+            store.setCertificateEntry(Integer.toString(store.size()), each);
         }
         TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
         factory.init(store);

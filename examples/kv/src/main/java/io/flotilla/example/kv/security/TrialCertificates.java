@@ -1,8 +1,8 @@
 package io.flotilla.example.kv.security;
 
 import io.flotilla.example.kv.api.Role;
+import io.flotilla.example.kv.config.TextFile;
 import java.io.IOException;
-import java.io.InputStream;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,7 +12,6 @@ import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.SecureRandom;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.security.spec.PKCS8EncodedKeySpec;
@@ -102,7 +101,7 @@ public final class TrialCertificates {
             issue(name, authority);
             write(name + ".token", new BigInteger(160, random).setBit(160).toString(Character.MAX_RADIX) + "\n", true);
             rules.append(role.label() + " token " + name + " "
-                            + AccessRules.hash(Files.readString(directory.resolve(name + ".token"))
+                            + AccessRules.hash(TextFile.read(directory.resolve(name + ".token"))
                                     .strip()) + "\n")
                     .append(role.label() + " cert " + name + "\n");
         }
@@ -226,15 +225,13 @@ public final class TrialCertificates {
                 + Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(bytes) + "\n-----END " + type + "-----\n";
     }
 
-    private X509Certificate readCertificate(String name) throws IOException, GeneralSecurityException {
-        try (InputStream in = Files.newInputStream(directory.resolve(name))) {
-            return (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in);
-        }
+    private X509Certificate readCertificate(String name) throws IOException {
+        return PemFile.certificates(directory.resolve(name))[0];
     }
 
     private byte[] readPem(String name) throws IOException {
         return Base64.getMimeDecoder()
-                .decode(Files.readString(directory.resolve(name)).replaceAll("-----[A-Z ]+-----", ""));
+                .decode(TextFile.read(directory.resolve(name)).replaceAll("-----[A-Z ]+-----", ""));
     }
 
     private boolean write(String name, String text, boolean secret) throws IOException {

@@ -1,0 +1,42 @@
+package io.flotilla.example.kv.security;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.flotilla.example.kv.config.TextFile;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.util.stream.Collectors;
+
+/** Reads PEM files. RFC 7468 §2 allows spaces at the end of a line, but the parsers of Netty and the JDK do not. */
+final class PemFile {
+    private PemFile() {}
+
+    /** Returns the contents without trailing spaces. */
+    static InputStream open(Path file) throws IOException {
+        String text = new String(TextFile.readBytes(file), ISO_8859_1)
+                .lines()
+                .map(String::stripTrailing)
+                .collect(Collectors.joining("\n", "", "\n"));
+        return new ByteArrayInputStream(text.getBytes(ISO_8859_1));
+    }
+
+    /** Returns at least one certificate. */
+    static X509Certificate[] certificates(Path file) throws IOException {
+        try {
+            X509Certificate[] found = CertificateFactory.getInstance("X.509")
+                    .generateCertificates(open(file))
+                    .toArray(X509Certificate[]::new);
+            if (found.length == 0) {
+                throw new CertificateException("the file is empty");
+            }
+            return found;
+        } catch (CertificateException e) {
+            throw new IOException(file + " holds no PEM certificate: " + e.getMessage(), e);
+        }
+    }
+}
