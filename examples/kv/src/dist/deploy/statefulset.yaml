@@ -85,8 +85,9 @@ spec:
             requests: { cpu: "1", memory: 2Gi }
             limits: { memory: 2Gi }
           env:
-            # The rest is for network buffers and the page cache.
-            - { name: JAVA_OPTS, value: "-XX:MaxRAMPercentage=40" }
+            # The rest of the limit is for network buffers and the page cache. A percentage would refer to the
+            # machine's memory if the JVM cannot read the container's limit.
+            - { name: JAVA_OPTS, value: "-Xmx800m" }
             - name: POD
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
@@ -103,6 +104,10 @@ spec:
             - --tls.key=/identity/node.key
             - --http.tls
             - --auth.file=/secret/auth.conf
+          # The Service sends new connections to a pod for a moment after its deletion has begun.
+          lifecycle:
+            preStop:
+              exec: { command: [sleep, "5"] }
           # A node opens its stores before it serves HTTP. This allows an hour for that.
           startupProbe:
             httpGet: { path: /healthz, port: 7002, scheme: HTTPS }
@@ -111,6 +116,7 @@ spec:
             failureThreshold: 720
           readinessProbe:
             httpGet: { path: /readyz, port: 7002, scheme: HTTPS }
+            timeoutSeconds: 5
           livenessProbe:
             httpGet: { path: /healthz, port: 7002, scheme: HTTPS }
             timeoutSeconds: 5

@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The files that the archive ships for Kubernetes and Grafana. */
 class DeploymentFilesTest extends NodesTestBase {
@@ -65,6 +67,29 @@ class DeploymentFilesTest extends NodesTestBase {
                 .allMatch(line -> line.contains("subPathExpr: $(POD)."));
         assertThat(manifest().lines().map(String::strip).filter(line -> line.startsWith("- { key:")))
                 .containsExactly("- { key: ca.pem, path: ca.pem }", "- { key: auth.conf, path: auth.conf }");
+    }
+
+    @Test
+    void aPodHasAFixedHeapAndTimeForItsProbesAndPausesBeforeItStops() throws IOException {
+        assertThat(manifest())
+                .containsPattern("JAVA_OPTS, value: \"-Xmx\\d+m\"")
+                .containsPattern("readinessProbe:\n.*\n +timeoutSeconds: 5")
+                .containsPattern("preStop:\n +exec: \\{ command: \\[sleep, ");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-XX:+UseG1GC,''", "-XX:+UseZGC,''", "-Xmx256m,-XX:+UseSerialGC"})
+    void theLauncherChoosesACollectorOnlyIfTheOperatorHasNot(String options, String chosen) throws Exception {
+        // The whole script would build the project.
+        String choice = Files.readAllLines(Path.of("bin/flotilla-kv")).stream()
+                .filter(line -> line.contains("UseSerialGC"))
+                .findFirst()
+                .orElseThrow();
+        ProcessBuilder shell = new ProcessBuilder(Programs.require("bash"), "-c", choice + "; printf %s \"$chosen\"");
+        shell.environment().clear();
+        shell.environment().put("JAVA_OPTS", options);
+
+        assertThat(shell.redirectErrorStream(true).start().getInputStream()).hasContent(chosen);
     }
 
     @Test
