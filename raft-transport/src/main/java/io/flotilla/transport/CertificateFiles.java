@@ -5,6 +5,7 @@ import io.netty.handler.ssl.SslContext;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -21,6 +22,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -35,6 +37,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 @SuppressWarnings("ArrayRecordComponent") // the arrays are never modified
 record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, PrivateKey key, Instant end) {
     private static final byte[] SIGNED = {1, 2, 3};
+    private static final int MAX_FILE_BYTES = 4 << 20;
 
     /** Exposes Netty's PEM parser. Never instantiated. */
     private abstract static class Pem extends SslContext {
@@ -168,8 +171,18 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
         if (!Files.isRegularFile(path) || !Files.isReadable(path)) {
             throw new TransportException(what + " is not a readable file: " + path, null);
         }
-        try {
-            return new ByteArrayInputStream(Files.readAllBytes(path));
+        try (InputStream in = Files.newInputStream(path)) {
+            byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1);
+            if (bytes.length > MAX_FILE_BYTES) {
+                throw new TransportException(
+                        what + " is larger than " + MAX_FILE_BYTES + " bytes, so it is no PEM file: " + path, null);
+            }
+            // RFC 7468 §2 allows spaces at the end of a line, but Netty's parser does not.
+            String text = new String(bytes, StandardCharsets.ISO_8859_1)
+                    .lines()
+                    .map(String::stripTrailing)
+                    .collect(Collectors.joining("\n", "", "\n"));
+            return new ByteArrayInputStream(text.getBytes(StandardCharsets.ISO_8859_1));
         } catch (IOException e) {
             throw new TransportException(what + " cannot be read: " + path + ": " + e, e);
         }

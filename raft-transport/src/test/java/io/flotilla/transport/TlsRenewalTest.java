@@ -65,6 +65,21 @@ class TlsRenewalTest {
     }
 
     @Test
+    void linesMayEndWithSpacesButAHugeFileIsRefused() throws Exception {
+        NettyTransportConfig.TlsFiles files =
+                Objects.requireNonNull(certificates.host(DEPLOYMENT, "a").tls());
+        for (Path file : List.of(files.ca(), files.certificate(), files.key())) {
+            Files.writeString(file, Files.readString(file).replaceAll("\r?\n", " \t\r\n"));
+        }
+        TlsCredentials credentials = TlsCredentials.read(files);
+
+        Files.write(files.ca(), new byte[5 << 20]);
+        credentials.look();
+
+        assertThat(credentials.warnings()).singleElement().asString().contains("tls.ca is larger than");
+    }
+
+    @Test
     void filesThatCannotBeUsedLeaveTheFormerOnesInForce() throws Exception {
         NettyTransportConfig.TlsFiles files =
                 Objects.requireNonNull(certificates.host(DEPLOYMENT, "a").tls());
