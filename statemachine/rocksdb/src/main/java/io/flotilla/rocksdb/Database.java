@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import org.rocksdb.Checkpoint;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -24,12 +23,14 @@ final class Database implements AutoCloseable {
     record Progress(long index, long timeMs) {}
 
     private final Options options;
+    private final Path directory;
     private final RocksDB db;
     private final WriteOptions unsynced;
 
     /** Takes over {@code options}, even if it throws. */
     Database(Options options, Path directory) throws RocksDBException {
         this.options = options;
+        this.directory = directory;
         try {
             this.db = RocksDB.open(options, directory.toString());
         } catch (RocksDBException | RuntimeException e) {
@@ -75,11 +76,8 @@ final class Database implements AutoCloseable {
         db.flushWal(true);
     }
 
-    /** Flushes the memtable, and hard-links the table files. */
-    void checkpoint(Path target) throws RocksDBException {
-        try (Checkpoint checkpoint = Checkpoint.create(db)) {
-            checkpoint.createCheckpoint(target.toString());
-        }
+    void checkpoint(Path target) throws IOException, RocksDBException {
+        Checkpoints.create(db, directory, target);
     }
 
     @Override

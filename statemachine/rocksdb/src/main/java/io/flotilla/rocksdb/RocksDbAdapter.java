@@ -6,6 +6,7 @@ import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.DirectoryStateMachine;
 import io.flotilla.statemachine.LeaderAware;
 import io.flotilla.statemachine.StopSignal;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -78,7 +79,7 @@ class RocksDbAdapter implements DirectoryStateMachine {
     }
 
     @Override
-    public final void checkpoint(Path target) throws RocksDBException {
+    public final void checkpoint(Path target) throws IOException, RocksDBException {
         database().checkpoint(target);
     }
 

@@ -11,6 +11,8 @@ import io.flotilla.statemachine.managed.ManagedStateMachine;
 import io.flotilla.statemachine.testkit.CommandList;
 import io.flotilla.statemachine.testkit.CrashDisk;
 import io.flotilla.statemachine.testkit.DirectoryStateMachineContract;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -130,6 +132,31 @@ class RocksDbContractTest extends DirectoryStateMachineContract {
         for (ManagedStateMachine machine : machines) {
             machine.update(commands(31, "last"));
             machine.close();
+        }
+    }
+
+    @Test
+    void checkpointIsCompleteDuringFlushesAndCompactions(@TempDir Path directory) throws Exception {
+        try (var stores = new RocksDbStores(
+                        directory,
+                        MEMORY_BYTES,
+                        options -> options.setWriteBufferSize(64 << 10)
+                                .setMaxManifestFileSize(1000)
+                                .setLevel0FileNumCompactionTrigger(2));
+                ManagedStateMachine source = open(stores.factory((group, replica) -> new Notes()), 1);
+                ManagedStateMachine copy = open(stores.factory((group, replica) -> new Notes()), 2)) {
+            for (int index = 1; index <= 200; index++) {
+                source.update(commands(
+                        index, "k" + index % 30 + "=" + Integer.toString(index).repeat(10_000)));
+                if (index % 7 == 0) {
+                    ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
+                    source.saveSnapshot(source.prepareSnapshot(), snapshot, (id, path, metadata) -> {}, () -> false);
+                    copy.recoverFromSnapshot(new ByteArrayInputStream(snapshot.toByteArray()), List.of(), () -> false);
+
+                    assertThat(copy.open(() -> false)).isEqualTo(index);
+                    assertThat(copy.lookup("all")).isEqualTo(source.lookup("all"));
+                }
+            }
         }
     }
 

@@ -12,16 +12,20 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the stream of a {@link DirectoryArchive} into an empty directory, as it arrives. It trusts nothing in the
- * stream, creates only regular files and directories, and has at most one open file. Not thread safe.
+ * stream, creates only regular files and directories, and has at most two open files. Not thread safe.
  */
 public final class DirectoryUnpacker extends OutputStream {
     /** The bytes between syncs. Syncing a large file at once would delay the syncs of the host's log. */
     private static final int SYNC_BYTES = 4 << 20;
+    /** The most files between syncs. Files that are synced together share the journal commit of their names. */
+    private static final int SYNC_FILES = 256;
 
     /** The next item of the stream. */
     private enum Expected {
@@ -43,6 +47,7 @@ public final class DirectoryUnpacker extends OutputStream {
     private @Nullable FileChannel file;
     private long remainingBytes;
     private long unsyncedBytes;
+    private final List<Path> unsyncedFiles = new ArrayList<>();
 
     public DirectoryUnpacker(Path directory) {
         this.directory = directory;
@@ -134,11 +139,10 @@ public final class DirectoryUnpacker extends OutputStream {
         if (length < 0) {
             throw new IOException("the snapshot has a file of " + length + " bytes");
         }
-        FileChannel created = FileChannel.open(entry, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-        file = created;
+        file = FileChannel.open(entry, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
         remainingBytes = length;
         expect(Expected.CONTENT, 0);
-        endFileIfComplete(created);
+        endFileIfComplete();
     }
 
     private int writeContent(FileChannel target, byte[] bytes, int offset, int length) throws IOException {
@@ -147,20 +151,32 @@ public final class DirectoryUnpacker extends OutputStream {
         remainingBytes -= count;
         unsyncedBytes += count;
         if (unsyncedBytes >= SYNC_BYTES) {
-            unsyncedBytes = 0;
             target.force(false);
+            syncFiles();
         }
-        endFileIfComplete(target);
+        endFileIfComplete();
         return count;
     }
 
-    private void endFileIfComplete(FileChannel target) throws IOException {
+    private void endFileIfComplete() throws IOException {
         if (remainingBytes == 0) {
-            target.force(true);
-            unsyncedBytes = 0;
             close();
             expect(Expected.TYPE, Byte.BYTES);
+            unsyncedFiles.add(entry);
+            if (unsyncedFiles.size() == SYNC_FILES) {
+                syncFiles();
+            }
         }
+    }
+
+    private void syncFiles() throws IOException {
+        for (Path complete : unsyncedFiles) {
+            try (FileChannel channel = FileChannel.open(complete, StandardOpenOption.WRITE)) {
+                channel.force(true);
+            }
+        }
+        unsyncedFiles.clear();
+        unsyncedBytes = 0;
     }
 
     /** Checks that the stream was complete, and makes the directory's content durable. Blocks. */
@@ -168,6 +184,7 @@ public final class DirectoryUnpacker extends OutputStream {
         if (expected != Expected.NOTHING) {
             throw new IOException("the snapshot ends in the middle of its directory");
         }
+        syncFiles();
         syncTree(directory);
     }
 

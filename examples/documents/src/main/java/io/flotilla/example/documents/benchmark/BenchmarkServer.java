@@ -33,6 +33,7 @@ public record BenchmarkServer(NodeHost host, RocksDbStores stores) {
                 NodeHost host = NodeHost.open(
                         NodeHostConfig.builder("benchmark", args[0], Path.of(args[1]), LmdbLogDb.factory(), transport)
                                 .listenAddress("127.0.0.1:0")
+                                .advertisedAddress("") // peers must use the simulated link
                                 .resolver(group -> group == FILES_GROUP
                                         ? StateMachineFactory.inDirectory(state, (id, replica) -> new SmallFiles())
                                         : stores.factory((id, replica) -> new Filled()))
