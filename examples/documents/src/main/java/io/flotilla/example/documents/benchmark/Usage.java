@@ -13,9 +13,25 @@ import java.util.stream.Stream;
 
 /** What a process uses, as Linux reports it. */
 record Usage(long pid) {
-    /** All bytes that the process has sent to the storage layer, including the Raft log and RocksDB's compactions. */
+    /**
+     * The bytes that the process has sent to the storage layer, including RocksDB's. Those of the Raft log are left out, because Linux counts a whole folio for each small append.
+     */
     long writtenBytes() {
-        return field("io", "write_bytes:");
+        long bytes = field("io", "write_bytes:");
+        try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid + "/task"))) {
+            for (Path thread : threads.toList()) {
+                try {
+                    if (Files.readString(thread.resolve("comm")).contains("-log")) {
+                        bytes -= field("task/" + thread.getFileName() + "/io", "write_bytes:");
+                    }
+                } catch (IOException e) {
+                    // the thread has ended, so it was not one of the log's
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes;
     }
 
     long residentBytes() {
