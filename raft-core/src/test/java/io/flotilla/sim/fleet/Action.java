@@ -20,6 +20,9 @@ enum Action {
     ENABLE_TIME,
     CHECK_CONSISTENCY,
     SNAPSHOT,
+    REBUILD,
+    REQUIRE_VERSION,
+    CHANGE_BUILD,
     DRAIN,
     CLOSE,
 
@@ -39,6 +42,8 @@ enum Action {
     SLOW_RESTORE,
     FAIL_RESTORE,
     FAIL_OPEN,
+    THROW_ONCE,
+    THROW_ALWAYS,
     DECLINE,
     CUT_LINK,
     CUT_ONE_WAY,

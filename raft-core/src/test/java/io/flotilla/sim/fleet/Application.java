@@ -7,12 +7,15 @@ import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StoppedException;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** The user's code on one host: its resolver, the disk of its state machines, and their faults. */
 final class Application implements ReplicaResolver {
     static final String OPEN_FAILURE = "too many open files";
+    static final String UPDATE_FAILURE = "a bug of the application";
     static final String RESTORE_FAILURE = "no space to restore";
 
     /** The durable state of on-disk state machines, by group. */
@@ -22,6 +25,17 @@ final class Application implements ReplicaResolver {
     long failOpenUntilMs;
     long failRestoreUntilMs;
     long slowUntilMs;
+    /** The application version of the running process, and of the next one. */
+    int build = Versions.NEWEST;
+
+    int nextBuild = Versions.NEWEST;
+    /** The groups whose next update throws. */
+    final Set<Long> throwsOnce = new TreeSet<>();
+    /** By group: the time until which every update throws. */
+    final Map<Long, Long> throwsUntilMs = new TreeMap<>();
+    /** The groups in which a state machine has thrown on this host. */
+    final Set<Long> threw = new TreeSet<>();
+
     /** The time of the first invitation, open or restore that was refused since {@link #heal}; negative if none was. */
     long firstRefusalMs = -1;
 
@@ -62,6 +76,18 @@ final class Application implements ReplicaResolver {
         return ChainMachine.factory(cluster, host, cluster.group(groupId));
     }
 
+    /** Whether the group's update must throw now. */
+    boolean failsUpdate(long groupId) {
+        boolean once = throwsOnce.remove(groupId);
+        if (!once && cluster.nowMs() >= throwsUntilMs.getOrDefault(groupId, 0L)) {
+            return false;
+        }
+        cluster.log(host + " throws in an update of group " + groupId);
+        cluster.reach(once ? "update threw once" : "update kept throwing");
+        threw.add(groupId);
+        return true;
+    }
+
     void beforeOpen() throws IOException {
         if (refuses(failOpenUntilMs, "open failed")) {
             throw new IOException(OPEN_FAILURE);
@@ -97,6 +123,9 @@ final class Application implements ReplicaResolver {
     }
 
     void heal() {
+        throwsOnce.clear();
+        throwsUntilMs.clear();
+        nextBuild = Versions.NEWEST;
         declineUntilMs = 0;
         failOpenUntilMs = 0;
         failRestoreUntilMs = 0;

@@ -29,6 +29,8 @@ class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainState>, 
     final GroupModel group;
     final long process;
     ChainState state = ChainState.EMPTY;
+    private final int build;
+    private boolean threw;
     private boolean closed;
 
     ChainMachine(Cluster cluster, FleetHost host, GroupModel group) throws IOException {
@@ -37,6 +39,7 @@ class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainState>, 
         this.host = host;
         this.group = group;
         this.process = host.process;
+        this.build = host.application.build;
     }
 
     static StateMachineFactory factory(Cluster cluster, FleetHost host, GroupModel group) {
@@ -53,6 +56,7 @@ class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainState>, 
     @Override
     public long open(StopSignal stop) {
         state = host.application.disk.getOrDefault(group.id, ChainState.EMPTY);
+        group.versions.requireKnown(build, state);
         return state.index();
     }
 
@@ -65,8 +69,14 @@ class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainState>, 
 
     void apply(long commandId, Command command) {
         requireOpen("update");
+        requireIntact("update");
+        if (host.process == process && host.application.failsUpdate(group.id)) {
+            threw = true;
+            throw new IllegalStateException(Application.UPDATE_FAILURE);
+        }
         state = state.next(commandId, command.index(), command.timeMs());
         group.history.onApplied(host, commandId, state);
+        group.versions.onApplied(build, commandId, command.applicationVersion(), state);
         group.leaderships.onApplied(commandId, command.term(), state);
     }
 
@@ -85,6 +95,7 @@ class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainState>, 
         if (closed) {
             throw new IllegalStateException("the state machine is closed");
         }
+        requireIntact("lookup");
         if (query instanceof byte[] timed && timed.length == Long.BYTES) {
             cluster.world
                     .facts()
@@ -159,6 +170,7 @@ class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainState>, 
         ChainState restored = ChainState.decode(in.readAllBytes());
         host.application.beforeRestore(stop);
         group.history.requireKnown(restored, host + " restores");
+        group.versions.requireKnown(build, restored);
         state = restored;
         cluster.reach("snapshot restored");
         cluster.onRestored.accept(group, host);
@@ -174,6 +186,13 @@ class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainState>, 
     public void close() {
         requireOpen("close");
         closed = true;
+    }
+
+    private void requireIntact(String call) {
+        cluster.require(
+                !threw,
+                Invariant.FAILED_STATE,
+                () -> host + " runs " + call + " on a state machine of " + group + " that has thrown");
     }
 
     void requireOpen(String call) {

@@ -62,6 +62,9 @@ final class Cluster {
     /** How long state machines take to save a snapshot. */
     long saveMs;
 
+    /** The highest application version that any group may require. */
+    int highestRequestedVersion;
+
     Cluster(long seed) {
         numbers = new SeededNumbers(seed ^ 0xF1EE_7000L);
         settings = FleetSettings.draw(numbers);
@@ -73,6 +76,7 @@ final class Cluster {
         }
         stage.configure((hostId, config) -> config.resolver(host(hostId).application)
                 .placement(settings.placement())
+                .applicationVersion(host(hostId).application.build)
                 .leaderBalancing(settings.leaderBalancing()));
         if (settings.isFinite()) {
             stage.setSnapshotLimits(new SnapshotLimits(2, 2, 1 << 16)); // makes the chunks small

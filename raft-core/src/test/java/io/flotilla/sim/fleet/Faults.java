@@ -82,6 +82,25 @@ final class Faults {
         return cluster.nowMs() + ms;
     }
 
+    /** Upgrades the application on a host, or rolls it back. */
+    void changeBuild(FleetHost host) {
+        host.application.nextBuild = (int) cluster.numbers.below(Versions.NEWEST + 1);
+        cluster.log(host + " gets build " + host.application.nextBuild);
+        if (cluster.numbers.chance(50)) {
+            crash(host);
+        } else {
+            close(host);
+        }
+    }
+
+    /** Every update of a group throws for a while: on one host, or as after a bad command on all of them. */
+    void breakUpdates(GroupModel group, FleetHost host) {
+        long untilMs = breakApplication(host, Action.THROW_ALWAYS);
+        for (FleetHost each : cluster.numbers.chance(30) ? cluster.hosts : List.of(host)) {
+            each.application.throwsUntilMs.put(group.id, untilMs);
+        }
+    }
+
     void cut(FleetHost one, FleetHost other, long ms) {
         if (one != other) {
             cluster.log("cut " + one + "-" + other + " for " + ms + " ms");

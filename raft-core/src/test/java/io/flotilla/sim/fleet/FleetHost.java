@@ -10,6 +10,7 @@ import io.flotilla.sim.check.Invariant;
 import io.flotilla.spi.LogDb;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -84,6 +85,11 @@ final class FleetHost {
         }
     }
 
+    boolean isQuarantined(long groupId) {
+        GroupInfo info = info(groupId);
+        return info != null && info.replicaRole() == ReplicaRole.QUARANTINED;
+    }
+
     @Nullable
     PlacementConfig cachedConfig() {
         return node == null || !cluster.settings.placement()
@@ -104,6 +110,7 @@ final class FleetHost {
                 "open " + id + (older ? " without support" : "") + ", replicas start after " + startDelayMs + " ms");
         cluster.stage.setOlderLiveness(id, older);
         cluster.upgrades.onOpen(this, older);
+        application.build = application.nextBuild;
         node = cluster.stage.start(id);
         cluster.upgrades.check(this);
         maintainAfter(startDelayMs, process);
@@ -114,6 +121,7 @@ final class FleetHost {
             if (process == expectedProcess) {
                 memory.check();
                 cluster.upgrades.check(this);
+                resumeQuarantined();
                 startReplicas();
                 cluster.groups.values().forEach(this::checkRepairCount);
                 maintainAfter(MAINTENANCE_MS, expectedProcess);
@@ -129,6 +137,22 @@ final class FleetHost {
                     info.leader().repairCount() == group.repairCount,
                     Invariant.REPAIR_COUNT,
                     () -> group + " was repaired " + group.repairCount + " times, but " + id + " reports " + info);
+        }
+    }
+
+    /** The operator takes a few seconds to notice a quarantine, so that placement or a rebuild may come first. */
+    private void resumeQuarantined() {
+        for (long groupId : List.copyOf(application.threw)) {
+            if (isUp() && isQuarantined(groupId) && cluster.numbers.chance(15)) {
+                cluster.log(id + " resumes group " + groupId);
+                cluster.reach("quarantine resumed");
+                var unused = runningNode().groups().resume(groupId);
+            }
+        }
+        if (application.build < cluster.highestRequestedVersion
+                && runningNode().info().groups().stream()
+                        .anyMatch(info -> info.status().contains("requires application version"))) {
+            cluster.reach("replica waits for an upgrade");
         }
     }
 
@@ -181,12 +205,14 @@ final class FleetHost {
         endProcess();
     }
 
-    /** None of the injected faults may disable a host or a replica. */
+    /** No fault may disable a host, and only an update that throws may disable a replica. */
     void requireNoFailure() {
         NodeHost running = runningNode();
         boolean failed = running.info().groups().stream()
-                .map(GroupInfo::replicaRole)
-                .anyMatch(role -> role == ReplicaRole.FAILED || role == ReplicaRole.QUARANTINED);
+                .anyMatch(info -> info.replicaRole() == ReplicaRole.FAILED
+                        || (info.replicaRole() == ReplicaRole.QUARANTINED
+                                && !(application.threw.contains(info.groupId())
+                                        && info.status().contains(Application.UPDATE_FAILURE))));
         cluster.require(running.health().live() && !failed, Invariant.STAYS_UP, () -> id + ": " + running.status());
     }
 
@@ -303,6 +329,9 @@ final class FleetHost {
         freeDisk();
         application.heal();
         stoppedUntilMs.clear();
+        if (application.build < cluster.highestRequestedVersion) {
+            crash();
+        }
         open(0);
     }
 

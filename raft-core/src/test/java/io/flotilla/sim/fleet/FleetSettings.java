@@ -48,12 +48,12 @@ record FleetSettings(
                     case LEASES -> 1;
                     case MEMBERSHIP -> numbers.pick(1, 1, 2);
                     case IDLE -> numbers.pick(8, 24, 60);
-                    case GENERAL, PLACEMENT, LIFE_CYCLE -> numbers.pick(1, 3, 6, 9);
+                    case GENERAL, PLACEMENT, LIFE_CYCLE, APPLICATION -> numbers.pick(1, 3, 6, 9);
                 };
         boolean placement = switch (theme) {
             case PLACEMENT -> true;
             case LEASES, MEMBERSHIP -> false;
-            case GENERAL, LIFE_CYCLE, IDLE -> numbers.chance(40);
+            case GENERAL, LIFE_CYCLE, APPLICATION, IDLE -> numbers.chance(40);
         };
         Shape shape = Shape.plain()
                 .with(Setting.HOSTS, theme == Theme.LEASES ? 3 : numbers.pick(3, 4, 4, 5, 6))

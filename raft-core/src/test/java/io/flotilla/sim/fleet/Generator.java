@@ -47,7 +47,7 @@ final class Generator {
         long interruptPercent = switch (theme) {
             case LEASES, IDLE -> 0;
             case MEMBERSHIP -> cluster.numbers.pick(3, 10);
-            case GENERAL, PLACEMENT, LIFE_CYCLE -> cluster.numbers.pick(0, 2, 10);
+            case GENERAL, PLACEMENT, LIFE_CYCLE, APPLICATION -> cluster.numbers.pick(0, 2, 10);
         };
         // A proposal that arrives just before a restored replica replaces its predecessor meets both.
         cluster.onRestored = (group, host) -> {
@@ -134,6 +134,11 @@ final class Generator {
             case SET_COMPRESSION -> interrupted(group, () -> groups.setCompression(group));
             case CHECK_CONSISTENCY -> interrupted(group, () -> groups.checkConsistency(group));
             case SNAPSHOT -> groups.snapshot(group);
+            case REBUILD -> interrupted(group, () -> groups.rebuild(group));
+            case REQUIRE_VERSION -> interrupted(group, () -> groups.requireVersion(group));
+            case CHANGE_BUILD -> faults.changeBuild(host);
+            case THROW_ONCE -> application.throwsOnce.add(group.id);
+            case THROW_ALWAYS -> faults.breakUpdates(group, host);
             case DRAIN -> faults.drain(host);
             case CLOSE -> faults.close(host);
             case JOIN -> placement.update(host, placement::withJoiner);

@@ -15,6 +15,7 @@ final class GroupModel {
     final History history;
     final Leaderships leaderships;
     final Copies copies;
+    final Versions versions;
     /** The clock records that have become durable, by host id and oldest first. */
     final Map<String, List<ClockRecord>> clocks = new TreeMap<>();
 
@@ -34,6 +35,7 @@ final class GroupModel {
         this.history = new History(cluster, id, initial);
         this.leaderships = new Leaderships(cluster, id);
         this.copies = new Copies();
+        this.versions = new Versions(cluster, id);
     }
 
     /** Registers a group. Its replicas are started by their hosts' operators. */
@@ -51,6 +53,7 @@ final class GroupModel {
         history.truncateAfter(lastIndex);
         leaderships.truncateAfter(history.latest().count());
         copies.onRepair(survivor.id);
+        versions.onRepair(history.latest().count());
     }
 
     boolean isMetadata() {

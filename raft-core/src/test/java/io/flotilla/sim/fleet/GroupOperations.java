@@ -54,7 +54,7 @@ final class GroupOperations {
         long voters = switch (cluster.settings.theme()) {
             case LEASES, IDLE -> 3;
             case MEMBERSHIP -> cluster.numbers.pick(2, 2, 3);
-            case GENERAL, PLACEMENT, LIFE_CYCLE -> cluster.numbers.pick(3, 3, 3, 3, 1, 2, 5);
+            case GENERAL, PLACEMENT, LIFE_CYCLE, APPLICATION -> cluster.numbers.pick(3, 3, 3, 3, 1, 2, 5);
         };
         List<FleetHost> hosts = cluster.sample(cluster.hosts, voters);
         if (hosts.stream().allMatch(host -> host.wasWiped) && hosts.stream().anyMatch(host -> !host.isKnownToPeers)) {
@@ -297,6 +297,42 @@ final class GroupOperations {
                         entry.membership().features().supports(GroupFeatures.TIME),
                         Invariant.GROUP_TIME,
                         () -> group + " has no group time after enableTime: " + entry));
+    }
+
+    /** Rebuilds a replica, whatever the state of its group. {@link ObservedStore} checks the deletion. */
+    void rebuild(GroupModel group) {
+        List<FleetHost> members = cluster.hosts.stream()
+                .filter(host -> group.copies.on(host.id) != null)
+                .toList();
+        if (members.isEmpty()) {
+            return;
+        }
+        List<FleetHost> failed =
+                members.stream().filter(host -> host.isQuarantined(group.id)).toList();
+        FleetHost host = cluster.pick(failed.isEmpty() ? members : failed);
+        calls.<@Nullable Void>operate(
+                host,
+                "rebuild of " + group,
+                2 * TIMEOUT_MS,
+                (node, timeout) -> node.groups().rebuild(group.id, timeout),
+                done -> {
+                    cluster.require(
+                            group.copies.wasRemovedFrom(host.id),
+                            Invariant.FAILED_STATE,
+                            () -> host + " has rebuilt " + group + ", but keeps its replica");
+                    cluster.reach(failed.isEmpty() ? "working replica rebuilt" : "failed replica rebuilt");
+                });
+    }
+
+    void requireVersion(GroupModel group) {
+        int version = 1 + (int) cluster.numbers.below(Versions.NEWEST);
+        cluster.highestRequestedVersion = Math.max(cluster.highestRequestedVersion, version);
+        calls.<@Nullable Void>operate(
+                anyHost(),
+                "requireVersion " + version + " of " + group,
+                TIMEOUT_MS,
+                (node, timeout) -> node.groups().requireVersion(group.id, version, timeout),
+                done -> group.versions.onRequired(version));
     }
 
     void checkConsistency(GroupModel group) {

@@ -22,6 +22,8 @@ enum Theme {
             Action.DELETE_REPLICA,
             Action.WIPE,
             Action.CLOSE),
+    /** The application's bugs and upgrades. */
+    APPLICATION(Action.REBUILD, Action.REQUIRE_VERSION, Action.CHANGE_BUILD, Action.THROW_ONCE, Action.THROW_ALWAYS),
     /** One group under {@link QuorumShifts}, and few other actions. */
     LEASES(Action.SNAPSHOT),
     /** Many groups that hibernate between short bursts of requests. */

@@ -83,6 +83,9 @@ public enum Invariant {
     DIRECTORIES_WHOLE(
             "a directory state machine counts every write once through faults at any step, and no file is left over"),
     GROUPS_ISOLATED("a dead, slow or hung group leaves the others their memory and threads, and no cleanup is dropped"),
+    FAILED_STATE("a state machine that has thrown gets no further command and no read, and its replica recovers"),
+    APPLICATION_VERSIONS(
+            "each command has one version, at least the required one, and no host applies or restores a newer one than its own"),
     SNAPSHOTS_CONTAINED(
             "groups that do not depend on a lasting snapshot fault keep serving, gain members and compact their logs");
 
