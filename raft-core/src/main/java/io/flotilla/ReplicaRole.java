@@ -14,11 +14,11 @@ public enum ReplicaRole {
     LEARNER,
     /** A member that stores no payloads. */
     WITNESS,
-    /** Started, but not active yet. */
+    /** Started, but not active yet, or waiting for a newer version of the application. */
     WAITING,
     /** Restoring its state machine from another member's snapshot. */
     INSTALLING,
-    /** Disabled by its own failure until {@link NodeHost#resume}. */
+    /** Disabled by its own failure until it is {@linkplain Groups#resume resumed} or {@linkplain Groups#rebuild rebuilt}. */
     QUARANTINED,
     /** Disabled by a failure of its host, or by a conflicting bootstrap. */
     FAILED,

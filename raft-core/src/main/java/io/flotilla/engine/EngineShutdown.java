@@ -64,7 +64,7 @@ final class EngineShutdown {
 
     /** Returns false if the thread may still be running. {@code stop} takes a timeout in milliseconds. */
     boolean stopThread(LongPredicate stop) {
-        return tryStep("stop a thread", () -> Uninterruptible.await(context.clock(), STOP_TIMEOUT_MS, stop::test));
+        return tryStep("stop a thread", () -> Uninterruptible.await(context.clock(), STOP_TIMEOUT_MS, stop));
     }
 
     void closeTransport() {

@@ -9,6 +9,7 @@ import io.flotilla.replica.ReplicaHandle;
 import java.time.Duration;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -99,7 +100,7 @@ public final class FailedReplicas {
     void poll() {
         long nowNs = host.nowNs();
         int queries = 0;
-        for (Map.Entry<Long, Watch> each : watches.entrySet()) {
+        for (Map.Entry<Long, Watch> each : new TreeMap<>(watches).entrySet()) {
             long groupId = each.getKey();
             Watch watch = each.getValue();
             ReplicaCatalog.Entry entry = host.lifecycle().recorded(groupId);

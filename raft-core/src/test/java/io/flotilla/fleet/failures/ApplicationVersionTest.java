@@ -94,10 +94,11 @@ class ApplicationVersionTest {
 
         fleet.restart(3);
         assertThat(fleet.count(3)).isEqualTo("0122");
-        fleet.compact(1, 2, 3);
+        fleet.write(1);
+        fleet.compact(3);
         fleet.restart(3);
         fleet.write(1);
-        assertThat(fleet.count(3)).isEqualTo("01222");
+        assertThat(fleet.count(3)).isEqualTo("012222");
     }
 
     @Test
