@@ -153,7 +153,7 @@ public final class HostGroups implements Groups {
         for (ReplicaCatalog.Entry entry : catalog.all()) {
             long groupId = entry.group.groupId();
             try {
-                lifecycle.startRecorded(entry, factories);
+                lifecycle.restarts.startRecorded(entry, factories);
             } catch (RuntimeException e) {
                 failures.put(groupId, Futures.toFlotillaException(e));
                 lifecycle.onStartFailed(groupId, e);
@@ -268,7 +268,8 @@ public final class HostGroups implements Groups {
         Objects.requireNonNull(factory, "factory");
         EngineThreads.requireNonEngineThread("startReplica");
         try {
-            if (!rebuilds.awaitsSuccessor(group.groupId()) && !lifecycle.absorbStartAfterResume(group, factory)) {
+            if (!rebuilds.awaitsSuccessor(group.groupId())
+                    && !lifecycle.restarts.absorbStartAfterResume(group, factory)) {
                 starts.start(group, factory);
             }
         } finally {

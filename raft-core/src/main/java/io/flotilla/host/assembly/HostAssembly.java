@@ -120,11 +120,7 @@ public final class HostAssembly {
             engine.destroyedGroups().setListener(sessions::onDestroyed);
             this.hostCalls = new HostCallRouter(engine, requests);
             this.inactiveMembers = new InactiveMembers(engine, replicas, catalog, lifecycle, calls, hostCalls);
-            hostCalls.register(
-                    BootstrapService.SERVICE, new BootstrapService(engine, catalog, lifecycle, resolver)::serve);
-            BootstrapGuard guard = new BootstrapGuard(engine, transport, requests, lifecycle, hostCalls);
-            hostCalls.register(BootstrapGuard.SERVICE, guard::serve);
-            GroupCreator creator = new GroupCreator(engine, requests, lifecycle, calls, hostCalls, guard);
+            GroupCreator creator = createGroupCreator(resolver);
             this.recovery = createRecovery(events, resolver);
             this.groups = new HostGroups(
                     engine,
@@ -186,6 +182,13 @@ public final class HostAssembly {
             release(directory);
             throw e;
         }
+    }
+
+    private GroupCreator createGroupCreator(@Nullable ReplicaResolver resolver) {
+        hostCalls.register(BootstrapService.SERVICE, new BootstrapService(engine, catalog, lifecycle, resolver)::serve);
+        BootstrapGuard guard = new BootstrapGuard(engine, transport, requests, lifecycle, hostCalls);
+        hostCalls.register(BootstrapGuard.SERVICE, guard::serve);
+        return new GroupCreator(engine, requests, lifecycle, calls, hostCalls, guard);
     }
 
     private ReplicaRecovery createRecovery(HostEvents events, @Nullable ReplicaResolver resolver) {

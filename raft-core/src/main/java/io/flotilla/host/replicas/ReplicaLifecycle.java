@@ -29,7 +29,6 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
@@ -54,13 +53,14 @@ public final class ReplicaLifecycle {
     private final Engine engine;
     private final ReplicaCatalog catalog;
     public final ReplicaStarter starter;
+    public final ReplicaRestarts restarts;
     public final StateDirectories directories;
     private final @Nullable ReplicaResolver resolver;
     final StateCleanup cleanup;
     private final StartFailures failures;
     private final Completions completions;
     private final ReplicaRegistry replicas;
-    /** Guards {@link #slots} and their states. {@link ReplicaJoins} shares it. */
+    /** Guards {@link #slots} and their states. {@link ReplicaJoins} and {@link ReplicaRestarts} share it. */
     final Object lock = new Object();
 
     final Long2ObjectHashMap<ReplicaSlot> slots = new Long2ObjectHashMap<>();
@@ -79,6 +79,7 @@ public final class ReplicaLifecycle {
         this.directories = new StateDirectories(config.directory(), engine, catalog);
         this.starter = new ReplicaStarter(config, engine, catalog, directories);
         this.replicas = replicas;
+        this.restarts = new ReplicaRestarts(this, catalog, replicas);
         this.resolver = resolver;
         this.completions = new Completions(config.completionExecutor());
         this.failures = new StartFailures(engine.clock());
@@ -450,84 +451,6 @@ public final class ReplicaLifecycle {
                     }
                 })
                 .copy();
-    }
-
-    /**
-     * Returns true for the first {@code startReplica} after a {@link #resume}, if the replica already runs. Programs written for
-     * earlier releases make both calls, although a start may now have cleared the failure.
-     */
-    public boolean absorbStartAfterResume(GroupConfig group, StateMachineFactory factory) {
-        ReplicaCatalog.Entry entry = catalog.get(group.groupId());
-        synchronized (lock) {
-            if (entry == null || !entry.resumed) {
-                return false;
-            }
-            entry.resumed = false;
-            ReplicaSlot slot = slots.get(group.groupId());
-            ReplicaHandle handle = replicas.member(group.groupId());
-            if (slot == null || handle == null || isCancelled(slot)) {
-                return false;
-            }
-            if (handle.status().hasFailed()) {
-                slot.resumed = true;
-                return false;
-            }
-        }
-        ReplicaStarter.requireMatchesRecord(
-                entry.group, group, (entry.isWitness() ? WitnessMachine.FACTORY : factory).kind());
-        return true;
-    }
-
-    /**
-     * Starts a recorded replica that is stopped or was resumed, unless {@code factories} returns null for it. Blocks.
-     *
-     * @throws FlotillaException if the replica cannot be started, or is quarantined
-     */
-    public void startRecorded(ReplicaCatalog.Entry entry, LongFunction<@Nullable StateMachineFactory> factories) {
-        long groupId = entry.group.groupId();
-        boolean startable;
-        String quarantine;
-        synchronized (lock) {
-            ReplicaSlot slot = slots.get(groupId);
-            ReplicaHandle handle = replicas.get(groupId);
-            startable = handle == null || (slot != null && slot.resumed);
-            quarantine = handle != null && handle.status().isQuarantined() ? handle.statusText() : null;
-        }
-        StateMachineFactory factory = startable || quarantine != null ? factories.apply(groupId) : null;
-        if (factory == null) {
-            return;
-        }
-        if (startable) {
-            start(entry.settings, factory);
-            quarantine = entry.quarantine == null ? null : "quarantined: " + entry.quarantine;
-        }
-        if (quarantine != null) {
-            throw new FlotillaException.Unavailable(
-                    Outcome.NOT_APPLIED,
-                    entry.key() + " is " + quarantine
-                            + "; fix the cause and call Groups.resume, or call Groups.rebuild",
-                    null);
-        }
-    }
-
-    /** Restarts a replica that was started without its state machine, and can now open it. Blocks. */
-    public void reopen(long groupId) {
-        ReplicaSlot slot;
-        ReplicaHandle handle;
-        synchronized (lock) {
-            slot = slots.get(groupId);
-            handle = replicas.member(groupId);
-            if (slot == null || handle == null || isCancelled(slot) || !handle.isOpenable()) {
-                return;
-            }
-            slot.resumed = true;
-        }
-        try {
-            start(handle.config(), slot.factory);
-        } catch (FlotillaException e) {
-            LOG.error("{} cannot be restarted: {}", handle.key(), e.getMessage());
-            onStartFailed(groupId, e);
-        }
     }
 
     /** Stops a replica, or cancels its start or join. Completes when its state machine is released. */

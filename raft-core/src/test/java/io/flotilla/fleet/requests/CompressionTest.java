@@ -181,7 +181,7 @@ class CompressionTest {
         restartWithDamagedReads(new AtomicBoolean(true), 0);
         fleet.stage.runFor(5_000);
         assertThat(fleet.host(1).health().toString())
-                .contains("the log is corrupt", "add it again")
+                .contains("the log is corrupt", "Groups.rebuild")
                 .doesNotContain("state machine failed");
     }
 

@@ -1,0 +1,105 @@
+package io.flotilla.host.replicas;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.rsm.WitnessMachine;
+import io.flotilla.statemachine.StateMachineFactory;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Starts recorded replicas again: after a stop, after a quarantine, or once they can open their state machine. Thread safe. */
+public final class ReplicaRestarts {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaRestarts.class);
+
+    private final ReplicaLifecycle lifecycle;
+    private final ReplicaCatalog catalog;
+    private final ReplicaRegistry replicas;
+
+    ReplicaRestarts(ReplicaLifecycle lifecycle, ReplicaCatalog catalog, ReplicaRegistry replicas) {
+        this.lifecycle = lifecycle;
+        this.catalog = catalog;
+        this.replicas = replicas;
+    }
+
+    /**
+     * Returns true for the first {@code startReplica} after a {@link ReplicaLifecycle#resume}, if the replica already runs. Programs written for
+     * earlier releases make both calls, although a start may now have cleared the failure.
+     */
+    public boolean absorbStartAfterResume(GroupConfig group, StateMachineFactory factory) {
+        ReplicaCatalog.Entry entry = catalog.get(group.groupId());
+        synchronized (lifecycle.lock) {
+            if (entry == null || !entry.resumed) {
+                return false;
+            }
+            entry.resumed = false;
+            ReplicaSlot slot = lifecycle.slots.get(group.groupId());
+            ReplicaHandle handle = replicas.member(group.groupId());
+            if (slot == null || handle == null || lifecycle.isCancelled(slot)) {
+                return false;
+            }
+            if (handle.status().hasFailed()) {
+                slot.resumed = true;
+                return false;
+            }
+        }
+        ReplicaStarter.requireMatchesRecord(
+                entry.group, group, (entry.isWitness() ? WitnessMachine.FACTORY : factory).kind());
+        return true;
+    }
+
+    /**
+     * Starts a recorded replica that is stopped or was resumed, unless {@code factories} returns null for it. Blocks.
+     *
+     * @throws FlotillaException if the replica cannot be started, or is quarantined
+     */
+    public void startRecorded(ReplicaCatalog.Entry entry, LongFunction<@Nullable StateMachineFactory> factories) {
+        long groupId = entry.group.groupId();
+        boolean startable;
+        String quarantine;
+        synchronized (lifecycle.lock) {
+            ReplicaSlot slot = lifecycle.slots.get(groupId);
+            ReplicaHandle handle = replicas.get(groupId);
+            startable = handle == null || (slot != null && slot.resumed);
+            quarantine = handle != null && handle.status().isQuarantined() ? handle.statusText() : null;
+        }
+        StateMachineFactory factory = startable || quarantine != null ? factories.apply(groupId) : null;
+        if (factory == null) {
+            return;
+        }
+        if (startable) {
+            lifecycle.start(entry.settings, factory);
+            quarantine = entry.quarantine == null ? null : "quarantined: " + entry.quarantine;
+        }
+        if (quarantine != null) {
+            throw new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED,
+                    entry.key() + " is " + quarantine
+                            + "; fix the cause and call Groups.resume, or call Groups.rebuild",
+                    null);
+        }
+    }
+
+    /** Restarts a replica that was started without its state machine, and can now open it. Blocks. */
+    public void reopen(long groupId) {
+        ReplicaSlot slot;
+        ReplicaHandle handle;
+        synchronized (lifecycle.lock) {
+            slot = lifecycle.slots.get(groupId);
+            handle = replicas.member(groupId);
+            if (slot == null || handle == null || lifecycle.isCancelled(slot) || !handle.isOpenable()) {
+                return;
+            }
+            slot.resumed = true;
+        }
+        try {
+            lifecycle.start(handle.config(), slot.factory);
+        } catch (FlotillaException e) {
+            LOG.error("{} cannot be restarted: {}", handle.key(), e.getMessage());
+            lifecycle.onStartFailed(groupId, e);
+        }
+    }
+}
