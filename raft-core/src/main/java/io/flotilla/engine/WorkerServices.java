@@ -46,6 +46,7 @@ import io.flotilla.request.TransferRequest;
 import io.flotilla.snapshot.OutgoingSnapshot;
 import io.flotilla.snapshot.SnapshotSaver;
 import io.flotilla.snapshot.SnapshotSlots;
+import io.flotilla.snapshot.TransferFileQuota;
 import io.flotilla.spi.WriteBatch;
 import java.util.List;
 import java.util.Set;
@@ -275,6 +276,11 @@ final class WorkerServices implements ReplicaServices {
     @Override
     public SnapshotSlots outgoingSlots() {
         return context.transfers().outgoing();
+    }
+
+    @Override
+    public TransferFileQuota transferFiles() {
+        return context.transfers().quota();
     }
 
     @Override

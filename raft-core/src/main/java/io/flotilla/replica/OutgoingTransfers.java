@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * Owned by the step worker.
  */
 public final class OutgoingTransfers {
+    /** A file waits for at least this many times the duration of its save, so that little of the saving is wasted. */
+    private static final int PATIENCE_PER_SAVE = 10;
+
     private final Replica replica;
     private final RaftNode raft;
     private final SnapshotServices services;
@@ -29,6 +32,13 @@ public final class OutgoingTransfers {
 
     /** The commit index at the last check. A member that has reached it has caught up. */
     private long checkedCommit;
+
+    /** The peer against whose quota the newest snapshot counts; null for none. */
+    private @Nullable String quotaPeer;
+
+    private long savedNs;
+    /** For how long that snapshot may wait without being fetched while other groups wait for the quota. */
+    private long patienceNs;
 
     OutgoingTransfers(Replica replica, SnapshotServices services) {
         this.replica = replica;
@@ -94,6 +104,44 @@ public final class OutgoingTransfers {
         }
     }
 
+    /** Counts a file that was saved only for a transfer against the quota of the peer that asked for it. */
+    void holdFile(String peer, long bytes, long saveNs) {
+        releaseFile();
+        quotaPeer = peer;
+        savedNs = services.nowNs();
+        patienceNs = Math.max(SnapshotTransfer.STALL_NS, PATIENCE_PER_SAVE * saveNs);
+        services.transferFiles().hold(replica.groupId(), peer, bytes);
+    }
+
+    private void releaseFile() {
+        if (quotaPeer != null) {
+            services.transferFiles().release(replica.groupId(), quotaPeer);
+            quotaPeer = null;
+        }
+    }
+
+    /** Frees the quota once the file is sent. A file that nobody fetches makes way for other groups, and is deleted. */
+    private void updateQuota() {
+        if (quotaPeer == null) {
+            return;
+        }
+        long nowNs = services.nowNs();
+        if (!needsFile() || all().stream().anyMatch(SnapshotTransfer::isSent)) {
+            releaseFile();
+        } else if (nowNs - savedNs >= patienceNs
+                && all().stream().noneMatch(transfer -> transfer.isNeeded() || transfer.hasProgressedWithin(patienceNs))
+                && services.transferFiles().othersWait(replica.groupId(), quotaPeer, nowNs)) {
+            releaseFile();
+            wantedNs = nowNs - SnapshotTransfer.STALL_NS;
+        }
+    }
+
+    /** Frees all that the transfers hold. */
+    void end() {
+        all().forEach(SnapshotTransfer::release);
+        releaseFile();
+    }
+
     /** Called on the leader when a supplier's save has advanced. */
     void onSaveProgress(long supplierId, long index) {
         for (SnapshotTransfer transfer : all()) {
@@ -112,10 +160,11 @@ public final class OutgoingTransfers {
      * Advances and ends the transfers. Returns whether anything is left to watch.
      *
      * @param save the running save, if it is for a member
+     * @param lastSaveNs how long the last save took. One that has not yet run twice as long counts as advancing, or a state machine that is always silent for a long time would never keep its pin
      */
-    boolean update(@Nullable SnapshotTask save) {
+    boolean update(@Nullable SnapshotTask save, long lastSaveNs) {
         long written = save == null ? 0 : save.meter().bytes();
-        if (save != null && written != savedBytes) {
+        if (save != null && (written != savedBytes || services.nowNs() - save.beganNs < 2 * lastSaveNs)) {
             onSaveProgress(save.header().index());
         }
         savedBytes = written;
@@ -128,6 +177,7 @@ public final class OutgoingTransfers {
             }
         }
         checkedCommit = raft.commitIndex();
+        updateQuota();
         return !byHost.isEmpty() || save != null || needsFile();
     }
 

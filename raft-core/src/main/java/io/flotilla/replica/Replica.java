@@ -56,6 +56,8 @@ public final class Replica extends Scheduled {
     private @Nullable String failure;
     /** Whether the state machine is restoring a snapshot, or awaits an upgrade. Meanwhile the replica replicates its log, but serves nothing. */
     private boolean installing;
+    /** The bytes of log that were written while {@link #installing}. */
+    private long waitingLogBytes;
     /** A status text that overrides the usual one; null for none. */
     private @Nullable String statusOverride;
 
@@ -143,6 +145,11 @@ public final class Replica extends Scheduled {
     /** The highest application version that this host can apply. */
     public int applicationVersion() {
         return Handshake.applicationVersion(services.featuresOf(services.hostId()));
+    }
+
+    /** The bytes of log that cannot be applied or compacted until a restore ends, or the host is upgraded. */
+    public long waitingLogBytes() {
+        return waitingLogBytes;
     }
 
     public boolean isInstalling() {
@@ -464,6 +471,9 @@ public final class Replica extends Scheduled {
         }
         if (update.write != null) {
             services.save(update.write);
+            if (installing) {
+                update.write.blocks().forEach(block -> waitingLogBytes += block.length());
+            }
         }
         for (int i = 0; i < update.ranges.size(); i++) {
             services.readRange(this, update.ranges.get(i));
@@ -637,6 +647,11 @@ public final class Replica extends Scheduled {
     /** Whether another thread is working for this replica. The replica cannot be released until that work ends. */
     public boolean isBusy() {
         return feed.isBusy() || snapshots.isSaving();
+    }
+
+    /** Whether another thread applies entries, or syncs the state machine. */
+    public boolean isApplying() {
+        return feed.isBusy();
     }
 
     public SleepState sleep() {

@@ -78,7 +78,7 @@ public final class SnapshotOffers {
         if (!supplier.isLeader()) {
             askSupplier(transfer, member);
         } else if (own == null) {
-            snapshots.requestForMember();
+            snapshots.requestForMember(host);
         }
         SnapshotHeld held = supplier.held();
         if (held != null) {
@@ -98,13 +98,16 @@ public final class SnapshotOffers {
         SnapshotHeld held = supplier.held();
         if (!supplier.isLeader()) {
             if (!raft.serving().isReplicating(supplier.replicaId(), protocolNowNs)
-                    || (held != null && !isFollowedByLog(held.index()))) {
+                    || (held != null && !isFollowedByLog(held.index()))
+                    || (transfer.isStalled() && supplier.hasOfferedFor(SnapshotTransfer.STALL_NS, nowNs))) {
                 return true;
             }
         } else if (own != null) {
             supplier.onAvailable(SnapshotSupplier.LEADER, nowNs);
         } else if (snapshots.isBackingOff()) {
             return true;
+        } else if (snapshots.waitsForQuota()) {
+            supplier.onAvailable(SnapshotSupplier.LEADER, nowNs); // the member is busy with this host's other groups
         } else if (transfer.isStalled() && services.outgoingSlots().isFull(nowNs)) {
             supplier.onLeaderBusy();
         }
@@ -215,7 +218,7 @@ public final class SnapshotOffers {
                             held.length(),
                             held.checksum()));
         } else if (replica.appliedIndex() >= wanted.index()) {
-            snapshots.requestForMember();
+            snapshots.requestForMember(fromHost);
             if (snapshots.isBackingOff()) {
                 notifyLeader(Kind.FAILED, key.replicaId(), 0);
             }

@@ -5,6 +5,7 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.snapshot.OutgoingSnapshot;
 import io.flotilla.snapshot.SnapshotSaver;
 import io.flotilla.snapshot.SnapshotSlots;
+import io.flotilla.snapshot.TransferFileQuota;
 
 /**
  * The host's resources for snapshots, their transfers and the log that they replace. Called on a step worker's thread,
@@ -33,6 +34,9 @@ public interface SnapshotServices {
 
     /** The limit on the host's outgoing transfers. */
     SnapshotSlots outgoingSlots();
+
+    /** The limit on the files that on-disk groups have saved for transfers. */
+    TransferFileQuota transferFiles();
 
     /** Returns a file for a transfer, without I/O. Pass it to {@link #closeSnapshot} afterwards. */
     OutgoingSnapshot openSnapshot(String name);

@@ -34,6 +34,11 @@ public final class SnapshotTask {
     /** Whether a member waits for this snapshot. */
     boolean forMember;
 
+    /** The host that first asked for it, if it is for a member. */
+    String peer = "";
+
+    long beganNs;
+
     private long length;
     private boolean prepared;
     private @Nullable Throwable failure;

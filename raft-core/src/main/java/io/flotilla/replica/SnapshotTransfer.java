@@ -37,6 +37,8 @@ public final class SnapshotTransfer {
     private long pinnedIndex = NO_PIN;
 
     private boolean fetching;
+    /** Whether the last chunk of the current attempt was sent. */
+    private boolean sent;
 
     /** The local snapshot that the member fetches, and its file; null for none. */
     private @Nullable SnapshotRecord snapshot;
@@ -95,6 +97,10 @@ public final class SnapshotTransfer {
 
     boolean isStalled() {
         return !hasProgressedWithin(STALL_NS);
+    }
+
+    boolean isSent() {
+        return sent;
     }
 
     boolean isCatchingUp() {
@@ -165,11 +171,12 @@ public final class SnapshotTransfer {
         return true;
     }
 
-    /** Called when the last chunk of {@code sent} is on its way. */
-    public void onSent(SnapshotRecord sent) {
-        if (sent.equals(snapshot)) {
+    /** Called when the last chunk of {@code whole} is on its way. */
+    public void onSent(SnapshotRecord whole) {
+        if (whole.equals(snapshot)) {
+            sent = true;
             services.outgoingSlots().release(this);
-            progressNs = services.nowNs() + sent.length() * VERIFY_NS_PER_BYTE;
+            progressNs = services.nowNs() + whole.length() * VERIFY_NS_PER_BYTE;
         }
     }
 
@@ -227,6 +234,7 @@ public final class SnapshotTransfer {
             services.closeSnapshot(file);
             file = null;
             snapshot = null;
+            sent = false;
             offset = -1;
         }
     }

@@ -73,11 +73,18 @@ public final class Snapshots implements RetainedLog.Owner {
     private boolean saving;
     /** The bytes of log that the replica had applied, since its start, when the newest snapshot was taken. */
     private long savedBytes;
+    /** How long the newest snapshot took to save; 0 if that is unknown. */
+    private long saveNs;
 
     /** Whether a lagging member needs a snapshot. The request lapses at {@link #wantedUntilNs} unless it is repeated. */
     private boolean wanted;
 
     private long wantedUntilNs;
+    /** The host of that member, or of the leader that asks on its behalf. */
+    private String wantedBy = "";
+
+    /** Whether the replica installs another snapshot, which the running save must not replace. */
+    private boolean superseded;
 
     /** Null unless a member needs a snapshot from this replica, or is catching up after one. */
     private @Nullable OutgoingTransfers transfers;
@@ -189,7 +196,8 @@ public final class Snapshots implements RetainedLog.Owner {
 
     /** Advances and ends the transfers. Returns whether any is left. */
     public boolean updateTransfers() {
-        if (transfers != null && !transfers.update(inProgress != null && inProgress.forMember ? inProgress : null)) {
+        if (transfers != null
+                && !transfers.update(inProgress != null && inProgress.forMember ? inProgress : null, saveNs)) {
             transfers = null;
         }
         return transfers != null;
@@ -198,7 +206,7 @@ public final class Snapshots implements RetainedLog.Owner {
     /** Frees all that the transfers hold, because the replica has stopped or failed. */
     public void endTransfers() {
         if (transfers != null) {
-            transfers.all().forEach(SnapshotTransfer::release);
+            transfers.end();
             transfers = null;
         }
     }
@@ -233,7 +241,8 @@ public final class Snapshots implements RetainedLog.Owner {
      * Requests a snapshot for a lagging member, unless one is in progress. A second snapshot would replace the first
      * during the transfer. Repeat the call while the member waits.
      */
-    void requestForMember() {
+    void requestForMember(String peer) {
+        wantedBy = peer;
         wanted = inProgress == null;
         wantedUntilNs = services.nowNs() + SnapshotSupplier.PATIENCE_NS;
         if (inProgress != null && inProgress.existing == null && !inProgress.forMember) {
@@ -242,8 +251,18 @@ public final class Snapshots implements RetainedLog.Owner {
         replica.mark(Scheduled.SNAPSHOTS);
     }
 
+    /** Whether the snapshot for a member must wait until the host has sent those of other groups. */
+    boolean waitsForQuota() {
+        return wanted
+                && !automatic
+                && !isNeededForQuorum()
+                && !services.transferFiles().admits(replica.groupId(), wantedBy, services.nowNs());
+    }
+
     private void saveForMember(SnapshotTask task) {
         task.forMember = true;
+        task.peer = wantedBy;
+        services.transferFiles().onSaving(replica.groupId(), wantedBy);
         transfers().onSaveProgress(task.header().index());
     }
 
@@ -367,6 +386,7 @@ public final class Snapshots implements RetainedLog.Owner {
                 feed.appliedBytes(),
                 new ArrayList<>(callers));
         callers.clear();
+        task.beganNs = services.nowNs();
         inProgress = task;
         saving = true;
         feed.setPaused(!reuses);
@@ -413,7 +433,9 @@ public final class Snapshots implements RetainedLog.Owner {
 
     private boolean isDue() {
         return !isBackingOff()
-                && (wanted || isDamaged() || (automatic && (retained.awaitsCover() || hasReachedThreshold())));
+                && ((wanted && !waitsForQuota())
+                        || isDamaged()
+                        || (automatic && (retained.awaitsCover() || hasReachedThreshold())));
     }
 
     private boolean hasReachedThreshold() {
@@ -428,6 +450,11 @@ public final class Snapshots implements RetainedLog.Owner {
     /** Called when the state is captured, so updates can continue. */
     public void onCaptured() {
         feed.setPaused(false);
+    }
+
+    /** Discards the result of the running save, if any, because a received snapshot replaces the state. */
+    public void supersede() {
+        superseded = true;
     }
 
     boolean isSaving() {
@@ -448,7 +475,7 @@ public final class Snapshots implements RetainedLog.Owner {
         saving = false;
         feed.setPaused(false);
         Throwable failure = task.failure();
-        if (failure == null && task.existing == null && replica.failure() == null) {
+        if (failure == null && task.existing == null && replica.failure() == null && !superseded) {
             recordRetainedLog(true);
             return true;
         }
@@ -498,10 +525,14 @@ public final class Snapshots implements RetainedLog.Owner {
         clearFaults();
         handle.publishSnapshotFailure(null);
         savedBytes = task.appliedBytes;
+        saveNs = services.nowNs() - task.beganNs;
         replica.mark(Scheduled.SNAPSHOTS);
         handle.publishSnapshot(record);
         if (task.forMember) {
             transfers().onSaveProgress(record.index());
+            if (record.isOnlyForTransfer()) {
+                transfers().holdFile(task.peer, record.length(), saveNs);
+            }
         }
         answer(task.callers, record);
     }

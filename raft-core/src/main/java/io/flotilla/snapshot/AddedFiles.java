@@ -4,6 +4,7 @@ import io.flotilla.statemachine.SnapshotFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ final class AddedFiles implements SnapshotFiles, Closeable {
     private final LongHashSet known = new LongHashSet();
     private final LongArrayList ids = new LongArrayList();
     private @Nullable IOException failure;
+    private long copiedBytes;
 
     /** @param directory is created for the first file, and deleted by {@link #close} */
     AddedFiles(Path directory, SnapshotMeter meter) {
@@ -55,11 +57,27 @@ final class AddedFiles implements SnapshotFiles, Closeable {
         }
     }
 
-    private static void linkOrCopy(Path file, Path target) throws IOException {
+    private void linkOrCopy(Path file, Path target) throws IOException {
         try {
             Files.createLink(target, file.toRealPath());
         } catch (IOException | UnsupportedOperationException | IllegalArgumentException e) {
-            Files.copy(file, target); // the file is on another file system, or may not be linked
+            copy(file, target); // the file is on another file system, or may not be linked
+        }
+    }
+
+    /** The scratch directory is on the log's disk, so the copies must leave at least as much space as they take. */
+    private void copy(Path file, Path target) throws IOException {
+        long length = Files.size(file);
+        long free = Files.getFileStore(directory).getUsableSpace();
+        copiedBytes += length;
+        if (copiedBytes > free - length) {
+            throw new IOException(file + " cannot be linked, and the copies of " + copiedBytes
+                    + " bytes would take more than half of the free space in " + directory
+                    + "; keep the files on that file system, or write them to the snapshot's stream");
+        }
+        try (InputStream in = meter.measure(Files.newInputStream(file));
+                OutputStream out = Files.newOutputStream(target)) {
+            in.transferTo(out);
         }
     }
 

@@ -56,5 +56,10 @@ public interface AgentRunner {
         default boolean hasEnded() {
             return false;
         }
+
+        /** Whether the agent's thread is known to use no processor now, because it sleeps or waits for a lock. Must not block. */
+        default boolean isBlocked() {
+            return false;
+        }
     }
 }

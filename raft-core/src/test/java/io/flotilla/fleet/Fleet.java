@@ -10,6 +10,9 @@ import io.flotilla.ReplicaResolver;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
+import io.flotilla.engine.runtime.InternalLimits;
+import io.flotilla.sim.Setting;
+import io.flotilla.sim.Shape;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
@@ -35,7 +38,7 @@ public final class Fleet {
     @SuppressWarnings("MutablePublicArray") // hosts copy each command
     public static final byte[] COMMAND = {1, 2, 3};
 
-    public final Stage stage = new Stage(5, 11, EngineConfig.forProcessors(16));
+    public final Stage stage;
     /** The state on disk, by "host/group". */
     public final Map<String, HostCounter> disks = new TreeMap<>();
 
@@ -57,6 +60,24 @@ public final class Fleet {
 
     /** Starts h1 to h4. */
     public Fleet(StateMachineKind kind, BiConsumer<String, NodeHostConfig.Builder> settings) {
+        this(new Stage(5, 11, EngineConfig.forProcessors(16)), kind, settings);
+    }
+
+    /** Hosts whose state machines can take time, with {@link Stage#block}. */
+    public static Fleet blocking(StateMachineKind kind, BiConsumer<String, NodeHostConfig.Builder> settings) {
+        Shape shape = Shape.plain()
+                .with(Setting.HOSTS, 5)
+                .with(Setting.TCP, 0)
+                .with(Setting.CPU_US, 0)
+                .with(Setting.DISK_US, 1)
+                .with(Setting.NET_US, 150)
+                .with(Setting.UPDATE_US, 1);
+        return new Fleet(
+                new Stage(shape, 11, EngineConfig.forProcessors(4), InternalLimits.PRODUCTION), kind, settings);
+    }
+
+    private Fleet(Stage stage, StateMachineKind kind, BiConsumer<String, NodeHostConfig.Builder> settings) {
+        this.stage = stage;
         this.kind = kind;
         stage.configure(settings.andThen((host, config) -> config.resolver(new ReplicaResolver() {
             @Override

@@ -5,6 +5,7 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.snapshot.OutgoingSnapshot;
 import io.flotilla.snapshot.SnapshotSaver;
 import io.flotilla.snapshot.SnapshotSlots;
+import io.flotilla.snapshot.TransferFileQuota;
 import io.flotilla.testkit.SnapshotDisk;
 
 /** A host with one outgoing slot and a manual clock, which takes and fetches no snapshots. */
@@ -26,6 +27,11 @@ final class FakeSnapshotServices implements SnapshotServices {
     @Override
     public SnapshotSlots outgoingSlots() {
         return slots;
+    }
+
+    @Override
+    public TransferFileQuota transferFiles() {
+        return new TransferFileQuota(1);
     }
 
     @Override

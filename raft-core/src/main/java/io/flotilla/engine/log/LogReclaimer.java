@@ -144,9 +144,17 @@ public final class LogReclaimer {
         measuredNs = timers.protocolNowNs();
         LogUsage usage = new LogUsage();
         List<Measured> logs = new ArrayList<>();
+        Replica longestWaiting = null;
         for (Replica replica : groups.all()) {
             usage.replicas++;
-            if (replica.failure() != null || replica.isInstalling()) {
+            if (replica.failure() != null) {
+                continue;
+            }
+            if (replica.isInstalling()) {
+                usage.addWaiting(replica.waitingLogBytes());
+                if (replica.waitingLogBytes() > (longestWaiting == null ? 0 : longestWaiting.waitingLogBytes())) {
+                    longestWaiting = replica;
+                }
                 continue;
             }
             replica.snapshots().describeTransferProblems(usage.problems);
@@ -159,6 +167,10 @@ public final class LogReclaimer {
         }
         if (published.replicas == 0) {
             withinBudgetNs = measuredNs; // a worker without replicas runs no housekeeping
+        } else if (longestWaiting != null && measuredNs - withinBudgetNs >= REPORT_NS) {
+            usage.problems.add(
+                    "the log exceeds its budget, and that of " + longestWaiting.key()
+                            + " grows until its restore ends or the host is upgraded; fix the cause, or stop or rebuild that replica");
         } else if (!logs.isEmpty() && measuredNs - withinBudgetNs >= REPORT_NS) {
             usage.problems.add(
                     "the log exceeds its budget, because snapshots or syncs fail or are slower than the writes; check the state machines, or raise logBudgetBytes and maxBytesInMemory");

@@ -31,6 +31,11 @@ final class LogUsage {
         }
     }
 
+    /** Counts log that nothing can free now. */
+    void addWaiting(long bytes) {
+        totalBytes += bytes;
+    }
+
     void add(LogUsage other) {
         for (int i = 0; i < sizes.length; i++) {
             sizes[i] += other.sizes[i];

@@ -224,7 +224,7 @@ public final class ApplyPool {
 
     /**
      * Replaces the threads whose save or restore keeps others waiting without loading the disk, which the size of the pool
-     * protects. Such a task may be using a processor instead, so the delay doubles with each pool-full of replaced ones.
+     * protects. Such a task may be using a processor instead, so the delay doubles with each pool-full of replaced ones that do not hang.
      * Called by step workers, several times a second. Returns whether a thread was replaced.
      *
      * @param othersWait whether tasks wait outside the pool's queue
@@ -234,7 +234,10 @@ public final class ApplyPool {
         for (ApplyWorker worker : workers) {
             worker.samplePace(nowNs);
             SnapshotPace pace = worker.pace;
-            if (worker.retired && pace != null && pace.slowNs() < MIN_SLOW_NS << (MAX_SLOW_DOUBLINGS + 1)) {
+            if (worker.retired
+                    && pace != null
+                    && !worker.hangs(pace)
+                    && pace.slowNs() < MIN_SLOW_NS << (MAX_SLOW_DOUBLINGS + 1)) {
                 recentlyReplaced++;
             }
         }
@@ -484,6 +487,11 @@ public final class ApplyPool {
                     handle.wake(); // the task has just returned, and the thread may be parked
                 }
             }
+        }
+
+        private boolean hangs(SnapshotPace sampled) {
+            AgentRunner.Running handle = running;
+            return sampled.stalledNs() >= MIN_SLOW_NS && handle != null && handle.isBlocked();
         }
 
         private void samplePace(long nowNs) {

@@ -50,6 +50,11 @@ public final class ThreadRunner implements AgentRunner {
         }
 
         @Override
+        public boolean isBlocked() {
+            return thread.getState() != Thread.State.RUNNABLE;
+        }
+
+        @Override
         public void run() {
             try {
                 agent.onStart();

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * Installs snapshots received from other hosts. Owned by the step worker.
  *
  * <pre>
- *   1 The replica leaves {@link ActiveReplicas}, and its work on other threads finishes.
+ *   1 The replica leaves {@link ActiveReplicas}, and its updates finish. Only step 4 waits for a save.
  *   2 One write batch replaces its log, memberships and snapshot record.
  *   3 A temporary replica runs with the log after the snapshot and no state machine.
  *   4 The state machine finishes restoring the snapshot, and the replica resumes.
@@ -131,6 +131,7 @@ public final class SnapshotInstaller {
         replica.failPending(new FlotillaException.Unavailable(
                 Outcome.UNKNOWN, replica.key() + " " + install.statusText() + "; try again", null));
         replica.handle().machine().stopSaving();
+        replica.snapshots().supersede();
         replica.handle().publishRole("installing", install.statusText());
         onWorkEnded();
     }
@@ -138,7 +139,7 @@ public final class SnapshotInstaller {
     /** Continues the installs whose replicas have no more work on other threads. */
     public void onWorkEnded() {
         for (Install install : new ArrayList<>(byGroup.values())) {
-            if (install.writing || install.replica.isBusy()) {
+            if (install.writing || install.replica.isApplying()) {
                 continue;
             }
             if (install.replica.failure() == null) {

@@ -8,6 +8,7 @@ import io.flotilla.snapshot.HostSnapshots;
 import io.flotilla.snapshot.OutgoingSnapshot;
 import io.flotilla.snapshot.SnapshotSaver;
 import io.flotilla.snapshot.SnapshotSlots;
+import io.flotilla.snapshot.TransferFileQuota;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
 import java.nio.file.Path;
@@ -30,6 +31,7 @@ public final class SnapshotTransfers {
     private final AtomicLong fileNumbers;
     private final SnapshotSlots outgoing;
     private final SnapshotSlots incoming;
+    private final TransferFileQuota quota;
     private final SendRate rate;
     private final long maxChunkBytes;
     private final ApplyPool files;
@@ -47,6 +49,7 @@ public final class SnapshotTransfers {
         this.maxChunkBytes = maxChunkBytes;
         this.outgoing = new SnapshotSlots(limits.sent());
         this.incoming = new SnapshotSlots(limits.taken());
+        this.quota = new TransferFileQuota(limits.sent());
         this.rate = new SendRate(limits.bytesPerSecond());
         // One thread per incoming transfer, plus one so that chunks are still sent while the others verify received
         // files.
@@ -62,6 +65,10 @@ public final class SnapshotTransfers {
 
     public SnapshotSlots outgoing() {
         return outgoing;
+    }
+
+    public TransferFileQuota quota() {
+        return quota;
     }
 
     SnapshotSlots incoming() {

@@ -250,6 +250,11 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
         }
 
         @Override
+        public boolean isBlocked() {
+            return blocked;
+        }
+
+        @Override
         public void wake() {
             if (!hasWork) {
                 hasWork = true;

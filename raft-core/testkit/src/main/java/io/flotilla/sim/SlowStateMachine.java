@@ -63,7 +63,7 @@ final class SlowStateMachine implements ManagedStateMachine {
             throws Exception {
         CountingOutput counted = new CountingOutput(out);
         machine.saveSnapshot(context, counted, files, stop);
-        block.accept(snapshots.durationNs(counted.bytes));
+        counted.passTime();
     }
 
     @Override
@@ -118,8 +118,11 @@ final class SlowStateMachine implements ManagedStateMachine {
         machine.close();
     }
 
-    private static final class CountingOutput extends FilterOutputStream {
-        long bytes;
+    /** Takes its time in steps, so that the engine sees the progress of a slow save. */
+    private final class CountingOutput extends FilterOutputStream {
+        private static final int STEP_BYTES = 64 << 10;
+
+        private long bytes;
 
         CountingOutput(OutputStream out) {
             super(out);
@@ -127,14 +130,25 @@ final class SlowStateMachine implements ManagedStateMachine {
 
         @Override
         public void write(int value) throws IOException {
-            out.write(value);
-            bytes++;
+            write(new byte[] {(byte) value}, 0, 1);
         }
 
         @Override
         public void write(byte[] source, int offset, int length) throws IOException {
-            out.write(source, offset, length);
-            bytes += length;
+            for (int done = 0; done < length; ) {
+                int part = (int) Math.min(length - done, STEP_BYTES - bytes);
+                out.write(source, offset + done, part);
+                done += part;
+                bytes += part;
+                if (bytes == STEP_BYTES) {
+                    passTime();
+                }
+            }
+        }
+
+        void passTime() {
+            block.accept(snapshots.durationNs(bytes));
+            bytes = 0;
         }
     }
 
