@@ -21,10 +21,10 @@ class DataDirTest extends NodesTestBase {
     private static final String LOGGER = "io.flotilla.example.kv.config";
 
     @ParameterizedTest
-    @ValueSource(strings = {"   # the fast disk", "\t#fast", "# fast"})
+    @ValueSource(strings = {"   # the fast disk", "\t#fast", "# fast", "  ! fast", " ; fast", " // fast"})
     void commentIsRefusedUnlessANodeLivesThere(String comment) throws Exception {
         Path named = directory.resolve("data" + comment);
-        Files.createDirectory(named);
+        Files.createDirectories(named);
         assertThatThrownBy(() -> read("data.dir = " + named, Map.of()))
                 .hasMessageContainingAll("data.dir", named.toString(), "a line of its own");
 

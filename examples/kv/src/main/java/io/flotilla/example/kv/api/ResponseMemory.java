@@ -5,13 +5,16 @@ import io.flotilla.example.kv.store.KvCommand;
 import io.flotilla.example.kv.store.KvValue;
 import java.time.Duration;
 import java.util.LinkedHashSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,10 +24,16 @@ import org.jspecify.annotations.Nullable;
  * them. Thread safe.
  */
 public final class ResponseMemory {
+    /** A small attempt holds at most this many times {@link #smallBytes}. */
+    public static final int SMALL_ATTEMPT_PARTS = 16;
+
     private final long limitBytes;
     private final int smallBytes;
     private final Duration timeout;
     private final Executor executor;
+    /** Limits the memory of all small attempts to a quarter of that of large responses. */
+    private final Semaphore smallAttempts;
+
     private final Set<Permit> queue = new LinkedHashSet<>();
     private long heldBytes;
     private boolean granting;
@@ -38,6 +47,7 @@ public final class ResponseMemory {
         this.smallBytes = RequestLimits.smallBytes(heapBytes);
         this.timeout = timeout;
         this.executor = executor;
+        this.smallAttempts = new Semaphore((int) (limitBytes / 4 / SMALL_ATTEMPT_PARTS / Math.max(1, smallBytes)));
     }
 
     /** A response that can hold memory until the server has written it, or has failed to. */
@@ -182,6 +192,24 @@ public final class ResponseMemory {
                         throw failure instanceof TimeoutException ? exhausted() : new CompletionException(failure);
                     })
                     .thenComposeAsync(isGranted -> read.get(), executor);
+        }
+
+        /**
+         * Tries a read that changes nothing with a small limit, so that it need not wait behind large reads.
+         *
+         * @param attempt gets the most bytes that its result may have, and returns nothing if that is not enough
+         * @param otherwise repeats the read with {@link #reserve}
+         */
+        public <T> CompletableFuture<T> trySmall(
+                IntFunction<CompletableFuture<Optional<T>>> attempt, Supplier<CompletableFuture<T>> otherwise) {
+            if (!smallAttempts.tryAcquire()) {
+                return otherwise.get();
+            }
+            return CompletableFuture.completedFuture(smallBytes)
+                    .thenCompose(attempt::apply)
+                    .whenComplete((result, failure) -> smallAttempts.release())
+                    .thenCompose(result ->
+                            result.map(CompletableFuture::completedFuture).orElseGet(otherwise));
         }
 
         /**

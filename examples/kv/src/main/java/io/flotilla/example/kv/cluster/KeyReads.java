@@ -83,6 +83,11 @@ public final class KeyReads {
                 .thenApplyAsync(page -> KvPage.decode((byte[]) page), readers);
     }
 
+    CompletableFuture<KvPage> scan(long group, KvQuery.SmallScan scan, boolean linearizable) {
+        return read(group, scan, scan::encode, linearizable)
+                .thenApplyAsync(page -> KvPage.decode((byte[]) page), readers);
+    }
+
     /** Reads the position of a group's last command or timer linearizably. */
     CompletableFuture<Long> appliedPosition(long group) {
         KvQuery.Applied query = new KvQuery.Applied();

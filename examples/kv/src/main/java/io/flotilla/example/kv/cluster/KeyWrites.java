@@ -26,6 +26,7 @@ import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -134,8 +135,22 @@ public final class KeyWrites {
      * whole batch. A group with only gets is read with ReadIndex.
      */
     public CompletableFuture<List<OpResult>> batch(List<KvBatch.Op> ops, ResponseMemory.Permit permit) {
-        BatchRun batch = new BatchRun(ops, permit);
-        return permit.reserve(batch.neededBytes.get(), batch::start);
+        BatchRun batch = new BatchRun(ops, permit, MAX_RESULT_BYTES);
+        Supplier<CompletableFuture<List<OpResult>>> reserved =
+                () -> permit.reserve(batch.neededBytes.get(), batch::start);
+        return batch.writing.isEmpty()
+                ? permit.trySmall(
+                        maxBytes -> new BatchRun(ops, permit, maxBytes)
+                                .start()
+                                .thenApply(results -> Optional.of(results).filter(KeyWrites::hasFitted)),
+                        reserved)
+                : reserved.get();
+    }
+
+    private static boolean hasFitted(List<OpResult> results) {
+        return results.stream()
+                .map(OpResult::failure)
+                .noneMatch(failure -> failure != null && failure.cause() instanceof FlotillaException.PayloadTooBig);
     }
 
     /** One batch, split by group. */
@@ -154,7 +169,7 @@ public final class KeyWrites {
         /** The values that were read, plus the shares of the groups that have not answered. */
         private final AtomicLong neededBytes;
 
-        BatchRun(List<KvBatch.Op> ops, ResponseMemory.Permit permit) {
+        BatchRun(List<KvBatch.Op> ops, ResponseMemory.Permit permit, int maxResultBytes) {
             this.ops = ops;
             this.permit = permit;
             for (int i = 0; i < ops.size(); i++) {
@@ -167,7 +182,7 @@ public final class KeyWrites {
                 }
             }
             results = new OpResult[ops.size()];
-            shareBytes = Math.min(Limits.MAX_PAYLOAD_BYTES, MAX_RESULT_BYTES / Math.max(1, reading.size()));
+            shareBytes = Math.min(Limits.MAX_PAYLOAD_BYTES, maxResultBytes / Math.max(1, reading.size()));
             neededBytes = new AtomicLong((long) shareBytes * reading.size());
         }
 

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,6 +16,8 @@ import org.slf4j.LoggerFactory;
  */
 final class DataDirChecks {
     private static final Logger LOG = LoggerFactory.getLogger(DataDirChecks.class);
+    /** A comment in the style of a properties, INI or C file. A path has already reduced {@code //} to one slash. */
+    private static final Pattern COMMENT = Pattern.compile("(^|\\s)[#!;]|[#!;/]\\s|\\s/");
 
     private DataDirChecks() {}
 
@@ -28,11 +31,11 @@ final class DataDirChecks {
         if (holdsNode(dataDir)) {
             return;
         }
-        if (!Settings.withoutComment(name).equals(name) || name.startsWith("#") || name.contains("# ")) {
+        if (COMMENT.matcher(name).find()) {
             problems.add("data.dir \"" + name + "\" holds no node, and its comment would become part of the"
                     + " directory's name; " + Settings.COMMENT_REMEDY);
-        } else if (name.startsWith("~") || name.startsWith("$")) {
-            problems.add("data.dir \"" + name + "\" holds no node, and its " + name.charAt(0)
+        } else if (name.startsWith("~") || name.startsWith("$") || name.contains("${") || name.contains("/$")) {
+            problems.add("data.dir \"" + name + "\" holds no node, and its " + (name.startsWith("~") ? "~" : "$")
                     + " is not expanded; give the absolute path");
         }
     }

@@ -63,6 +63,28 @@ public sealed interface KvQuery {
                     .forEach(key -> out.putChar((char) key.length).put(key));
             return out.putInt(limit).put((byte) (wantsPosition ? 1 : 0)).array();
         }
+
+        private static Scan decode(ByteBuffer in) {
+            return new Scan(
+                    KvPage.readBytes(in, in.getChar()),
+                    KvPage.readBytes(in, in.getChar()),
+                    KvPage.readBytes(in, in.getChar()),
+                    in.getInt(),
+                    in.hasRemaining() && in.get() == 1);
+        }
+    }
+
+    /** A scan whose page is empty and has {@code more} set if its items would exceed {@code maxBytes}. */
+    record SmallScan(int maxBytes, Scan scan) implements KvQuery {
+        /** Encodes the query. A node of release 0.5 or earlier fails the lookup. */
+        public byte[] encode() {
+            byte[] whole = scan.encode();
+            return ByteBuffer.allocate(Integer.BYTES + whole.length)
+                    .put((byte) 's')
+                    .putInt(maxBytes)
+                    .put(whole, 1, whole.length - 1)
+                    .array();
+        }
     }
 
     /**
@@ -104,13 +126,8 @@ public sealed interface KvQuery {
             case 'G' -> new Get(KvPage.readBytes(in, in.remaining()));
             case 'g' -> new SmallGet(in.getInt(), KvPage.readBytes(in, in.remaining()));
             case 'M' -> Gets.decode(in);
-            case 'S' ->
-                new Scan(
-                        KvPage.readBytes(in, in.getChar()),
-                        KvPage.readBytes(in, in.getChar()),
-                        KvPage.readBytes(in, in.getChar()),
-                        in.getInt(),
-                        in.hasRemaining() && in.get() == 1);
+            case 'S' -> Scan.decode(in);
+            case 's' -> new SmallScan(in.getInt(), Scan.decode(in));
             case 'A' -> new Applied();
             default -> throw new IllegalArgumentException("unknown query type " + bytes[0]);
         };

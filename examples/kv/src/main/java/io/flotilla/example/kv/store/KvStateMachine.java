@@ -175,10 +175,11 @@ public final class KvStateMachine implements OnDiskStateMachine<KvSnapshot>, Tim
         if (known instanceof KvQuery.Gets gets) {
             return read(gets).encode();
         }
-        if (known instanceof KvQuery.Scan scan) {
+        if (known instanceof KvQuery.Scan || known instanceof KvQuery.SmallScan) {
             synchronized (updating) {
                 try (KvView view = store.liveView(groupId, nowMs())) {
-                    return view.scan(scan).encode();
+                    return (known instanceof KvQuery.Scan scan ? view.scan(scan) : view.scan((KvQuery.SmallScan) known))
+                            .encode();
                 }
             }
         }

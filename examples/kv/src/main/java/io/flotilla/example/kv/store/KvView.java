@@ -67,6 +67,18 @@ public final class KvView implements AutoCloseable {
      * empty.
      */
     public KvPage scan(KvQuery.Scan scan) throws KvStoreException {
+        return scan(scan, KvPage.MAX_BYTES);
+    }
+
+    KvPage scan(KvQuery.SmallScan small) throws KvStoreException {
+        KvPage page = scan(small.scan(), small.maxBytes());
+        boolean complete = !page.more() || page.items().size() == small.scan().limit();
+        return complete && page.items().stream().mapToLong(KvPage.Item::bytes).sum() <= small.maxBytes()
+                ? page
+                : new KvPage(List.of(), true);
+    }
+
+    private KvPage scan(KvQuery.Scan scan, int maxBytes) throws KvStoreException {
         // The smallest key greater than K is K followed by a zero byte.
         byte[] next = Arrays.copyOf(scan.after(), scan.after().length + 1);
         List<KvPage.Item> items = new ArrayList<>();
@@ -79,7 +91,7 @@ public final class KvView implements AutoCloseable {
                 return false;
             }
             bytes[0] += item.bytes();
-            more[0] = items.size() >= scan.limit() || (bytes[0] > KvPage.MAX_BYTES && !items.isEmpty());
+            more[0] = items.size() >= scan.limit() || (bytes[0] > maxBytes && !items.isEmpty());
             return !more[0]
                     && items.add(new KvPage.Item(item.key(), item.value().relativeTo(nowMs)));
         });

@@ -68,6 +68,10 @@ class LargeReadsTest {
                     .containsOnly(429);
             node.awaitStatus(200, "POST", "/raft/batch", "{\"ops\":[{\"put\":\"small\",\"val\":\"1\"}]}");
             assertThat(node.http("GET", "/raft/key?key=small", "")).isEqualTo(200);
+            assertThat(node.http("GET", "/raft/keys?prefix=small&sync=true", ""))
+                    .isEqualTo(200);
+            assertThat(node.http("POST", "/raft/batch", "{\"ops\":[{\"get\":\"small\"}]}"))
+                    .isEqualTo(200);
             assertThat(node.http("GET", "/metrics", "")).isEqualTo(200);
 
             for (Socket socket : unread) {
