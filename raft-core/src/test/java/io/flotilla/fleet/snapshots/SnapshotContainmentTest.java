@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BiConsumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,8 +25,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SnapshotContainmentTest {
     private static final Duration LONG = Duration.ofHours(1);
     private static final byte[] LARGE = new byte[100_000];
-    private static final BiConsumer<String, NodeHostConfig.Builder> SMALL_LOG =
-            (host, config) -> config.engine(EngineConfig.DEFAULT.withLogBudgetBytes(1 << 20));
+
+    private static void smallLog(String host, NodeHostConfig.Builder config) {
+        config.engine(EngineConfig.DEFAULT.withLogBudgetBytes(1 << 20));
+    }
 
     private static void createCompacted(Fleet fleet, int groups, int voters, int stateBytes) {
         for (long group = 1; group <= groups; group++) {
@@ -74,7 +75,8 @@ class SnapshotContainmentTest {
 
     @Test
     void voterWithAHungSaveStillCountsAfterItHasFetchedASnapshot() {
-        Fleet fleet = Fleet.blocking(CONCURRENT, SMALL_LOG).create(1, 3);
+        Fleet fleet =
+                Fleet.blocking(CONCURRENT, SnapshotContainmentTest::smallLog).create(1, 3);
         fleet.write(1);
         AtomicBoolean hangs = new AtomicBoolean(true);
         fleet.disk("h3", 1).beforeSave = (files, stop) -> hang(fleet, "h3", hangs);
@@ -167,7 +169,7 @@ class SnapshotContainmentTest {
 
     @Test
     void healthReportsTheLogOfAReplicaThatCannotRestore() {
-        Fleet fleet = new Fleet(IN_MEMORY, SMALL_LOG).create(1, 3);
+        Fleet fleet = new Fleet(IN_MEMORY, SnapshotContainmentTest::smallLog).create(1, 3);
         fleet.crash(3);
         compactPastAbsentMember(fleet);
         fleet.disk("h3", 1).failRestores(true);
