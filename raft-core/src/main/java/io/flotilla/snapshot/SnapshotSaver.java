@@ -5,6 +5,7 @@ import io.flotilla.spi.SnapshotStorage.StoredFile;
 import io.flotilla.statemachine.SnapshotFiles;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.directory.Checkpoint;
+import io.flotilla.statemachine.directory.DirectoryArchive;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
@@ -89,7 +90,12 @@ public final class SnapshotSaver {
      */
     public long save(String name, SnapshotHeader header, Checkpoint checkpoint, StopSignal stop) throws Exception {
         try {
-            DirectorySnapshot snapshot = new DirectorySnapshot(header, checkpoint.finish(stop), meter, stop);
+            // The engine cannot see the state machine's own copying, so each check of the signal counts as progress.
+            DirectoryArchive archive = checkpoint.finish(() -> {
+                meter.add(1);
+                return stop.isStopped();
+            });
+            DirectorySnapshot snapshot = new DirectorySnapshot(header, archive, meter, stop);
             checksum = snapshot.checksum();
             storage.publish(name, snapshot, checkpoint);
             return snapshot.length();

@@ -1,9 +1,9 @@
 package io.flotilla.snapshot;
 
-import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Limits the snapshots that a host's on-disk groups have saved for one peer, and not yet sent. Otherwise a peer that joins
@@ -18,7 +18,7 @@ public final class TransferFileQuota {
 
     private static final class Peer {
         /** The length of each group's file. */
-        final Map<Long, Long> files = new HashMap<>();
+        final Map<Long, Long> files = new TreeMap<>();
         /** The time of each waiting group's last refusal, in the order of their turns. */
         final Map<Long, Long> waiting = new LinkedHashMap<>();
 
@@ -26,7 +26,7 @@ public final class TransferFileQuota {
     }
 
     private final int count;
-    private final Map<String, Peer> peers = new HashMap<>();
+    private final Map<String, Peer> peers = new TreeMap<>();
 
     /** @param count the files for one peer at which further saves wait */
     public TransferFileQuota(int count) {

@@ -68,7 +68,7 @@ public interface DirectoryStateMachine extends AutoCloseable {
 
     /**
      * Completes a checkpoint while updates continue, and frees its view. It follows every {@link #checkpoint} that has
-     * returned normally, and comes before the next. If the snapshot was abandoned, {@code stop} is already raised.
+     * returned normally, and comes before the next. If the snapshot was abandoned, {@code stop} is already raised. Check it every few seconds: each check counts as progress, and after 30 s without any, another replica is asked for the snapshot.
      *
      * @throws StoppedException if {@code stop} was signalled
      */

@@ -102,6 +102,7 @@ public final class MachineOpener {
             if (machine != null) {
                 close(key, machine);
             }
+            directories.onStartFailed(key);
             if (e instanceof FlotillaException.Unavailable known) {
                 throw known;
             }
@@ -153,11 +154,11 @@ public final class MachineOpener {
         if (directory != null) {
             long opened = machine.open(stop);
             if (opened < header.commandIndex() || opened > header.index()) {
-                throw unusable(
-                        key,
-                        record,
-                        "the state machine has opened at index " + opened + ", although its last command is "
-                                + header.commandIndex() + "; a checkpoint must hold the applied index of its moment",
+                throw unavailable(
+                        key + " has opened a snapshot at index " + opened + ", but its last command is at index "
+                                + header.commandIndex()
+                                + ". A checkpoint must hold the applied index of its moment; fix the state machine"
+                                + REMEDY,
                         null);
             }
             if (record.isDirectory()) {

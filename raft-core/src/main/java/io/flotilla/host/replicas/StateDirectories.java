@@ -12,7 +12,9 @@ import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.directory.ReplicaDirectory;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,6 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class StateDirectories {
     private static final Logger LOG = LoggerFactory.getLogger(StateDirectories.class);
+    private static final Duration RECORD_TIMEOUT = Duration.ofSeconds(30);
 
     /** Its lock orders a deletion and the start of another replica with the same ids. */
     private static final class Location {
@@ -34,6 +37,8 @@ public final class StateDirectories {
         volatile @Nullable DirectoryRecord stored;
 
         volatile boolean obsolete;
+        /** Whether the directory was created for a new replica, and so is obsolete if that is never recorded. */
+        volatile boolean created;
 
         Location(DirectoryRecord record) {
             this.record = record;
@@ -42,25 +47,32 @@ public final class StateDirectories {
 
     private final Path hostDirectory;
     private final Engine engine;
+    private final ReplicaCatalog catalog;
     private final Map<ReplicaKey, Location> locations = new ConcurrentHashMap<>();
 
     /** Starts to delete the directories that have no replica. */
     StateDirectories(Path hostDirectory, Engine engine, ReplicaCatalog catalog) {
         this.hostDirectory = hostDirectory;
         this.engine = engine;
+        this.catalog = catalog;
         catalog.store().records().forEach((name, bytes) -> {
             if (RecordKeys.isDirectoryKey(name)) {
                 Location location = new Location(HostIdentity.decode(name, bytes, DirectoryRecord.class));
                 ReplicaKey key = new ReplicaKey(location.record.groupId(), location.record.replicaId());
-                ReplicaCatalog.Entry entry = catalog.get(key.groupId());
+
                 location.stored = location.record;
-                location.obsolete = entry == null || !entry.key().equals(key);
+                location.obsolete = !isRecorded(key);
                 locations.put(key, location);
                 if (location.obsolete) {
                     var unused = engine.runCleanup(() -> tryDelete(key, location));
                 }
             }
         });
+    }
+
+    private boolean isRecorded(ReplicaKey key) {
+        ReplicaCatalog.Entry entry = catalog.get(key.groupId());
+        return entry != null && entry.key().equals(key);
     }
 
     /**
@@ -92,8 +104,9 @@ public final class StateDirectories {
                         root.toUri().toString().replaceFirst("(?<=[^/])/$", ""));
     }
 
-    /** Called before a replica's state machine opens. Blocks while an earlier replica's directory is being deleted. */
+    /** Called before a replica's state machine opens. Blocks while an earlier replica's directory is being deleted, and until the record of a new directory is durable. A directory that this host has not created is recorded only once a replica has started on it. */
     ReplicaDirectory claim(ReplicaKey key, Path root) {
+        onStartFailed(key);
         Location earlier = locations.get(key);
         if (earlier != null && !tryDelete(key, earlier)) {
             throw new FlotillaException.Unavailable(
@@ -108,7 +121,22 @@ public final class StateDirectories {
         if (!record.equals(location.stored)) {
             location.stored = null;
         }
-        return new ReplicaDirectory(root, key.groupId(), key.replicaId());
+        ReplicaDirectory directory = new ReplicaDirectory(root, key.groupId(), key.replicaId());
+        location.created = !isRecorded(key) && Files.notExists(directory.path());
+        if (location.created) {
+            recordWrites(key)
+                    .forEach(write -> engine.await(engine.workers().saveRecord(key.groupId(), write), RECORD_TIMEOUT));
+            location.stored = record;
+        }
+        return directory;
+    }
+
+    /** Deletes the directory if it was created for a replica that has never started. Its state machine must be closed. Blocks. */
+    void onStartFailed(ReplicaKey key) {
+        Location location = locations.get(key);
+        if (location != null && location.created && !isRecorded(key)) {
+            delete(key);
+        }
     }
 
     /** The write that records a claimed directory, if it may not be recorded yet. */

@@ -4,6 +4,8 @@ import io.flotilla.NodeHost;
 import io.flotilla.StateHash;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StopSignal;
+import io.flotilla.statemachine.StoppedException;
 import io.flotilla.statemachine.StorageFullException;
 import io.flotilla.statemachine.testkit.FileCounter;
 import io.flotilla.statemachine.testkit.fs.CrashFileSystem;
@@ -29,13 +31,16 @@ final class DirectoryHosts {
     private final Stage stage;
     private final Map<String, CrashFileSystem> disks = new TreeMap<>();
 
+    /** How long a checkpoint takes to finish. */
+    int copySeconds;
+
     /** Opens all hosts, and creates the group on the first three. */
     DirectoryHosts(Episode episode, int segmentBytes) {
         this.episode = episode;
         this.stage = episode.stage;
         Episode.HOSTS.forEach(hostId -> disks.put(hostId, new CrashFileSystem(episode.numbers.nextLong())));
-        episode.machines =
-                hostId -> StateMachineFactory.inDirectory(root(hostId), (group, replica) -> new Counter(segmentBytes));
+        episode.machines = hostId ->
+                StateMachineFactory.inDirectory(root(hostId), (group, replica) -> new Counter(hostId, segmentBytes));
         Episode.HOSTS.forEach(episode::open);
         episode.create(GROUP, GROUP + 1, "h1", "h2", "h3");
         episode.await(host("h1").transferLeadership(GROUP, "h1", Episode.TIMEOUT));
@@ -148,9 +153,20 @@ final class DirectoryHosts {
         return text.toString();
     }
 
-    private static final class Counter extends FileCounter {
-        Counter(int segmentBytes) {
+    private final class Counter extends FileCounter {
+        private final String hostId;
+
+        Counter(String hostId, int segmentBytes) {
             super(segmentBytes);
+            this.hostId = hostId;
+        }
+
+        @Override
+        public void finishCheckpoint(Path target, StopSignal stop) throws StoppedException {
+            for (int second = 0; second < copySeconds; second++) {
+                stop.throwIfStopped();
+                stage.block(hostId, 1_000);
+            }
         }
 
         @Override

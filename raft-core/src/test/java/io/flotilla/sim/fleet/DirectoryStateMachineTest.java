@@ -180,6 +180,66 @@ class DirectoryStateMachineTest {
         assertThat(hosts.count("h4")).isEqualTo(count);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void failedImportLeavesNothing(boolean powerFails, @TempDir Path directory) {
+        DirectoryHosts hosts = new DirectoryHosts(episode, 100);
+        hosts.write();
+        Path backup = directory.resolve("backup");
+        hosts.host("h1").exportSnapshot(GROUP, backup);
+        GroupConfig founding = GroupConfig.founding(7, 1, Map.of(1L, "h4"));
+        if (powerFails) {
+            hosts.disk("h4").cutPowerAfter(30);
+        } else {
+            hosts.disk("h4").fillAfter(30);
+        }
+
+        assertThatThrownBy(
+                        () -> hosts.host("h4").groups().importSnapshot(founding, backup, episode.machines.apply("h4")))
+                .isInstanceOf(FlotillaException.Unavailable.class);
+        if (powerFails) {
+            hosts.crash("h4", 100);
+            assertThat(hosts.entries("h4")).isNotEmpty();
+            episode.open("h4");
+        }
+
+        hosts.requireNoLeftovers();
+    }
+
+    @Test
+    void directoryThatTheHostDidNotCreateSurvivesAFailedStart() {
+        DirectoryHosts hosts = new DirectoryHosts(episode, 100);
+        hosts.compact();
+        hosts.crash("h3", 100);
+        episode.stage.wipe("h3");
+        List<Path> before = hosts.entries("h3");
+
+        assertThatThrownBy(() -> episode.open("h3")
+                        .startReplica(
+                                GroupConfig.founding(GROUP, 3, Map.of(1L, "h1", 2L, "h2", 3L, "h3")),
+                                episode.machines.apply("h3")))
+                .hasMessageContaining("its log ends at 0");
+        hosts.crash("h3", 100);
+        episode.open("h3");
+        episode.stage.runFor(5_000);
+
+        assertThat(hosts.entries("h3")).isNotEmpty().containsAll(before);
+    }
+
+    @Test
+    void slowCheckpointThatChecksItsSignalIsMadeOnlyOnce() {
+        DirectoryHosts hosts = withLaggingMember(100);
+        hosts.copySeconds = 90;
+        episode.open("h3");
+
+        episode.stage.runFor(80_000);
+
+        assertThat(hosts.checkpoints("h1")).hasSize(1);
+        assertThat(hosts.checkpoints("h2")).isEmpty();
+        assertThat(hosts.host("h1").status()).doesNotContain("no progress");
+        assertThat(hosts.count("h3")).isEqualTo(hosts.count("h1"));
+    }
+
     @Test
     void rebuildReplacesTheDirectory() {
         DirectoryHosts hosts = new DirectoryHosts(episode, 100);

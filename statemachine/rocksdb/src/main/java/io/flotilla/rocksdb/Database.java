@@ -1,9 +1,14 @@
 package io.flotilla.rocksdb;
 
+import io.flotilla.StateHash;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -26,6 +31,12 @@ final class Database implements AutoCloseable {
     private final Path directory;
     private final RocksDB db;
     private final WriteOptions unsynced;
+    /** The views of the hashes that have not begun. */
+    private final Set<SnapshotView> hashViews = ConcurrentHashMap.newKeySet();
+    /** A running hash holds the read lock. The engine never closes under one, but a reader may have obtained a hash too. */
+    private final ReadWriteLock hashing = new ReentrantReadWriteLock();
+
+    private volatile boolean closing;
 
     /** Takes over {@code options}, even if it throws. */
     Database(Options options, Path directory) throws RocksDBException {
@@ -57,6 +68,25 @@ final class Database implements AutoCloseable {
         return new SnapshotView(db);
     }
 
+    /** A hash of the current state. It can be computed once, and only while the database is open. */
+    StateHash newHash() {
+        SnapshotView view = newSnapshot();
+        hashViews.add(view);
+        return stop -> {
+            hashing.readLock().lock();
+            try {
+                if (!hashViews.remove(view)) {
+                    throw new IllegalStateException("the hash was already computed, or its database is closed");
+                }
+                try (view) {
+                    return view.hash(() -> closing || stop.isStopped());
+                }
+            } finally {
+                hashing.readLock().unlock();
+            }
+        };
+    }
+
     BatchView newBatch() {
         return new BatchView(db);
     }
@@ -82,9 +112,15 @@ final class Database implements AutoCloseable {
 
     @Override
     public void close() throws RocksDBException {
+        closing = true;
+        hashing.writeLock().lock();
         try (options;
                 unsynced) {
+            hashViews.forEach(SnapshotView::close);
+            hashViews.clear();
             db.closeE();
+        } finally {
+            hashing.writeLock().unlock();
         }
     }
 }

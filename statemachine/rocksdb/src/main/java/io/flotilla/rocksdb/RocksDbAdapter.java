@@ -49,15 +49,10 @@ class RocksDbAdapter implements DirectoryStateMachine {
 
     @Override
     public final @Nullable Object lookup(Object query) throws Exception {
-        SnapshotView view = database().newSnapshot();
         if (StateHash.QUERY.equals(query)) {
-            return (StateHash) stop -> {
-                try (view) {
-                    return view.hash(stop);
-                }
-            };
+            return database().newHash();
         }
-        try (view) {
+        try (SnapshotView view = database().newSnapshot()) {
             return machine.lookup(query, view);
         }
     }

@@ -4,6 +4,7 @@ import static io.flotilla.rocksdb.Notes.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.StateHash;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -16,6 +17,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -101,6 +103,15 @@ class RocksDbContractTest extends DirectoryStateMachineContract {
         }
         assertThatThrownBy(() -> leaked.get(0).get(bytes("k"))).isInstanceOf(IllegalStateException.class);
         assertThatThrownBy(() -> leaked.get(0).scan(bytes("k"), null, 1)).isInstanceOf(IllegalStateException.class);
+    }
+
+    @Test
+    void hashThatOutlivesItsDatabaseThrows(@TempDir Path directory) throws Exception {
+        StateHash hash;
+        try (ManagedStateMachine machine = open(factory(directory), 1)) {
+            hash = (StateHash) Objects.requireNonNull(machine.lookup(StateHash.QUERY));
+        }
+        assertThatThrownBy(() -> hash.compute(() -> false)).isInstanceOf(IllegalStateException.class);
     }
 
     @Test

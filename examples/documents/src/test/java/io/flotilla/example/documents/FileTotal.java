@@ -33,8 +33,8 @@ final class FileTotal implements DirectoryStateMachine {
             long next = total + batch.command().copyBytes()[0];
             total = next;
             batch.result(next);
+            index = batch.command().index();
         }
-        index = batch.lastIndex();
     }
 
     @Override
