@@ -55,7 +55,7 @@
             <goals><goal>test-jar</goal></goals>
             <!-- Only what users extend: neither this module's own tests nor their settings. -->
             <configuration>
-              <includes><include>io/flotilla/statemachine/testkit/**</include></includes>
+              <includes><include>io/flotilla/statemachine/testkit/**</include><include>META-INF/services/*</include></includes>
               <excludes><exclude>**/*Test.class</exclude><exclude>**/*Test$*.class</exclude></excludes>
             </configuration>
           </execution>

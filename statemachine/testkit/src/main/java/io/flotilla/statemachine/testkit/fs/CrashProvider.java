@@ -33,8 +33,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations of all {@link CrashFileSystem}s. Install it as a {@link FileSystemProvider} service if a test must turn
- * the URI of a path back into the path.
+ * The operations of all {@link CrashFileSystem}s. It is installed as a service, so that a host can turn the URI
+ * of a path back into the path.
  */
 public final class CrashProvider extends FileSystemProvider {
     static final String SCHEME = "flotilla-crash";
