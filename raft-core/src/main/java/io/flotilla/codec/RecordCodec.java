@@ -86,6 +86,7 @@ public final class RecordCodec {
     private static final int CLOCK = 17;
     private static final int REBUILD = 18;
     private static final int DIRECTORY = 19;
+    private static final int READING = 20;
     private static final int MAX_PATH_BYTES = 16 << 10;
 
     private static final List<MemberRole> ROLES = List.of(MemberRole.VOTER, MemberRole.LEARNER, MemberRole.WITNESS);
@@ -223,8 +224,23 @@ public final class RecordCodec {
         } else if (value instanceof StoredRecord.DirectoryRecord directory) {
             putDirectory(body, directory);
             return DIRECTORY;
+        } else if (value instanceof StoredRecord.ReadingRecord reading) {
+            putReading(body, reading);
+            return READING;
         }
         throw new AssertionError("no encoding for record type " + value.getClass());
+    }
+
+    private static void putReading(FrameBuffer body, StoredRecord.ReadingRecord reading) {
+        body.appendLong(reading.groupUid());
+        body.appendLong(reading.replicaId());
+        body.appendLong(reading.unreadIndex());
+    }
+
+    private static StoredRecord readReading(PayloadReader body) throws BadFrameException {
+        StoredRecord reading = new StoredRecord.ReadingRecord(body.readLong(), body.readLong(), body.readLong());
+        body.requireEnd();
+        return reading;
     }
 
     private static void putDirectory(FrameBuffer body, StoredRecord.DirectoryRecord directory) {
@@ -463,6 +479,7 @@ public final class RecordCodec {
             case CLOCK -> readClock(body);
             case REBUILD -> readRebuild(body);
             case DIRECTORY -> readDirectory(body);
+            case READING -> readReading(body);
             case SETTINGS -> readSettings(body);
             case RETAINED_LOG -> readRetainedLog(body);
             case MEMBERSHIPS -> readMemberships(body, buffer);

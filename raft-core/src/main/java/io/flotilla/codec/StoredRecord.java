@@ -72,6 +72,13 @@ public sealed interface StoredRecord {
      */
     record DirectoryRecord(long groupId, long replicaId, String hostDirectory, String root) implements StoredRecord {}
 
+    /**
+     * The replica's state machine reads its batches, so it may never skip one.
+     *
+     * @param unreadIndex the first command that a failed {@code update} has not read; 0 for none
+     */
+    record ReadingRecord(long groupUid, long replicaId, long unreadIndex) implements StoredRecord {}
+
     /** The feature bits of another host's last handshake. They stay valid while that host is down. */
     record FeaturesRecord(String hostId, long features) implements StoredRecord {}
 

@@ -55,6 +55,11 @@ final class BlockCommands implements CommandBatch, Command {
     /** The position up to which {@link #dropUnwanted} has examined the results. */
     private int examined;
 
+    /** Whether {@link #next} must throw. */
+    private boolean withheld;
+    /** Whether it has done so. */
+    private boolean refused;
+
     /**
      * Positions the batch before the first command in {@code [from, to)}.
      *
@@ -120,6 +125,18 @@ final class BlockCommands implements CommandBatch, Command {
         return nextBlock > 0;
     }
 
+    /** Makes {@link #next} throw. Call before the first command is read. */
+    void withhold() {
+        withheld = true;
+        refused = false;
+    }
+
+    /** Ends {@link #withhold}, and returns whether {@link #next} was called meanwhile. */
+    boolean endWithholding() {
+        withheld = false;
+        return refused;
+    }
+
     /** Drops the references to the blocks. */
     void release() {
         blocks = List.of();
@@ -171,6 +188,10 @@ final class BlockCommands implements CommandBatch, Command {
                     }
                     return true;
                 }
+            }
+            if (withheld) {
+                refused = true;
+                throw new IllegalStateException("update has skipped an earlier batch, so it cannot read this one");
             }
             if (nextBlock >= blocks.size()) {
                 return false;

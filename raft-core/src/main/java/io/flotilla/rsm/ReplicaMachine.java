@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -98,8 +99,8 @@ public final class ReplicaMachine {
     private volatile boolean syncFailed;
     /** Whether applying has thrown, so that the state may be half updated. */
     private volatile boolean failed;
-    /** Whether {@code update} has ever called {@code next}. Owned by the thread that applies entries. */
-    private boolean readsBatches;
+
+    private final BatchReading reading = new BatchReading();
 
     private final AtomicBoolean closed = new AtomicBoolean();
     /** The pending close, which runs once no call is in progress; null if there is none. */
@@ -137,6 +138,16 @@ public final class ReplicaMachine {
     /** Records that the state is that of a snapshot, and so is durable if it is on disk. Call before the first apply. */
     public void onRestored() {
         restoredIndex = appliedIndex;
+    }
+
+    /**
+     * Connects the state machine to the record of how its replica reads batches. Call before the first apply.
+     *
+     * @param hasRead whether an earlier state machine of the replica has read a batch
+     * @param recorder gets 0 when the replica first reads a batch, and the first unread index when {@code update} fails
+     */
+    public void restoreReading(boolean hasRead, LongConsumer recorder) {
+        reading.restore(hasRead, recorder);
     }
 
     public void setDirectory(@Nullable ReplicaDirectory files) {
@@ -377,7 +388,7 @@ public final class ReplicaMachine {
                 throw new IllegalStateException(
                         "the log has a timer entry, but this state machine does not implement TimedStateMachine; deploy the leader's version of it");
             }
-            update(commands);
+            reading.update(machine, commands);
             return;
         }
         commands.startTimeAt(TimerState.storedTimeMs(timed));
@@ -386,24 +397,9 @@ public final class ReplicaMachine {
                 timed.onTimer(commands);
             }
         } else if (commands.count() > 0) {
-            update(commands);
+            reading.update(machine, commands);
         }
         timers.update(timed, commands);
-    }
-
-    /**
-     * Fails if the state machine leaves commands unread, which would otherwise be acknowledged. They cannot be passed again, because
-     * an on-disk state machine may have stored the batch's last index. A state machine that never reads a batch ignores all commands
-     * on every replica, and is exempt.
-     */
-    private void update(BlockCommands commands) throws Exception {
-        machine.update(commands);
-        readsBatches |= commands.hasBegun();
-        if (readsBatches && commands.next()) {
-            throw new IllegalStateException("update returned before the command at index " + commands.index()
-                    + ", in a batch that ends at index " + commands.lastIndex()
-                    + "; call CommandBatch.next until it returns false");
-        }
     }
 
     private @Nullable SessionFilter filterSessions(List<EntryBlock> blocks, long low, long high) {

@@ -154,6 +154,7 @@ class FeatureFormatsTest {
                                 UID, MemberRole.WITNESS, new GroupConfig(GROUP, 2, null, 1500, 1 << 24, 5000, 1 << 26)),
                         0),
                 stored("Directory", new StoredRecord.DirectoryRecord(1, 2, "/h", "file:///s"), 0),
+                stored("Reading", new StoredRecord.ReadingRecord(UID, 2, 9), 0),
                 stored("Features", new StoredRecord.FeaturesRecord("b", 0xf35), 0),
                 stored(
                         "FeatureReport",

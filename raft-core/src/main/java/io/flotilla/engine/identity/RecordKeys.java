@@ -96,12 +96,18 @@ public final class RecordKeys {
                 sessionsKey(groupId),
                 retainedLogKey(groupId),
                 clockKey(groupId),
+                readingKey(groupId),
                 initialStoresKey(groupId));
     }
 
     /** Key of the record of a replica's group clock. */
     public static String clockKey(long groupId) {
         return "clock/" + groupId;
+    }
+
+    /** Key of the record of how a replica's state machine reads its batches. */
+    public static String readingKey(long groupId) {
+        return "reading/" + groupId;
     }
 
     /** Key of a replica's session checkpoint. */

@@ -76,6 +76,10 @@ public final class ReplicaCatalog {
         RetainedLogRecord retainedLog;
         /** The latest record of the group clock. */
         StoredRecord.@Nullable ClockRecord clock;
+        /** Whether a state machine of this replica has read a batch. {@link UnreadCommands} keeps this and the next field. */
+        volatile boolean readsBatches;
+        /** The first command that a failed {@code update} has not read; 0 for none. */
+        volatile long unreadIndex;
 
         Entry(GroupRecord group) {
             this.group = group;
@@ -122,6 +126,8 @@ public final class ReplicaCatalog {
                 Entry entry = new Entry(
                         new GroupRecord(read.groupId(), read.replicaId(), read.groupUid(), read.kindCode(), shared));
                 load(entry, records);
+                UnreadCommands.restore(
+                        entry, read(records, RecordKeys.readingKey(read.groupId()), StoredRecord.ReadingRecord.class));
                 entries.put(read.groupId(), entry);
             } else if (RecordKeys.isRemovedKey(key)) {
                 RemovedRecord tombstone = HostIdentity.decode(key, bytes, RemovedRecord.class);

@@ -67,6 +67,7 @@ public final class ReplicaStarter {
     private final Engine engine;
     private final ReplicaCatalog catalog;
     private final MachineOpener machines;
+    private final UnreadCommands unread;
     private final StateDirectories directories;
 
     /**
@@ -80,6 +81,7 @@ public final class ReplicaStarter {
         this.config = config;
         this.engine = engine;
         this.catalog = catalog;
+        this.unread = new UnreadCommands(engine, catalog);
         this.machines = new MachineOpener(
                 engine.snapshots(),
                 directories,
@@ -284,6 +286,9 @@ public final class ReplicaStarter {
         ReplicaMachine machine = open(entry, state.terms(), factory, stop);
         MachineOpener.requireReplayableLog(entry.key(), machine, state.terms());
         boolean fromSnapshot = entry.snapshot != null && entry.snapshot.installing();
+        if (!fromSnapshot) {
+            UnreadCommands.requireReplay(entry, machine);
+        }
         if (machine.kind() == StateMachineKind.ON_DISK
                 && !fromSnapshot
                 && state.memberships().stream()
@@ -340,6 +345,7 @@ public final class ReplicaStarter {
                 || snapshot == null
                 || snapshot.installing()
                 || snapshot.index() < compacted
+                || UnreadCommands.areCovered(entry, snapshot.commandIndex())
                 || !machines.isIntact(snapshot)) {
             return machine;
         }
@@ -470,6 +476,8 @@ public final class ReplicaStarter {
     private Prepared buildStart(
             ReplicaCatalog.Entry entry, ReplicaHandle handle, InitialState state, @Nullable LogWrite firstWrite) {
         long groupId = entry.group.groupId();
+        unread.clear(entry, handle.machine());
+        unread.watch(entry, handle.machine());
         handle.restoreRetainedLog(entry.retainedLog);
         handle.restoreAppliedLogSize(
                 catalog.store().sizeOf(entry.key(), handle.machine().appliedIndex()));
