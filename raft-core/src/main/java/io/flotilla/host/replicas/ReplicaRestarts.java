@@ -46,7 +46,7 @@ public final class ReplicaRestarts {
                 return false;
             }
         }
-        ReplicaStarter.requireMatchesRecord(
+        lifecycle.starter.requireMatchesRecord(
                 entry.group, group, (entry.isWitness() ? WitnessMachine.FACTORY : factory).kind());
         return true;
     }

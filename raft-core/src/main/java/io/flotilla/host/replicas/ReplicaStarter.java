@@ -363,9 +363,10 @@ public final class ReplicaStarter {
         return machines.open(entry.key(), factory, installing, stop);
     }
 
-    static void requireMatchesRecord(GroupRecord record, GroupConfig group, StateMachineKind kind) {
+    void requireMatchesRecord(GroupRecord record, GroupConfig group, StateMachineKind kind) {
         String which = "group " + group.groupId() + " is recorded on this host ";
-        if (record.replicaId() != group.replicaId() && group.replicaId() != GroupConfig.JOINING) {
+        boolean succeeds = namesPredecessor(record, group);
+        if (!succeeds && record.replicaId() != group.replicaId() && group.replicaId() != GroupConfig.JOINING) {
             throw new FlotillaException.InvalidRequest(which + "with replica " + record.replicaId()
                     + ", but was started with replica " + group.replicaId());
         }
@@ -378,10 +379,28 @@ public final class ReplicaStarter {
                 && record.initialMembership().voters().equals(group.founders())) {
             return;
         }
-        if (group.founders() != null && !group.foundingMembership().equals(record.initialMembership())) {
+        if (!succeeds && group.founders() != null && !group.foundingMembership().equals(record.initialMembership())) {
             throw new FlotillaException.InvalidRequest(which + "with initial members "
                     + record.initialMembership().voters() + ", but was started with " + group.founders());
         }
+    }
+
+    /**
+     * Whether {@code group} describes an earlier replica on this host, which the recorded one has replaced. A program repeats its
+     * first configuration after a rebuild. The initial members are no longer stored, and give the uid only for some groups.
+     */
+    private boolean namesPredecessor(GroupRecord record, GroupConfig group) {
+        if (!ReplicaCatalog.hasJoined(record) || group.replicaId() >= record.replicaId()) {
+            return false;
+        }
+        long removedId = catalog.highestRemovedReplicaId(group.groupId());
+        if (group.founders() == null) {
+            return removedId != 0 && group.replicaId() == removedId;
+        }
+        Membership initial = group.foundingMembership();
+        return config.hostId().equals(initial.voters().get(group.replicaId()))
+                && (group.replicaId() <= removedId
+                        || record.groupUid() == GroupUid.of(config.deployment(), group.groupId(), initial));
     }
 
     /** Prepares a replica that a group has added. It starts with an empty log and knows only the inviting leader. */

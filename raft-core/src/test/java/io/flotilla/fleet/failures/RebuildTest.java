@@ -1,5 +1,7 @@
 package io.flotilla.fleet.failures;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import io.flotilla.config.GroupConfig;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
@@ -102,6 +104,26 @@ class RebuildTest {
         assertThat(fleet.host(1).info(1).membership().hasHost("h3"))
                 .as("a finished rebuild is repeated")
                 .isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void originalConfigurationStartsTheSuccessor(int rebuilds) {
+        Fleet fleet = new Fleet(StateMachineKind.ON_DISK).create(1, 3);
+        fleet.write(1);
+        for (int i = 0; i < rebuilds; i++) {
+            fleet.await(fleet.host(3).groups().rebuild(1, TIMEOUT));
+        }
+        fleet.stage.runFor(2000);
+        fleet.crash(3);
+        NodeHost host = fleet.stage.start("h3");
+        Map<Long, String> members = Map.of(1L, "h1", 2L, "h2", 3L, "h3");
+
+        assertThatThrownBy(() -> host.startReplica(GroupConfig.founding(1, 2, members), fleet.factory("h3", 1)))
+                .isInstanceOf(FlotillaException.InvalidRequest.class);
+        host.startReplica(GroupConfig.founding(1, 3, members), fleet.factory("h3", 1));
+
+        assertThat(fleet.count(3)).isEqualTo(1L);
     }
 
     @Test
