@@ -125,6 +125,7 @@ public interface Groups {
      * Deletes the log and snapshots of a stopped replica, and calls {@link ReplicaResolver#deleteState}. A tombstone
      * keeps its replica id from being used again. The group counts the member as down until {@link #removeMember}
      * removes it; after that this host can join again. A replica that is removed while it runs, or after it has failed, deletes itself. To get a fresh copy, use {@link #rebuild}.
+     * This call also cancels a rebuild that has deleted the old replica and has no new one yet.
      *
      * @return fails with {@link FlotillaException.InvalidRequest} if the replica is not stopped, and with {@link
      *     FlotillaException.UnknownGroup} if none is recorded

@@ -217,9 +217,7 @@ public final class RecordCodec {
             putClock(body, clock);
             return CLOCK;
         } else if (value instanceof StoredRecord.RebuildRecord rebuild) {
-            body.appendLong(rebuild.groupUid());
-            body.appendByte(ROLES.indexOf(rebuild.role()) + 1);
-            putSettings(body, rebuild.settings());
+            putRebuild(body, rebuild);
             return REBUILD;
         } else if (value instanceof StoredRecord.DirectoryRecord directory) {
             putDirectory(body, directory);
@@ -229,6 +227,13 @@ public final class RecordCodec {
             return READING;
         }
         throw new AssertionError("no encoding for record type " + value.getClass());
+    }
+
+    private static void putRebuild(FrameBuffer body, StoredRecord.RebuildRecord rebuild) {
+        body.appendLong(rebuild.groupUid());
+        body.appendByte(ROLES.indexOf(rebuild.role()) + 1);
+        body.appendByte(rebuild.added() ? 1 : 0);
+        putSettings(body, rebuild.settings());
     }
 
     private static void putReading(FrameBuffer body, StoredRecord.ReadingRecord reading) {
@@ -300,8 +305,12 @@ public final class RecordCodec {
         if (role < 1 || role > ROLES.size()) {
             throw new BadFrameException("roles are 1.." + ROLES.size() + ", found " + role);
         }
+        int added = body.readByte();
+        if (added != 0 && added != 1) {
+            throw new BadFrameException("a flag is 0 or 1, found " + added);
+        }
         return new StoredRecord.RebuildRecord(
-                groupUid, ROLES.get(role - 1), readSettings(body).config());
+                groupUid, ROLES.get(role - 1), added == 1, readSettings(body).config());
     }
 
     private static StoredRecord.SettingsRecord readSettings(PayloadReader body) throws BadFrameException {

@@ -61,8 +61,9 @@ public sealed interface StoredRecord {
      *
      * @param settings those of the old replica, with its id
      * @param role the role that the new replica gets: voter, learner or witness
+     * @param added whether the group has added this host again
      */
-    record RebuildRecord(long groupUid, MemberRole role, GroupConfig settings) implements StoredRecord {}
+    record RebuildRecord(long groupUid, MemberRole role, boolean added, GroupConfig settings) implements StoredRecord {}
 
     /**
      * Where a replica's directory state machine keeps its files. The record outlives the replica until they are deleted.

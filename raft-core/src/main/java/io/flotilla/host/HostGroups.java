@@ -185,7 +185,9 @@ public final class HostGroups implements Groups {
 
     @Override
     public CompletableFuture<@Nullable Void> deleteReplica(long groupId) {
-        return lifecycle.delete(groupId);
+        lifecycle.requireOpen();
+        CompletableFuture<@Nullable Void> cancelled = rebuilds.cancel(groupId);
+        return cancelled != null ? cancelled : lifecycle.delete(groupId);
     }
 
     @Override

@@ -83,7 +83,7 @@ class FeatureFormatsTest {
     }
 
     static Stream<Format> formats() {
-        return Stream.concat(hostFormats(), otherFormats());
+        return Stream.of(hostFormats(), recordFormats(), otherFormats()).flatMap(formats -> formats);
     }
 
     private static Stream<Format> hostFormats() {
@@ -109,6 +109,35 @@ class FeatureFormatsTest {
                                 Verdict.ACCEPTED,
                                 Membership.ofVoters(new TreeMap<>(Map.of(2L, "b"))))),
                 host("Support", new HostMessage.Support(HostMessage.Support.Step.ACCEPT, GROUP, UID, 2, 3, 4, 5)));
+    }
+
+    private static Stream<Format> recordFormats() {
+        return Stream.of(
+                stored(
+                        "Settings",
+                        new StoredRecord.SettingsRecord(new GroupConfig(GROUP, 2, null, 1500, 1 << 24, 5000, 1 << 26)),
+                        0),
+                stored(
+                        "Rebuild",
+                        new StoredRecord.RebuildRecord(
+                                UID,
+                                MemberRole.WITNESS,
+                                true,
+                                new GroupConfig(GROUP, 2, null, 1500, 1 << 24, 5000, 1 << 26)),
+                        0),
+                stored("Directory", new StoredRecord.DirectoryRecord(1, 2, "/h", "file:///s"), 0),
+                stored("Reading", new StoredRecord.ReadingRecord(UID, 2, 9), 0),
+                stored("Features", new StoredRecord.FeaturesRecord("b", 0xf35), 0),
+                stored(
+                        "FeatureReport",
+                        new StoredRecord.FeatureReportRecord(new HostMessage.PeerFeatures("b", UID, 3, 0xf35)),
+                        0),
+                stored("Clock", new StoredRecord.ClockRecord(1, 2, 7, 9, 400, 30, 1, 500), 0),
+                stored("Sessions", new StoredRecord.SessionsRecord(9, 8, TAIL), TAIL.length),
+                stored(
+                        "RetainedLog",
+                        new StoredRecord.RetainedLogRecord(2, 7, 3, 9, new long[] {5, 6}, new long[] {9, 400}),
+                        0));
     }
 
     private static Stream<Format> otherFormats() {
@@ -144,28 +173,6 @@ class FeatureFormatsTest {
                 call("Transfer by id", new GroupCall.Transfer(2, ""), 0),
                 call("Transfer by host", new GroupCall.Transfer(0, "b"), 0),
                 call("UseFeature", new GroupCall.UseFeature(GroupFeatures.LEASES, 800), 0),
-                stored(
-                        "Settings",
-                        new StoredRecord.SettingsRecord(new GroupConfig(GROUP, 2, null, 1500, 1 << 24, 5000, 1 << 26)),
-                        0),
-                stored(
-                        "Rebuild",
-                        new StoredRecord.RebuildRecord(
-                                UID, MemberRole.WITNESS, new GroupConfig(GROUP, 2, null, 1500, 1 << 24, 5000, 1 << 26)),
-                        0),
-                stored("Directory", new StoredRecord.DirectoryRecord(1, 2, "/h", "file:///s"), 0),
-                stored("Reading", new StoredRecord.ReadingRecord(UID, 2, 9), 0),
-                stored("Features", new StoredRecord.FeaturesRecord("b", 0xf35), 0),
-                stored(
-                        "FeatureReport",
-                        new StoredRecord.FeatureReportRecord(new HostMessage.PeerFeatures("b", UID, 3, 0xf35)),
-                        0),
-                stored("Clock", new StoredRecord.ClockRecord(1, 2, 7, 9, 400, 30, 1, 500), 0),
-                stored("Sessions", new StoredRecord.SessionsRecord(9, 8, TAIL), TAIL.length),
-                stored(
-                        "RetainedLog",
-                        new StoredRecord.RetainedLogRecord(2, 7, 3, 9, new long[] {5, 6}, new long[] {9, 400}),
-                        0),
                 new Format(
                         "membership with a version",
                         versioned(),

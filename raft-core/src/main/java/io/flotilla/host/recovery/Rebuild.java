@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  *   1 Check the membership with the {@link RebuildGuard}, store the intent, and remove the replica if the membership is unchanged.
  *   2 Wait until the replica is deleted. Only a removal notice does that, as for any removed replica.
- *   3 Wait for an invitation, and add this host in its former role.
+ *   3 Wait for an invitation, and add this host in its former role. This happens once: a later removal ends the rebuild.
  *   4 Delete the intent once the new replica is recorded, and wait until it can serve.
  * </pre>
  */
@@ -55,6 +55,9 @@ final class Rebuild {
     private volatile @Nullable StateMachineFactory factory;
 
     private volatile boolean joinRequested;
+    /** Whether the group has added this host again, so that its absence means that another call has removed it. */
+    private volatile boolean added;
+
     private volatile boolean joined;
     private boolean cancelled;
 
@@ -64,13 +67,15 @@ final class Rebuild {
             FailedReplicas failed,
             GroupConfig settings,
             long groupUid,
-            @Nullable MemberRole role) {
+            @Nullable MemberRole role,
+            boolean added) {
         this.host = host;
         this.guard = guard;
         this.failed = failed;
         this.settings = settings;
         this.groupUid = groupUid;
         this.role = role;
+        this.added = added;
         this.old = new ReplicaKey(settings.groupId(), settings.replicaId());
     }
 
@@ -102,8 +107,8 @@ final class Rebuild {
 
     /** Ends a rebuild that has not begun. Returns false if it is too late for that. */
     synchronized boolean tryCancel() {
-        cancelled = role == null;
-        return cancelled;
+        cancelled |= role == null;
+        return role == null;
     }
 
     /** Takes the next step. The result is true if the rebuild is done. A {@code Busy} failure says what it waits for. */
@@ -208,12 +213,28 @@ final class Rebuild {
                 LOG.info("{} is being rebuilt from its group", old);
             }
             role = target;
+            // Saved under the lock, so that the write cannot follow the deletion by end.
+            return saveIntent(RecordCodec.encode(new StoredRecord.RebuildRecord(groupUid, target, added, settings)));
         }
-        return saveIntent(RecordCodec.encode(new StoredRecord.RebuildRecord(groupUid, target, settings)));
     }
 
-    /** Deletes the stored intent, if there is one. */
-    void deleteIntent() {
+    private synchronized boolean isCancelled() {
+        return cancelled;
+    }
+
+    /** Gives the rebuild up, and stops its join. Completes when the intent is deleted. */
+    CompletableFuture<?> end() {
+        synchronized (this) {
+            cancelled = true;
+        }
+        if (!hasBegun() || joined) {
+            return CompletableFuture.completedFuture(null);
+        }
+        host.lifecycle().cancelJoin(old.groupId());
+        return saveIntent(null);
+    }
+
+    private void deleteIntent() {
         if (hasBegun() && !joined) {
             var unused = saveIntent(null);
         }
@@ -227,11 +248,19 @@ final class Rebuild {
 
     private CompletableFuture<?> join(Membership membership) {
         long groupId = old.groupId();
+        boolean isMember = membership.hasHost(host.hostId());
+        if (added && !isMember) {
+            throw removedByOthers();
+        }
+        if (!added && (isMember || host.lifecycle().failures().joinFailures().containsKey(groupId))) {
+            added = true;
+            return storeIntent(Objects.requireNonNull(role));
+        }
         if (!joinRequested && host.lifecycle().isVacant(groupId)) {
             return findFactory()
                     .thenRun(() -> {
                         // This only registers the join, unless an invitation has come first.
-                        if (host.lifecycle().isVacant(groupId)) {
+                        if (!isCancelled() && host.lifecycle().isVacant(groupId)) {
                             host.lifecycle()
                                     .start(
                                             settings.withReplicaId(GroupConfig.JOINING),
@@ -254,7 +283,7 @@ final class Rebuild {
                                     ? "the join was stopped; call Groups.startAll"
                                     : "the old state is being deleted"));
         }
-        if (membership.hasHost(host.hostId())) {
+        if (isMember || isCancelled()) {
             throw Deadline.notYet("this host waits for the leader's invitation");
         }
         MemberSpec spec = new MemberSpec(Objects.requireNonNull(role), "");

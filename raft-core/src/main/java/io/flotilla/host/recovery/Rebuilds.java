@@ -65,7 +65,8 @@ public final class Rebuilds {
         records.forEach((key, bytes) -> {
             if (RecordKeys.isRebuildKey(key)) {
                 StoredRecord.RebuildRecord intent = HostIdentity.decode(key, bytes, StoredRecord.RebuildRecord.class);
-                Rebuild rebuild = new Rebuild(host, guard, failed, intent.settings(), intent.groupUid(), intent.role());
+                Rebuild rebuild = new Rebuild(
+                        host, guard, failed, intent.settings(), intent.groupUid(), intent.role(), intent.added());
                 runs.put(rebuild.old.groupId(), new Run(rebuild, "call Groups.startAll to continue", host.nowNs()));
             }
         });
@@ -107,7 +108,7 @@ public final class Rebuilds {
                     entry.key()
                             + " cannot be rebuilt, because nothing would delete its state on disk; implement ReplicaResolver.deleteState");
         }
-        return new Rebuild(host, guard, failed, entry.settings, entry.group.groupUid(), null);
+        return new Rebuild(host, guard, failed, entry.settings, entry.group.groupUid(), null, false);
     }
 
     /** The groups whose rebuild has begun, and has no new replica yet. */
@@ -126,6 +127,24 @@ public final class Rebuilds {
     public synchronized boolean awaitsSuccessor(long groupId) {
         Run run = runs.get(groupId);
         return run != null && isUnfinished(run) && host.lifecycle().recorded(groupId) == null;
+    }
+
+    /** Ends a rebuild that {@link #awaitsSuccessor}. The result completes when that is durable; null if there is no such rebuild. */
+    public @Nullable CompletableFuture<@Nullable Void> cancel(long groupId) {
+        List<Runnable> answers = new ArrayList<>();
+        CompletableFuture<?> ended;
+        synchronized (this) {
+            Run run = awaitsSuccessor(groupId) ? runs.remove(groupId) : null;
+            if (run == null) {
+                return null;
+            }
+            ended = run.rebuild.end();
+            String message = "the rebuild of " + run.rebuild.old
+                    + " was cancelled by Groups.deleteReplica; add this host with Groups.addMember";
+            answer(run, new FlotillaException.Stopped(Outcome.UNKNOWN, message), answers);
+        }
+        answers.forEach(host.engine()::runCallback);
+        return Futures.relay(ended.thenRun(() -> {}), new CallerFuture<>());
     }
 
     /** Lets an unfinished rebuild continue, because the application has started the group with {@code factory}. */
@@ -208,7 +227,7 @@ public final class Rebuilds {
                 || failure instanceof FlotillaException.GroupDestroyed
                 || (failure instanceof FlotillaException.Unsupported && !run.rebuild.hasBegun())) {
             LOG.warn("the rebuild of {} has ended: {}", run.rebuild.old, failure.getMessage());
-            run.rebuild.deleteIntent();
+            var unused = run.rebuild.end();
             answer(
                     run,
                     run.rebuild.hasDeleted() && failure.outcome() == Outcome.NOT_APPLIED

@@ -468,6 +468,16 @@ public final class ReplicaLifecycle {
         }
     }
 
+    /** Ends the wait for an invitation, if the group has no replica here. */
+    public void cancelJoin(long groupId) {
+        synchronized (lock) {
+            ReplicaSlot slot = slots.get(groupId);
+            if (!closed && slot != null && slot.isJoining() && catalog.get(groupId) == null) {
+                var unused = release(groupId, slot, null);
+            }
+        }
+    }
+
     /** Stops the slot's replica, releases its state machine and frees the slot. Called under the lock. Idempotent. */
     private CompletableFuture<@Nullable Void> release(long groupId, ReplicaSlot slot, @Nullable ReplicaHandle handle) {
         CompletableFuture<@Nullable Void> earlier = slot.stopped();

@@ -126,6 +126,55 @@ class RebuildTest {
         assertThat(fleet.count(3)).isEqualTo(1L);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void removalEndsARebuildWhoseSuccessorCannotOpen(boolean hostIsDown) {
+        Fleet fleet = withSuccessorThatCannotOpen();
+        if (hostIsDown) {
+            fleet.crash(3);
+        }
+
+        fleet.await(fleet.host(1).removeMember(1, "h3", TIMEOUT));
+        if (hostIsDown) {
+            fleet.start(3);
+        }
+
+        assertStaysOut(fleet);
+    }
+
+    @Test
+    void deleteReplicaCancelsARebuild() {
+        Fleet fleet = withSuccessorThatCannotOpen();
+        var waiting = fleet.host(3).groups().rebuild(1, TIMEOUT);
+
+        fleet.await(fleet.host(3).groups().deleteReplica(1));
+
+        fleet.assertFails(waiting, FlotillaException.Stopped.class, Outcome.UNKNOWN);
+        fleet.restart(3);
+        assertThat(fleet.host(3).health().problems()).noneMatch(line -> line.contains("rebuilt"));
+        fleet.await(fleet.host(1).removeMember(1, "h3", TIMEOUT));
+        assertStaysOut(fleet);
+    }
+
+    private static Fleet withSuccessorThatCannotOpen() {
+        Fleet fleet = new Fleet(StateMachineKind.ON_DISK).create(1, 3);
+        fleet.write(1);
+        fleet.failingToOpen.add("h3");
+        fleet.assertFails(
+                fleet.host(3).groups().rebuild(1, Duration.ofSeconds(15)),
+                FlotillaException.DeadlineExceeded.class,
+                Outcome.UNKNOWN);
+        assertThat(fleet.host(1).info(1).membership().hasHost("h3")).isTrue();
+        return fleet;
+    }
+
+    private static void assertStaysOut(Fleet fleet) {
+        fleet.stage.runFor(30_000);
+        assertThat(fleet.host(1).info(1).membership().hasHost("h3")).isFalse();
+        assertThat(fleet.host(3).health().problems()).noneMatch(line -> line.contains("rebuilt"));
+        assertThat(fleet.host(3).health().ready()).isTrue();
+    }
+
     @Test
     void hostWithoutAResolverUsesTheFactoryOfItsStart() {
         SimGroups sim = SimGroups.ready(7, 1);
