@@ -59,6 +59,9 @@ final class Rebuild {
     private volatile boolean added;
 
     private volatile boolean joined;
+    /** Completes when every call of the old state machine has returned. */
+    private volatile CompletableFuture<?> released = CompletableFuture.completedFuture(null);
+
     private boolean cancelled;
 
     Rebuild(
@@ -180,7 +183,7 @@ final class Rebuild {
         }
         if (isRecorded) {
             failed.expectRemoval(old.groupId());
-            throw Deadline.notYet("the removed replica is being deleted");
+            throw Deadline.notYet(describeDeletion());
         }
         return join(current.membership());
     }
@@ -192,6 +195,17 @@ final class Rebuild {
             throw new FlotillaException.Unsupported(old + " cannot be rebuilt: "
                     + ReplicaHandle.describeMissingUpgrade(
                             required, host.engine().applicationVersion()));
+        }
+        ReplicaHandle handle = host.replicas().member(old.groupId());
+        if (handle != null && handle.isStuck()) {
+            // The successor starts only when the old state machine is released, so the group would lack a member until
+            // then.
+            String problem = old
+                    + " cannot be rebuilt while a call of its state machine hangs; restart the process, then rebuild";
+            throw hasBegun() ? Deadline.notYet(problem) : new FlotillaException.InvalidRequest(problem);
+        }
+        if (handle != null) {
+            released = handle.machine().released();
         }
         if (membership.isJoint()) {
             throw Deadline.notYet("another membership change is in joint consensus");
@@ -279,9 +293,7 @@ final class Rebuild {
                     .joinFailures()
                     .getOrDefault(
                             groupId,
-                            joinRequested
-                                    ? "the join was stopped; call Groups.startAll"
-                                    : "the old state is being deleted"));
+                            joinRequested ? "the join was stopped; call Groups.startAll" : describeDeletion()));
         }
         if (isMember || isCancelled()) {
             throw Deadline.notYet("this host waits for the leader's invitation");
@@ -293,6 +305,12 @@ final class Rebuild {
                         groupId,
                         new MembershipEdit.OneHost(host.hostId(), spec),
                         host.requests().attemptTimeout());
+    }
+
+    private String describeDeletion() {
+        return released.isDone()
+                ? "the old state is being deleted"
+                : "the old state machine has not closed yet; if one of its calls hangs, restart the process";
     }
 
     private boolean canServe() {

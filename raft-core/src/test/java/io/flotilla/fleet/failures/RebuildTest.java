@@ -1,13 +1,13 @@
 package io.flotilla.fleet.failures;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import io.flotilla.config.GroupConfig;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.RecordedReplica;
+import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
 import io.flotilla.fleet.SimGroups;
@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -140,6 +141,28 @@ class RebuildTest {
         }
 
         assertStaysOut(fleet);
+    }
+
+    @Test
+    void replicaWhoseStateMachineHangsIsNotRemoved() {
+        Fleet fleet =
+                Fleet.blocking(StateMachineKind.ON_DISK, (host, config) -> {}).create(1, 3);
+        AtomicBoolean hangs = new AtomicBoolean(true);
+        fleet.disk("h3", 1).duringNextUpdate(() -> {
+            while (hangs.get()) {
+                fleet.stage.block("h3", 500);
+            }
+        });
+        fleet.write(1);
+        fleet.stage.runUntil(() -> fleet.host(3).info(1).status().contains("STUCK"), 120_000);
+
+        var refused = fleet.host(3).groups().rebuild(1, TIMEOUT);
+
+        fleet.assertFails(refused, FlotillaException.InvalidRequest.class, Outcome.NOT_APPLIED);
+        assertThat(fleet.host(1).info(1).membership().voters()).containsEntry(3L, "h3");
+        hangs.set(false);
+        fleet.until(() -> !fleet.host(3).info(1).status().contains("STUCK"));
+        fleet.await(fleet.host(3).groups().rebuild(1, TIMEOUT));
     }
 
     @Test
