@@ -137,7 +137,9 @@ public sealed interface HostRequest {
             /** Leader to member and supplier: the group cannot commit without member {@code replicaId}. */
             NEEDED,
             /** To the leader: supplier {@code replicaId} cannot save a snapshot, or the sender cannot fetch from it. */
-            FAILED
+            FAILED,
+            /** Leader to member {@code replicaId}: it gets no snapshot, because the group requires application version {@code index}. */
+            TOO_OLD
         }
 
         @Override

@@ -43,7 +43,7 @@ import org.agrona.DirectBuffer;
  *  10 WitnessSnapshot i64 index, i64 term, i64 checksum, file to the end of the record
  *  11 Sleep        u8 step (0 offer, 1 accept, 2 wake), i64 term, i64 index, i64 epoch
  *  12 Echo         u8 is a reply
- *  13 SnapshotNotice u8 kind (0 progress, 1 needed, 2 failed), i64 replicaId, i64 index
+ *  13 SnapshotNotice u8 kind (0 progress, 1 needed, 2 failed, 3 too old), i64 replicaId, i64 index
  * RESPONSE  every record: i64 requestId; then
  *   1 ProposeOk    i64 index, i64 term, i64 value, u8 has data, data to the end of the record
  *   2 Failed       u16 code, u8 outcome (0 not applied, 1 unknown, 2 applied), text
@@ -74,8 +74,11 @@ public final class RequestCodec {
     private static final byte HOST_CALL = 126;
     private static final List<HostRequest.Sleep.Step> STEPS =
             List.of(HostRequest.Sleep.Step.OFFER, HostRequest.Sleep.Step.ACCEPT, HostRequest.Sleep.Step.WAKE);
-    private static final List<SnapshotNotice.Kind> NOTICES =
-            List.of(SnapshotNotice.Kind.PROGRESS, SnapshotNotice.Kind.NEEDED, SnapshotNotice.Kind.FAILED);
+    private static final List<SnapshotNotice.Kind> NOTICES = List.of(
+            SnapshotNotice.Kind.PROGRESS,
+            SnapshotNotice.Kind.NEEDED,
+            SnapshotNotice.Kind.FAILED,
+            SnapshotNotice.Kind.TOO_OLD);
     private static final List<MemberRole> ROLES = List.of(MemberRole.VOTER, MemberRole.LEARNER, MemberRole.WITNESS);
     private static final int PROPOSE_OK = 1;
     private static final int FAILED = 2;

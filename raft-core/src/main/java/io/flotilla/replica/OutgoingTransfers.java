@@ -136,6 +136,14 @@ public final class OutgoingTransfers {
         }
     }
 
+    /** Ends the transfer to a host, if there is one. */
+    void end(String host) {
+        SnapshotTransfer transfer = byHost.remove(host);
+        if (transfer != null) {
+            transfer.release();
+        }
+    }
+
     /** Frees all that the transfers hold. */
     void end() {
         all().forEach(SnapshotTransfer::release);

@@ -220,7 +220,8 @@ final class PendingChange {
     FlotillaException timeoutError() {
         return new FlotillaException.DeadlineExceeded(
                 hasStarted() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED,
-                replica.key() + " the membership change timed out: " + waitingFor(raft.membership()));
+                replica.key() + " the membership change timed out: " + waitingFor(raft.membership())
+                        + RequiredVersions.describeOldMembers(raft, services));
     }
 
     private String waitingFor(Membership current) {

@@ -617,6 +617,9 @@ public final class Replica extends Scheduled {
     /** Why the replica makes no progress; otherwise "ok". */
     String describeProgress(long nowNs) {
         String protocol = raft.status(nowNs);
+        if (!protocol.equals("ok")) {
+            protocol += RequiredVersions.describeOldMembers(raft, services);
+        }
         String behind = lag.problem();
         return behind == null ? protocol : protocol.equals("ok") ? behind : protocol + "; " + behind;
     }

@@ -1,10 +1,12 @@
 package io.flotilla.replica;
 
 import io.flotilla.codec.Handshake;
+import io.flotilla.model.Member;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.raft.RaftNode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +44,32 @@ final class RequiredVersions {
                 ? null
                 : new RequiredVersions(
                         raft.memberships(), Handshake.applicationVersion(services.featuresOf(services.hostId())));
+    }
+
+    /**
+     * Whether the member has a state machine, and its host is known to be too old for the entry or snapshot at {@code index}. An index
+     * before the log counts as its start.
+     */
+    static boolean isTooOld(RaftNode raft, PeerStatus peers, Member member, long index) {
+        long features = peers.featuresOf(member.hostId());
+        return !member.witness()
+                && features != 0
+                && raft.membership().features().applicationVersion() != 0
+                && index > new RequiredVersions(raft.memberships(), Handshake.applicationVersion(features)).applyLimit;
+    }
+
+    /** Describes the members that wait for an upgrade, each after a semicolon; empty if there are none. */
+    static String describeOldMembers(RaftNode raft, PeerStatus peers) {
+        int required = raft.membership().features().applicationVersion();
+        if (required == 0) {
+            return "";
+        }
+        return raft.membership().members().values().stream()
+                .filter(member -> isTooOld(raft, peers, member, raft.lastIndex()))
+                .map(member -> "; host " + member.hostId() + " has application version "
+                        + Handshake.applicationVersion(peers.featuresOf(member.hostId())) + ", but the group requires "
+                        + required + "; upgrade that host")
+                .collect(Collectors.joining());
     }
 
     private static int versionOf(MembershipEntry entry) {

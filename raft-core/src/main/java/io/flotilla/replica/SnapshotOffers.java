@@ -6,6 +6,7 @@ import io.flotilla.codec.HostRequest.SnapshotNotice;
 import io.flotilla.codec.HostRequest.SnapshotNotice.Kind;
 import io.flotilla.codec.HostRequest.SnapshotWanted;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.model.Member;
 import io.flotilla.model.Message.SnapshotOffer;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.RaftNode;
@@ -65,6 +66,12 @@ public final class SnapshotOffers {
             sendWithoutState(host);
             return;
         }
+        if (refusesEverySnapshot(member)) {
+            snapshots.transfers().end(host);
+            int required = raft.committedMembership().membership().features().applicationVersion();
+            sendNotice(host, Kind.TOO_OLD, member, required);
+            return;
+        }
         SnapshotTransfer transfer = snapshots.transfers().to(host);
         transfer.onMemberBehind();
         if (needed) {
@@ -90,6 +97,14 @@ public final class SnapshotOffers {
         if (held != null || own != null) {
             replica.handle().publishSnapshotFailure(null); // a failed save no longer blocks this member
         }
+    }
+
+    /** Whether the member's application is too old for the leader's snapshot, or for a new one if that is not usable. */
+    private boolean refusesEverySnapshot(long memberId) {
+        Member member = raft.membership().members().get(memberId);
+        SnapshotRecord newest = snapshots.readableSnapshot();
+        long index = newest != null && isFollowedByLog(newest.index()) ? newest.index() : raft.commitIndex();
+        return member != null && RequiredVersions.isTooOld(raft, services, member, index);
     }
 
     private boolean mustChangeSupplier(SnapshotTransfer transfer, @Nullable SnapshotRecord own, long protocolNowNs) {
@@ -292,12 +307,22 @@ public final class SnapshotOffers {
             if (isFromLeader(fromHost)) {
                 onNeeded(notice.replicaId());
             }
+        } else if (notice.kind() == Kind.TOO_OLD) {
+            if (isFromLeader(fromHost) && notice.replicaId() == key.replicaId()) {
+                onTooOld((int) notice.index());
+            }
         } else if (raft.role() == RoleKind.LEADER && raft.membership().contains(sender)) {
             if (notice.kind() == Kind.PROGRESS) {
                 onProgress(sender, notice.replicaId(), notice.index());
             } else {
                 onFailed(sender, notice.replicaId());
             }
+        }
+    }
+
+    private void onTooOld(int requiredVersion) {
+        if (requiredVersion > replica.applicationVersion() && replica.failure() == null && !replica.isInstalling()) {
+            replica.awaitUpgrade(requiredVersion);
         }
     }
 

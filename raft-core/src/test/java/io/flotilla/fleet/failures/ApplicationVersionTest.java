@@ -56,6 +56,36 @@ class ApplicationVersionTest {
     }
 
     @Test
+    void leaderKeepsNoLogForAMemberThatMustRefuseItsSnapshot() {
+        deploy(2, 1, 2, 3);
+        fleet.crash(3);
+        fleet.await(require(1, 2));
+        Failures.compactPast(fleet);
+        deploy(1, 3);
+        assertWaits(3);
+
+        Failures.compactPast(fleet);
+
+        int leader = fleet.host(1).info(1).replicaRole() == ReplicaRole.LEADER ? 1 : 2;
+        assertThat(fleet.host(leader).info(1).status()).contains("host h3 has application version 1");
+        assertThat(fleet.host(leader).health().problems()).noneMatch(line -> line.contains("logBudgetBytes"));
+        deploy(2, 3);
+        assertThat(fleet.count(3)).isEqualTo(fleet.count(1));
+    }
+
+    @Test
+    void changeThatWaitsForAnOldHostNamesItsVersion() {
+        deploy(2, 4);
+        requireVersionTwo();
+        fleet.await(fleet.host(1).groups().setMember(1, "h4", MemberSpec.learner(""), Fleet.TIMEOUT));
+        fleet.stage.runFor(3000);
+        deploy(1, 4);
+
+        assertThat(failure(fleet.host(1).addMember(1, "h4", "", Fleet.TIMEOUT)))
+                .hasMessageContaining("host h4 has application version 1, but the group requires 2");
+    }
+
+    @Test
     void versionIsRefusedUntilEveryFullMemberHasIt() {
         deploy(2, 1);
         assertThat(failure(require(4, 2)))
