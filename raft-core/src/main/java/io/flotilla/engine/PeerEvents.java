@@ -86,6 +86,8 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
                 : parts.groups.find(group.groupId(), group.groupUid());
         if (replica != null) {
             replica.destroy();
+        } else {
+            parts.context.events().onDestroyedWhileInactive(group);
         }
         parts.memberStarts.onDestroyed(group.groupId(), group.groupUid());
         parts.router.onDestroyed(group.groupId());

@@ -2,6 +2,7 @@ package io.flotilla.host;
 
 import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.GroupUid;
+import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.StoredRecord.GroupRecord;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.worker.GroupEvents;
@@ -38,6 +39,7 @@ public final class HostEvents implements GroupEvents {
     private final CompletableFuture<ReplicaCatalog> catalog = new CompletableFuture<>();
     private final CompletableFuture<Engine> engine = new CompletableFuture<>();
     private volatile Consumer<Message> inactiveReplicas = message -> {};
+    private volatile Consumer<HostMessage.Destroyed> destructions = group -> {};
 
     public HostEvents(boolean hasResolver, ReplicaRegistry registry) {
         this.registry = registry;
@@ -59,9 +61,15 @@ public final class HostEvents implements GroupEvents {
         lifecycle.complete(replicas);
     }
 
-    /** Sets the receiver of {@link #onMessageForInactive}. */
-    public void setInactiveReplicas(Consumer<Message> receiver) {
+    /** Sets the receivers of {@link #onMessageForInactive} and {@link #onDestroyedWhileInactive}. */
+    public void setInactiveReplicas(Consumer<Message> receiver, Consumer<HostMessage.Destroyed> onDestroyed) {
         inactiveReplicas = receiver;
+        destructions = onDestroyed;
+    }
+
+    @Override
+    public void onDestroyedWhileInactive(HostMessage.Destroyed group) {
+        destructions.accept(group);
     }
 
     @Override

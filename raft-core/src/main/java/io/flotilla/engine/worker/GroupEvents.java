@@ -2,6 +2,7 @@ package io.flotilla.engine.worker;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.GroupCall;
+import io.flotilla.codec.HostMessage;
 import io.flotilla.model.Membership;
 import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
@@ -76,6 +77,9 @@ public interface GroupEvents {
 
     /** Reports a removal notice or an invitation for a group whose replica has failed or is not running. Called on the step worker. */
     default void onMessageForInactive(Message message) {}
+
+    /** Reports the destruction of a group that has no active replica here. The uid may be {@code ANY_UID}. Called on the step worker. */
+    default void onDestroyedWhileInactive(HostMessage.Destroyed group) {}
 
     /** Starts a group call for the local leader. Called on the step worker; must not block. */
     default <R extends @Nullable Object> CompletableFuture<R> onGroupCall(

@@ -196,7 +196,7 @@ public final class HostAssembly {
         ReplicaRecovery created = new ReplicaRecovery(
                 new RecoveryContext(engine, replicas, lifecycle, requests, calls, hostCalls, resolver, deletesState),
                 store.records());
-        events.setInactiveReplicas(created.failed::onMessage);
+        events.setInactiveReplicas(created.failed::onMessage, created.failed::onDestroyed);
         return created;
     }
 

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Watches the replicas that are quarantined or cannot open. They process no messages, so this class asks the peers whether the group
- * has removed them, and deletes them if so. It also tells placement which of them to replace, and restarts a replica that has waited for an upgrade that it no longer needs. Thread safe.
+ * has removed them or was destroyed, and deletes them if so. It also tells placement which of them to replace, and restarts a replica that has waited for an upgrade that it no longer needs. Thread safe.
  */
 public final class FailedReplicas {
     private static final Logger LOG = LoggerFactory.getLogger(FailedReplicas.class);
@@ -92,6 +92,19 @@ public final class FailedReplicas {
                 && !Repair.separatesTerms(message.term(), term)) {
             // After a repair the replica is kept, because its log may hold entries that the group has lost.
             watch.removedId = replicaId;
+            wake.run();
+        }
+    }
+
+    /** Handles the destruction of a group without an active replica. Called on a step worker. */
+    public void onDestroyed(HostMessage.Destroyed group) {
+        Watch watch = watches.get(group.groupId());
+        ReplicaCatalog.Entry entry = watch == null ? null : host.lifecycle().recorded(group.groupId());
+        if (watch != null
+                && entry != null
+                && (group.groupUid() == HostMessage.Destroyed.ANY_UID || group.groupUid() == entry.group.groupUid())) {
+            host.engine().destroyedGroups().add(group.groupId(), entry.group.groupUid());
+            watch.removedId = entry.group.replicaId();
             wake.run();
         }
     }

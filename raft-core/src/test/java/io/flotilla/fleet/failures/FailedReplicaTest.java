@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -31,6 +32,33 @@ class FailedReplicaTest {
         assertThat(Failures.restart(fleet, 3)).isEmpty();
 
         assertThat(fleet.count(3)).isEqualTo(1L);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void failedReplicaOfADestroyedGroupIsDeleted(boolean quarantined, boolean hostIsDown) {
+        Fleet fleet = new Fleet(StateMachineKind.ON_DISK).create(1, 3);
+        if (quarantined) {
+            Failures.quarantine(fleet, 3);
+            Failures.restart(fleet, 3);
+        } else {
+            Failures.tearAndRestart(fleet, 3);
+        }
+        if (hostIsDown) {
+            fleet.crash(3);
+        }
+
+        fleet.await(fleet.host(1).groups().destroy(1, Fleet.TIMEOUT));
+        fleet.stage.runFor(5000);
+        if (hostIsDown) {
+            fleet.stage.start("h3").groups().startAll(group -> fleet.factory("h3", group));
+        }
+
+        fleet.until(() -> fleet.host(3).groups().recorded().isEmpty()
+                && fleet.host(3).health().ready());
+        fleet.restart(3);
+        assertThatThrownBy(() -> fleet.host(3).startReplica(1, fleet.factory("h3", 1)))
+                .isInstanceOf(FlotillaException.GroupDestroyed.class);
     }
 
     @Test
