@@ -20,6 +20,7 @@ import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.model.EntryKind;
+import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.KnownStores;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Membership;
@@ -148,6 +149,17 @@ public final class PeerRequestServer {
                     request,
                     fromHost,
                     new FlotillaException.PayloadTooBig(query.query().length, Limits.MAX_PAYLOAD_BYTES));
+            return;
+        }
+        if ((call instanceof GroupCall.ReadMembership || call instanceof GroupCall.Change)
+                && handle.membership().features().supports(GroupFeatures.APPLICATION_VERSIONS)
+                && (host.peers().incarnations().featuresOf(fromHost) & GroupFeatures.APPLICATION_VERSIONS) == 0) {
+            refuse(
+                    request,
+                    fromHost,
+                    new FlotillaException.Unsupported("host " + fromHost + " cannot read the membership of group "
+                            + request.groupId()
+                            + ", which requires an application version; upgrade that host, or call on a member"));
             return;
         }
         GroupCallRequest<R> local =

@@ -72,6 +72,11 @@ public final class HostPlacement implements Placement {
                         Survey.DELETED_SERVICE,
                         keys -> CompletableFuture.completedFuture(
                                 keys.stream().map(this::absenceOf).toList()));
+        host.hostCalls()
+                .register(
+                        Survey.ABSENT_SERVICE,
+                        keys -> CompletableFuture.completedFuture(
+                                keys.stream().map(this::failureOrAbsenceOf).toList()));
         Creations creations = new Creations(host, registry);
         HostRegistration registration = new HostRegistration(host, this, registry);
         host.hostCalls().register(Creations.SERVICE, creations::serve);
@@ -90,15 +95,16 @@ public final class HostPlacement implements Placement {
                 : CompletableFuture.completedFuture(new RegistryState());
     }
 
-    private Survey.Absence absenceOf(ReplicaKey key) {
-        if (host.groups().isDeleted(key)) {
-            return Survey.Absence.DELETED;
-        }
+    private Survey.Absence failureOrAbsenceOf(ReplicaKey key) {
         PlacementConfig config = cached;
         boolean failed = config != null
                 && host.failedReplicas().isOverdue(key, config.balancing().replaceAfter());
-        if (failed) {
-            return Survey.Absence.FAILED;
+        return failed ? Survey.Absence.FAILED : absenceOf(key);
+    }
+
+    private Survey.Absence absenceOf(ReplicaKey key) {
+        if (host.groups().isDeleted(key)) {
+            return Survey.Absence.DELETED;
         }
         return host.inactiveMembers().isOverdue(key) ? Survey.Absence.OVERDUE : Survey.Absence.TEMPORARY;
     }

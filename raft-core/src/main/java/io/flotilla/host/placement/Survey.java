@@ -1,5 +1,6 @@
 package io.flotilla.host.placement;
 
+import io.flotilla.FlotillaException;
 import io.flotilla.ReplicaRole;
 import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.HostService;
@@ -38,10 +39,17 @@ final class Survey {
 
     /**
      * The service that tells whether replicas were deleted. The request holds pairs of a group id and a replica id.
-     * The answer has one byte per pair: 1 if the host has deleted that replica, 2 if the replica has been inactive for too long, 3 if it has been failed for too long, otherwise 0.
+     * The answer has one byte per pair: 1 if the host has deleted that replica, 2 if the replica has been inactive for too long, otherwise 0.
      */
     static final HostService<List<ReplicaKey>, List<Absence>> DELETED_SERVICE = new HostService<>(
             "flotilla.placement.deleted",
+            ServiceCodec.REPLICA.repeated(),
+            ServiceCodec.oneOf(List.of(Absence.TEMPORARY, Absence.DELETED, Absence.OVERDUE))
+                    .repeated());
+
+    /** As {@link #DELETED_SERVICE}, with 3 for a replica that has been failed for too long. Older callers cannot read that value. */
+    static final HostService<List<ReplicaKey>, List<Absence>> ABSENT_SERVICE = new HostService<>(
+            "flotilla.placement.absent",
             ServiceCodec.REPLICA.repeated(),
             ServiceCodec.oneOf(List.of(Absence.TEMPORARY, Absence.DELETED, Absence.OVERDUE, Absence.FAILED))
                     .repeated());
@@ -156,8 +164,12 @@ final class Survey {
     }
 
     private CompletableFuture<?> findDeleted(String host, List<ReplicaKey> keys) {
-
-        return calls.call(host, DELETED_SERVICE, keys, timeout).thenAccept(absences -> {
+        CompletableFuture<List<Absence>> answer = calls.call(host, ABSENT_SERVICE, keys, timeout)
+                .exceptionallyCompose(
+                        cause -> Futures.toFlotillaException(cause) instanceof FlotillaException.Unsupported
+                                ? calls.call(host, DELETED_SERVICE, keys, timeout)
+                                : CompletableFuture.failedFuture(cause));
+        return answer.thenAccept(absences -> {
             for (int i = 0; i < keys.size(); i++) {
                 if (absences.get(i) == Absence.DELETED) {
                     deleted.add(keys.get(i));

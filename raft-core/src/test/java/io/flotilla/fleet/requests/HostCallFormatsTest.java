@@ -106,8 +106,10 @@ class HostCallFormatsTest {
         fleet.await(fleet.host(3).stopReplica(GROUP));
         fleet.failingToOpen.add("h3");
         assertThat(groups(3).startAll(group -> fleet.factory("h3", group))).containsOnlyKeys(GROUP);
+        fleet.stage.runFor(1_100);
+        assertAnswer("h3", "flotilla.placement.deleted", i64(GROUP) + i64(3), "00");
         fleet.stage.runFor(10_000);
-        assertSeen("flotilla.placement.deleted", i64(GROUP) + i64(3), "03");
+        assertSeen("flotilla.placement.absent", i64(GROUP) + i64(3), "03");
     }
 
     @Test

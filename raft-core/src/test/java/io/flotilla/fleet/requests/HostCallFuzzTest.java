@@ -25,7 +25,8 @@ class HostCallFuzzTest {
             "registry.existing",
             "placement.report",
             "placement.sizes",
-            "placement.deleted");
+            "placement.deleted",
+            "placement.absent");
     private static final int MAX_CALLS = 8;
     private static final int MAX_BYTES = 128;
 
