@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Decides whether a group can do without a local replica. Thread safe.
  *
  * <p>A rebuild must never leave a single copy that was not single before. So a working replica needs two other full voters that can
- * serve. A failed replica is no copy, and needs only a serving quorum without it. The caller makes the removal conditional on the
+ * serve. A failed replica is no copy, and needs only a serving quorum without it. A working learner is a copy. The caller makes the removal conditional on the
  * membership that was checked, so concurrent rebuilds cannot count on each other.
  */
 final class RebuildGuard {
