@@ -36,6 +36,7 @@ public final class OutgoingTransfers {
     /** The peer against whose quota the newest snapshot counts; null for none. */
     private @Nullable String quotaPeer;
 
+    private long fileBytes;
     private long savedNs;
     /** For how long that snapshot may wait without being fetched while other groups wait for the quota. */
     private long patienceNs;
@@ -108,6 +109,7 @@ public final class OutgoingTransfers {
     void holdFile(String peer, long bytes, long saveNs) {
         releaseFile();
         quotaPeer = peer;
+        fileBytes = bytes;
         savedNs = services.nowNs();
         patienceNs = Math.max(SnapshotTransfer.STALL_NS, PATIENCE_PER_SAVE * saveNs);
         services.transferFiles().hold(replica.groupId(), peer, bytes);
@@ -120,20 +122,33 @@ public final class OutgoingTransfers {
         }
     }
 
-    /** Frees the quota once the file is sent. A file that nobody fetches makes way for other groups, and is deleted. */
+    /** Frees the quota while the file counts as delivered. A file that nobody fetches makes way for other groups, and is deleted. */
     private void updateQuota() {
         if (quotaPeer == null) {
             return;
         }
         long nowNs = services.nowNs();
-        if (!needsFile() || all().stream().anyMatch(SnapshotTransfer::isSent)) {
+        if (!needsFile()) {
             releaseFile();
+        } else if (isDelivered(nowNs)) {
+            services.transferFiles().release(replica.groupId(), quotaPeer);
         } else if (nowNs - savedNs >= patienceNs
                 && all().stream().noneMatch(transfer -> transfer.isNeeded() || transfer.hasProgressedWithin(patienceNs))
                 && services.transferFiles().othersWait(replica.groupId(), quotaPeer, nowNs)) {
             releaseFile();
             wantedNs = nowNs - SnapshotTransfer.STALL_NS;
+        } else {
+            services.transferFiles().hold(replica.groupId(), quotaPeer, fileBytes);
         }
+    }
+
+    /** Whether the file was just sent, or nobody asks for it any more. The member may still fail to store it. */
+    private boolean isDelivered(long nowNs) {
+        return nowNs - wantedNs < SnapshotSupplier.PATIENCE_NS
+                ? all().stream()
+                        .anyMatch(transfer ->
+                                transfer.isSent() && transfer.hasProgressedWithin(SnapshotSupplier.REPEAT_NS))
+                : all().stream().allMatch(transfer -> transfer.file() == null || transfer.isSent());
     }
 
     /** Ends the transfer to a host, if there is one. */

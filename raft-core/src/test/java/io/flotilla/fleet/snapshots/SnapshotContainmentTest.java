@@ -54,7 +54,11 @@ class SnapshotContainmentTest {
     @ValueSource(booleans = {false, true})
     void groupsThatWaitForOneHostSaveInTurn(boolean receiverIsFull) {
         int groups = 12;
-        Fleet fleet = new Fleet(ON_DISK, (host, config) -> config.snapshotLimits(new SnapshotLimits(2, 2, 1 << 20)));
+        // A host may have two files that it has sent, two that wait, and one from each of its two snapshot threads.
+        Fleet fleet = new Fleet(
+                ON_DISK,
+                (host, config) -> config.engine(EngineConfig.DEFAULT.withWorkers(4, 2))
+                        .snapshotLimits(new SnapshotLimits(2, 2, 1 << 20)));
         createCompacted(fleet, groups, 3, 8 << 20);
         fleet.stage.snapshots("h4").setFull(receiverIsFull);
         List<? extends CompletableFuture<?>> added = LongStream.rangeClosed(1, groups)
