@@ -187,7 +187,8 @@ final class MembershipChange {
             return canEnterJoint(now) ? Reconfiguration.enterJoint(now) : null;
         }
         if (now.voters().containsKey(raft.selfId())) {
-            return Reconfiguration.finish(now);
+            // A replica can win an election while it restores a snapshot. Its own state is then no usable copy.
+            return raft.defersElections ? null : Reconfiguration.finish(now);
         }
         List<Long> successors = new Serving(raft).voters(raft.nowNs());
         if (successors.isEmpty()

@@ -57,4 +57,21 @@ class RestoringVoterTest {
         acknowledge(3, false);
         assertThat(Solo.sent(leader, Message.TimeoutNow.class)).singleElement().returns(3L, Message::to);
     }
+
+    @Test
+    void stayingLeaderKeepsTheOldVotersWhileItRestores() {
+        ProtocolNode restoring = Solo.lead(Solo.config(false, false), 3, 0, TERM, 1);
+        restoring.raft().serving().deferElections();
+        restoring.step(Solo.ack(2, TERM, restoring.raft().lastIndex()));
+        restoring.sync();
+        restoring.step(new LocalInput.Reconfigure(voters(1), stores(1, 2, 3)));
+        for (int round = 0; round < 5; round++) {
+            restoring.sync();
+            restoring.step(new LocalInput.HeartbeatDue());
+            restoring.step(Solo.ack(2, TERM, restoring.raft().lastIndex()));
+        }
+
+        assertThat(restoring.raft().commitIndex()).isEqualTo(restoring.raft().membershipIndex());
+        assertThat(restoring.raft().membership().isJoint()).isTrue();
+    }
 }
