@@ -86,7 +86,7 @@ public final class MachineOpener {
         ManagedStateMachine machine = null;
         try {
             Path root = factory.directoryRoot();
-            ReplicaDirectory directory = root == null ? null : directories.claim(key, root);
+            ReplicaDirectory directory = root == null ? null : directories.claim(key, root, snapshot != null);
             machine = source.wrap(factory.make(key.groupId(), key.replicaId()));
             ReplicaMachine opened;
             if (snapshot != null && (machine.kind() != StateMachineKind.ON_DISK || snapshot.installing())) {

@@ -104,8 +104,8 @@ public final class StateDirectories {
                         root.toUri().toString().replaceFirst("(?<=[^/])/$", ""));
     }
 
-    /** Called before a replica's state machine opens. Blocks while an earlier replica's directory is being deleted, and until the record of a new directory is durable. A directory that this host has not created is recorded only once a replica has started on it. */
-    ReplicaDirectory claim(ReplicaKey key, Path root) {
+    /** Called before a replica's state machine opens. Blocks while an earlier replica's directory is being deleted, and for an import until the record of the new directory is durable. A directory that this host has not created is recorded only once a replica has started on it. */
+    ReplicaDirectory claim(ReplicaKey key, Path root, boolean imports) {
         onStartFailed(key);
         Location earlier = locations.get(key);
         if (earlier != null && !tryDelete(key, earlier)) {
@@ -124,9 +124,13 @@ public final class StateDirectories {
         ReplicaDirectory directory = new ReplicaDirectory(root, key.groupId(), key.replicaId());
         location.created = !isRecorded(key) && Files.notExists(directory.path());
         if (location.created) {
-            recordWrites(key)
-                    .forEach(write -> engine.await(engine.workers().saveRecord(key.groupId(), write), RECORD_TIMEOUT));
-            location.stored = record;
+            var durable = engine.workers()
+                    .saveRecord(
+                            key.groupId(), new RecordWrite(RecordKeys.directoryKey(key), RecordCodec.encode(record)));
+            // A join runs on an engine thread, which must not wait. A crash can then leave only an empty state.
+            if (imports) {
+                engine.await(durable, RECORD_TIMEOUT);
+            }
         }
         return directory;
     }
