@@ -33,6 +33,11 @@ public final class OutgoingTransfers {
     /** The commit index at the last check. A member that has reached it has caught up. */
     private long checkedCommit;
 
+    /** When the current series of refused chunks began, and when the last was refused. */
+    private long busySinceNs;
+
+    private long refusedNs;
+
     /** The peer against whose quota the newest snapshot counts; null for none. */
     private @Nullable String quotaPeer;
 
@@ -46,6 +51,7 @@ public final class OutgoingTransfers {
         this.raft = replica.raft();
         this.services = services;
         this.wantedNs = services.nowNs() - SnapshotTransfer.STALL_NS;
+        this.refusedNs = wantedNs;
         this.checkedCommit = raft.commitIndex();
     }
 
@@ -68,6 +74,7 @@ public final class OutgoingTransfers {
         boolean begins = !snapshot.equals(transfer.snapshot());
         onWanted();
         if (!transfer.tryAdmit(snapshot, offset)) {
+            onRefused();
             return null;
         }
         transfer.expire(raft.firstIndex() - 1);
@@ -75,6 +82,18 @@ public final class OutgoingTransfers {
             reportProgress(transfer);
         }
         return transfer;
+    }
+
+    /** A follower whose slots stay taken lets the leader choose another supplier. */
+    private void onRefused() {
+        long nowNs = services.nowNs();
+        busySinceNs = nowNs - refusedNs < SnapshotSupplier.PATIENCE_NS ? busySinceNs : nowNs;
+        refusedNs = nowNs;
+        if (nowNs - busySinceNs >= SnapshotTransfer.STALL_NS && all().stream().allMatch(SnapshotTransfer::isStalled)) {
+            busySinceNs = nowNs;
+            replica.offers()
+                    .notifyLeader(SnapshotNotice.Kind.FAILED, replica.key().replicaId(), 0);
+        }
     }
 
     void onWanted() {
@@ -122,7 +141,7 @@ public final class OutgoingTransfers {
         }
     }
 
-    /** Frees the quota while the file counts as delivered. A file that nobody fetches makes way for other groups, and is deleted. */
+    /** Frees the quota while the file counts as delivered. A file that nobody fetches makes way for other groups, and is deleted unless a quorum needs it. */
     private void updateQuota() {
         if (quotaPeer == null) {
             return;
@@ -133,10 +152,10 @@ public final class OutgoingTransfers {
         } else if (isDelivered(nowNs)) {
             services.transferFiles().release(replica.groupId(), quotaPeer);
         } else if (nowNs - savedNs >= patienceNs
-                && all().stream().noneMatch(transfer -> transfer.isNeeded() || transfer.hasProgressedWithin(patienceNs))
+                && all().stream().noneMatch(transfer -> transfer.hasProgressedWithin(patienceNs))
                 && services.transferFiles().othersWait(replica.groupId(), quotaPeer, nowNs)) {
             releaseFile();
-            wantedNs = nowNs - SnapshotTransfer.STALL_NS;
+            wantedNs = isAnyNeeded() ? wantedNs : nowNs - SnapshotTransfer.STALL_NS;
         } else {
             services.transferFiles().hold(replica.groupId(), quotaPeer, fileBytes);
         }
@@ -237,6 +256,15 @@ public final class OutgoingTransfers {
         }
         for (SnapshotTransfer transfer : all()) {
             lowest = Math.min(lowest, transfer.pinnedIndex());
+        }
+        return lowest;
+    }
+
+    /** The lowest index of a snapshot that is on offer; {@link SnapshotTransfer#NO_PIN} for none. */
+    long offeredIndex() {
+        long lowest = SnapshotTransfer.NO_PIN;
+        for (SnapshotTransfer transfer : all()) {
+            lowest = Math.min(lowest, transfer.offeredIndex());
         }
         return lowest;
     }

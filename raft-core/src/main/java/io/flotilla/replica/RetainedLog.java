@@ -48,6 +48,11 @@ public final class RetainedLog {
         /** The index after which snapshot transfers pin the log; {@link SnapshotTransfer#NO_PIN} for none. */
         long pinnedIndex();
 
+        /** The index of a snapshot that waits to be fetched; {@link SnapshotTransfer#NO_PIN} for none. */
+        default long offeredIndex() {
+            return SnapshotTransfer.NO_PIN;
+        }
+
         /** Gives up the pins at the lowest index. */
         void unpinOldest(String reason);
 
@@ -112,7 +117,10 @@ public final class RetainedLog {
     long compactionIndex(long covered) {
         long unneeded = raft.matchedByAll();
         if (unneeded < covered && membersAcceptSnapshots()) {
-            unneeded = Math.max(Math.max(unneeded, releasedIndex), snapshotIsCheaperBefore());
+            // An offer pins nothing, but only the budget takes the log after it. Otherwise the snapshot would be saved
+            // again and again.
+            long cheaper = Math.min(snapshotIsCheaperBefore(), owner.offeredIndex());
+            unneeded = Math.max(Math.max(unneeded, releasedIndex), cheaper);
         }
         return Math.min(Math.min(covered, unneeded), owner.pinnedIndex());
     }

@@ -89,8 +89,10 @@ public final class SnapshotOffers {
         }
         SnapshotHeld held = supplier.held();
         if (held != null) {
+            transfer.onOffered(held.index());
             services.send(host, held);
         } else if (own != null) {
+            transfer.onOffered(own.index());
             snapshots.transfers().onWanted();
             services.send(host, offerOf(own, member));
         }
@@ -113,8 +115,7 @@ public final class SnapshotOffers {
         SnapshotHeld held = supplier.held();
         if (!supplier.isLeader()) {
             if (!raft.serving().isReplicating(supplier.replicaId(), protocolNowNs)
-                    || (held != null && !isFollowedByLog(held.index()))
-                    || (transfer.isStalled() && supplier.hasOfferedFor(SnapshotTransfer.STALL_NS, nowNs))) {
+                    || (held != null && !isFollowedByLog(held.index()))) {
                 return true;
             }
         } else if (own != null) {

@@ -24,7 +24,6 @@ final class SnapshotSupplier {
     /** The snapshot that a follower has reported; null for none. */
     private @Nullable SnapshotHeld held;
 
-    private long heldSinceNs;
     /** When the supplier was chosen, last had a usable snapshot, or advanced in saving one. */
     private long availableNs;
 
@@ -62,7 +61,7 @@ final class SnapshotSupplier {
             choose(report.source(), nowNs);
         }
         if (report.source() == replicaId) {
-            heldSinceNs = held == null ? nowNs : heldSinceNs;
+
             held = report;
             availableNs = nowNs;
         }
@@ -85,11 +84,6 @@ final class SnapshotSupplier {
 
     boolean hasFailed() {
         return failed;
-    }
-
-    /** Whether a follower's snapshot has been on offer for this long. */
-    boolean hasOfferedFor(long periodNs, long nowNs) {
-        return held != null && nowNs - heldSinceNs >= periodNs;
     }
 
     boolean isSilent(long nowNs) {

@@ -54,6 +54,9 @@ public final class SnapshotTransfer {
     /** Until when the member counts as needed for a quorum. The leader repeats its judgement. */
     private long neededUntilNs;
 
+    private long offeredIndex = NO_PIN;
+    private long offeredNs;
+
     /** Why the member may need another snapshot; null if there is no reason. */
     private @Nullable String problem;
 
@@ -101,6 +104,18 @@ public final class SnapshotTransfer {
 
     boolean isSent() {
         return sent;
+    }
+
+    void onOffered(long index) {
+        offeredIndex = index;
+        offeredNs = services.nowNs();
+    }
+
+    /** The index of the snapshot that is on offer now; {@link #NO_PIN} for none. */
+    long offeredIndex() {
+        return offeredIndex != NO_PIN && services.nowNs() - offeredNs < SnapshotSupplier.PATIENCE_NS
+                ? offeredIndex
+                : NO_PIN;
     }
 
     boolean isCatchingUp() {

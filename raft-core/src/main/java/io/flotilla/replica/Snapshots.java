@@ -629,6 +629,11 @@ public final class Snapshots implements RetainedLog.Owner {
     }
 
     @Override
+    public long offeredIndex() {
+        return transfers == null ? SnapshotTransfer.NO_PIN : transfers.offeredIndex();
+    }
+
+    @Override
     public void unpinOldest(String reason) {
         if (transfers != null) {
             transfers.unpinOldest(reason);

@@ -43,7 +43,7 @@ class LivenessTest {
     private static final Shape SHAPE =
             Shape.plain().with(Setting.HOSTS, 5).with(Setting.VOTERS, 5).with(Setting.EVENTS, 2_000);
     /** The time from the recovery phase's first request to the start of its idle check. */
-    private static final long QUIET_AFTER_MS = 25_700;
+    private static final long QUIET_AFTER_MS = 26_200;
     /** By this time every host has served a request, and the ready check has not begun. */
     private static final long SERVED_AFTER_MS = 100;
     /** A query that no state machine can answer. */
