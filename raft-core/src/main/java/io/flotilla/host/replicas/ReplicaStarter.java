@@ -395,7 +395,7 @@ public final class ReplicaStarter {
         }
         long removedId = catalog.highestRemovedReplicaId(group.groupId());
         if (group.founders() == null) {
-            return removedId != 0 && group.replicaId() == removedId;
+            return removedId != 0 && group.replicaId() <= removedId;
         }
         Membership initial = group.foundingMembership();
         return config.hostId().equals(initial.voters().get(group.replicaId()))

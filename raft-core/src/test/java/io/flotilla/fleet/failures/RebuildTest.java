@@ -127,6 +127,23 @@ class RebuildTest {
         assertThat(fleet.count(3)).isEqualTo(1L);
     }
 
+    @Test
+    void originalRestartConfigurationStartsTheSuccessorAfterTwoRebuilds() {
+        Fleet fleet = new Fleet(StateMachineKind.ON_DISK).create(1, 3);
+        fleet.write(1);
+        fleet.await(fleet.host(3).groups().rebuild(1, TIMEOUT));
+        fleet.await(fleet.host(3).groups().rebuild(1, TIMEOUT));
+        fleet.stage.runFor(2000);
+        fleet.crash(3);
+        NodeHost host = fleet.stage.start("h3");
+
+        assertThatThrownBy(() -> host.startReplica(GroupConfig.restart(1, 6), fleet.factory("h3", 1)))
+                .isInstanceOf(FlotillaException.InvalidRequest.class);
+        host.startReplica(GroupConfig.restart(1, 3), fleet.factory("h3", 1));
+
+        assertThat(fleet.count(3)).isEqualTo(1L);
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void removalEndsARebuildWhoseSuccessorCannotOpen(boolean hostIsDown) {
