@@ -265,7 +265,8 @@ public interface Groups {
      * {@link #startReplica(long, StateMachineFactory)} or {@link #startAll}, or after the host is reopened. That start creates a new state
      * machine and reloads everything from disk. The host must be reopened if an on-disk state machine failed in
      * {@code sync}, or if the {@link LogDb} does not implement {@link LogDb#recover recover}. The start fails if the state's
-     * index covers a command that the failed {@code update} never read; use {@link #rebuild} then.
+     * index covers the command on which {@code update} threw, or one that it never read; use {@link #rebuild} or
+     * {@link StoppedHost#acceptState} then.
      *
      * @return fails with {@link FlotillaException.UnknownGroup} if this host has no replica of the group, running or
      *     stopped

@@ -130,6 +130,20 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
+     * Lets a replica start although its state covers a command that a failed {@code update} did not complete. Use this
+     * if the state is correct, for example because release 0.5 has replayed the command after a rollback. Does not lift
+     * a quarantine, and does nothing if no such command is recorded.
+     *
+     * <p>A command that the state lacks stays lost, so replicas may differ. If no replica has a correct state, accept
+     * one, {@link #repair} the group on its host, and {@link #discard} the others.
+     *
+     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
+     */
+    public void acceptState(long groupId) {
+        logs.acceptState(groupId);
+    }
+
+    /**
      * Drops the log entries and the snapshot that an on-disk state machine no longer needs. A member that lacks those
      * entries will be sent a snapshot. Does nothing while the replica has a snapshot to install.
      *

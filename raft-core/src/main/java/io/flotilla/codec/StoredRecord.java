@@ -76,7 +76,7 @@ public sealed interface StoredRecord {
     /**
      * The replica's state machine reads its batches, so it may never skip one.
      *
-     * @param unreadIndex the first command that a failed {@code update} has not read; 0 for none
+     * @param unreadIndex the first command that a failed {@code update} did not complete, if a stored state may cover it; otherwise 0
      */
     record ReadingRecord(long groupUid, long replicaId, long unreadIndex) implements StoredRecord {}
 

@@ -1,5 +1,6 @@
 package io.flotilla.rsm;
 
+import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
 import java.util.function.LongConsumer;
 
@@ -31,9 +32,9 @@ final class BatchReading {
         try {
             machine.update(commands);
         } catch (Throwable e) {
-            // The state machine may have stored the last index before it threw.
-            if ((reads || commands.hasBegun()) && commands.next()) {
-                recorder.accept(commands.index());
+            // The command on which update threw is incomplete too.
+            if ((reads || commands.hasBegun()) && (commands.isOnCommand() || commands.next())) {
+                recordFailedBatch(machine, commands.index());
             }
             throw e;
         }
@@ -44,10 +45,16 @@ final class BatchReading {
                 recorder.accept(0);
             }
         } else if (reads) {
+            recordFailedBatch(machine, commands.index());
             throw unread(commands.index(), "in a batch that ends at index " + commands.lastIndex());
         } else {
             skippedIndex = commands.index();
         }
+    }
+
+    /** Only an on-disk state can include a part of a failed batch, because no snapshot follows a failure. */
+    private void recordFailedBatch(ManagedStateMachine machine, long unreadIndex) {
+        recorder.accept(machine.kind() == StateMachineKind.ON_DISK ? unreadIndex : 0);
     }
 
     /** Withholds the commands, so that none is applied after the gap. */
@@ -67,11 +74,11 @@ final class BatchReading {
     }
 
     private IllegalStateException unreadBeforeFirstRead() {
+        recorder.accept(skippedIndex); // a snapshot of any kind may cover the skipped batches
         return unread(skippedIndex, "and has begun to read a later batch");
     }
 
-    private IllegalStateException unread(long index, String detail) {
-        recorder.accept(index);
+    private static IllegalStateException unread(long index, String detail) {
         return new IllegalStateException("update returned before the command at index " + index + ", " + detail
                 + "; call CommandBatch.next until it returns false");
     }

@@ -39,6 +39,9 @@ final class BlockCommands implements CommandBatch, Command {
     private long lastCommandIndex;
     private boolean keepResults;
     private boolean inBlock;
+    /** The result of the last call of {@link #next}. */
+    private boolean onCommand;
+
     private int applicationVersion;
     /** Null unless the batch has session entries. */
     private @Nullable SessionFilter sessions;
@@ -84,6 +87,7 @@ final class BlockCommands implements CommandBatch, Command {
         count = 0;
         lastCommandIndex = 0;
         inBlock = false;
+        onCommand = false;
         keepResults = keep;
         data = null;
         for (int i = 0; i < source.size(); i++) {
@@ -123,6 +127,11 @@ final class BlockCommands implements CommandBatch, Command {
     /** Whether {@link #next} was called for this batch. */
     boolean hasBegun() {
         return nextBlock > 0;
+    }
+
+    /** Whether the last call of {@link #next} returned true. */
+    boolean isOnCommand() {
+        return onCommand;
     }
 
     /** Makes {@link #next} throw. Call before the first command is read. */
@@ -174,6 +183,11 @@ final class BlockCommands implements CommandBatch, Command {
 
     @Override
     public boolean next() {
+        onCommand = advance();
+        return onCommand;
+    }
+
+    private boolean advance() {
         while (true) {
             while (inBlock && cursor.next()) {
                 long index = cursor.index();

@@ -144,7 +144,8 @@ public final class ReplicaMachine {
      * Connects the state machine to the record of how its replica reads batches. Call before the first apply.
      *
      * @param hasRead whether an earlier state machine of the replica has read a batch
-     * @param recorder gets 0 when the replica first reads a batch, and the first unread index when {@code update} fails
+     * @param recorder is called when the replica first reads a batch, and when {@code update} fails. It gets the first incomplete
+     *     command that a stored state may cover, or 0
      */
     public void restoreReading(boolean hasRead, LongConsumer recorder) {
         reading.restore(hasRead, recorder);

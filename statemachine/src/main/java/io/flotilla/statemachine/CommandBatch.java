@@ -19,7 +19,7 @@ public interface CommandBatch {
     /** The number of commands in the batch; at least 1. */
     int count();
 
-    /** Log index of the last command of the batch. Store it as the applied index only after reading every command. */
+    /** Log index of the last command of the batch. Store it as the applied index only after applying every command. */
     long lastIndex();
 
     /** Moves to the next command; false after the last. */

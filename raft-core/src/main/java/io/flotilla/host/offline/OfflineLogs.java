@@ -17,7 +17,7 @@ import io.flotilla.statemachine.directory.ReplicaDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 
-/** Verifies and truncates logs for {@link io.flotilla.StoppedHost}. Not thread safe. */
+/** Verifies and truncates logs, and accepts states, for {@link io.flotilla.StoppedHost}. Not thread safe. */
 public final class OfflineLogs {
     private final StoredHost host;
 
@@ -57,6 +57,13 @@ public final class OfflineLogs {
         String mismatch = storedLog(groupId).reasonCannotStart(appliedIndex);
         if (mismatch != null) {
             throw new FlotillaException.BadDirectory("group " + groupId + ": " + mismatch, null);
+        }
+    }
+
+    public void acceptState(long groupId) {
+        WriteBatch batch = storedLog(groupId).clearUnreadCommands();
+        if (!batch.isEmpty()) {
+            host.save(batch);
         }
     }
 

@@ -8,6 +8,7 @@ import io.flotilla.engine.identity.HostIdentity;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.host.replicas.MachineOpener;
 import io.flotilla.host.replicas.SessionRecovery;
+import io.flotilla.host.replicas.UnreadCommands;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LogWrite;
 import io.flotilla.rsm.SessionTable;
@@ -17,6 +18,7 @@ import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.RecoveredLog;
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.WriteBatch;
+import io.flotilla.statemachine.StateMachineKind;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -54,8 +56,13 @@ public record StoredLog(RecoveredLog log, LogDb store, Map<String, byte[]> recor
         if (snapshot != null && snapshot.installing()) {
             return null;
         }
+        long unreadIndex = unreadIndex();
+        if (UnreadCommands.areCovered(unreadIndex, openedIndex)) {
+            return UnreadCommands.describe(unreadIndex, openedIndex, StateMachineKind.ON_DISK);
+        }
         long applied = MachineOpener.appliedIndex(openedIndex, snapshot);
         if (snapshot != null
+                && !UnreadCommands.areCovered(unreadIndex, snapshot.commandIndex())
                 && hasFile(snapshot)
                 && snapshot.index() >= log.terms().firstIndex() - 1) {
             // If the state machine is behind, the next start restores it from this snapshot.
@@ -68,6 +75,29 @@ public record StoredLog(RecoveredLog log, LogDb store, Map<String, byte[]> recor
                     + ": state machine data is missing; restore it from a backup";
         }
         return MachineOpener.replayProblem(applied, log.terms());
+    }
+
+    /** Returns the write that clears the record of unread commands. The batch is empty if there are none. */
+    public WriteBatch clearUnreadCommands() {
+        WriteBatch batch = new WriteBatch();
+        if (unreadIndex() != 0) {
+            byte[] cleared = RecordCodec.encode(
+                    new StoredRecord.ReadingRecord(log.groupUid(), log.key().replicaId(), 0));
+            batch.records()
+                    .add(new WriteBatch.RecordWrite(
+                            RecordKeys.readingKey(log.key().groupId()), cleared));
+        }
+        return batch;
+    }
+
+    private long unreadIndex() {
+        StoredRecord.ReadingRecord record =
+                read(RecordKeys.readingKey(log.key().groupId()), StoredRecord.ReadingRecord.class);
+        return record != null
+                        && UnreadCommands.belongsTo(
+                                record, log.groupUid(), log.key().replicaId())
+                ? record.unreadIndex()
+                : 0;
     }
 
     /** A disposable file is deleted before its record changes. */

@@ -78,7 +78,7 @@ public final class ReplicaCatalog {
         StoredRecord.@Nullable ClockRecord clock;
         /** Whether a state machine of this replica has read a batch. {@link UnreadCommands} keeps this and the next field. */
         volatile boolean readsBatches;
-        /** The first command that a failed {@code update} has not read; 0 for none. */
+        /** See {@link StoredRecord.ReadingRecord#unreadIndex}. */
         volatile long unreadIndex;
 
         Entry(GroupRecord group) {

@@ -345,7 +345,7 @@ public final class ReplicaStarter {
                 || snapshot == null
                 || snapshot.installing()
                 || snapshot.index() < compacted
-                || UnreadCommands.areCovered(entry, snapshot.commandIndex())
+                || UnreadCommands.areCovered(entry.unreadIndex, snapshot.commandIndex())
                 || !machines.isIntact(snapshot)) {
             return machine;
         }

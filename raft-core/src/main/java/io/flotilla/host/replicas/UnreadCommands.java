@@ -12,10 +12,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a replica from starting behind commands that its state machine has never read. The record of such commands is separate from
- * the quarantine, so {@code resume} does not clear it. Only a start whose state ends before them does. Thread safe.
+ * Keeps a replica from starting behind commands that its state machine did not complete: those that it never read, and the one on which
+ * it threw. The record of such commands is separate from the quarantine, so {@code resume} does not clear it. A start whose state ends
+ * before them does, and so does {@link io.flotilla.StoppedHost#acceptState}. Thread safe.
  */
-final class UnreadCommands {
+public final class UnreadCommands {
     private static final Duration RECORD_TIMEOUT = Duration.ofSeconds(30);
 
     private final Engine engine;
@@ -26,19 +27,32 @@ final class UnreadCommands {
         this.catalog = catalog;
     }
 
-    /** Ignores the record of an earlier replica, which a release without this record has left behind. */
+    /** Whether the record is this replica's. A release without this record leaves that of an earlier replica behind. */
+    public static boolean belongsTo(ReadingRecord record, long groupUid, long replicaId) {
+        return record.groupUid() == groupUid && record.replicaId() == replicaId;
+    }
+
     static void restore(ReplicaCatalog.Entry entry, @Nullable ReadingRecord record) {
-        if (record != null
-                && record.groupUid() == entry.group.groupUid()
-                && record.replicaId() == entry.group.replicaId()) {
+        if (record != null && belongsTo(record, entry.group.groupUid(), entry.group.replicaId())) {
             entry.readsBatches = true;
             entry.unreadIndex = record.unreadIndex();
         }
     }
 
-    /** Whether a state of this replica with that last command claims commands that were never read. */
-    static boolean areCovered(ReplicaCatalog.Entry entry, long commandIndex) {
-        return entry.unreadIndex != 0 && commandIndex >= entry.unreadIndex;
+    /** Whether a state with that last command claims the commands from {@code unreadIndex}, which is 0 for none. */
+    public static boolean areCovered(long unreadIndex, long commandIndex) {
+        return unreadIndex != 0 && commandIndex >= unreadIndex;
+    }
+
+    /** Describes a state that {@linkplain #areCovered covers} unread commands, and the remedies. */
+    public static String describe(long unreadIndex, long commandIndex, StateMachineKind kind) {
+        String replay = kind == StateMachineKind.ON_DISK
+                ? "; or set the stored index back to the last command that was applied, so that the log replays the rest"
+                : "";
+        return "state machine has applied index " + commandIndex
+                + ", but an earlier update did not complete the command at index " + unreadIndex
+                + MachineOpener.REMEDY + replay
+                + "; or, if the state is correct or no better copy exists, call StoppedHost.acceptState";
     }
 
     /** Records what the state machine reads. The apply thread writes the record, so a stop of the replica cannot lose it. */
@@ -54,16 +68,11 @@ final class UnreadCommands {
 
     /** Closes the state machine and throws, unless the log will replay the unread commands. */
     static void requireReplay(ReplicaCatalog.Entry entry, ReplicaMachine machine) {
-        if (areCovered(entry, machine.commandIndex())) {
-            String alternative = machine.kind() == StateMachineKind.ON_DISK
-                    ? "; or set the stored index back to the last command that was applied, so that the log replays the rest"
-                    : "";
+        if (areCovered(entry.unreadIndex, machine.commandIndex())) {
             throw MachineOpener.closeAndCreateError(
                     entry.key(),
                     machine,
-                    entry.key() + " state machine has applied index " + machine.commandIndex()
-                            + ", but its update never read the command at index " + entry.unreadIndex
-                            + MachineOpener.REMEDY + alternative);
+                    entry.key() + " " + describe(entry.unreadIndex, machine.commandIndex(), machine.kind()));
         }
     }
 

@@ -23,12 +23,13 @@ final class FileCounters {
     enum Mistake {
         BREAKS_AT_INVALID_COMMAND,
         THROWS_AT_INVALID_COMMAND,
+        THROWS_BEFORE_INVALID_COMMAND,
         SKIPS_BATCHES,
         CANNOT_OPEN
     }
 
     final Map<String, Mistake> mistakes = new TreeMap<>();
-    /** The hosts whose {@code open} returns the index of the last command that was read. */
+    /** The hosts whose {@code open} returns the index of the last command that {@code update} began to apply. */
     final Set<String> repaired = new TreeSet<>();
 
     final Fleet fleet = new Fleet(StateMachineKind.ON_DISK);
@@ -74,6 +75,10 @@ final class FileCounters {
             }
             try {
                 while (batch.next()) {
+                    if (mistake == Mistake.THROWS_BEFORE_INVALID_COMMAND
+                            && batch.command().length() == 0) {
+                        throw new IOException("a bug");
+                    }
                     readIndex = batch.command().index();
                     if (batch.command().length() > 0) {
                         batch.result(++count);

@@ -1,10 +1,18 @@
 package io.flotilla.fleet.failures;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.FlotillaException;
 import io.flotilla.ReplicaRole;
+import io.flotilla.StoppedHost;
+import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.failures.FileCounters.Mistake;
+import io.flotilla.spi.LogDb;
+import io.flotilla.spi.LogDbException;
+import io.flotilla.spi.WriteBatch;
+import io.flotilla.statemachine.StateMachineKind;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -12,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** No start puts a replica behind commands that its state machine has never read. */
+/** No start puts a replica behind commands that its state machine did not complete, and every refusal has a remedy. */
 class UnreadCommandsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(25);
 
@@ -37,8 +45,8 @@ class UnreadCommandsTest {
                         .groups()
                         .startAll(group -> fleet.machines.apply("h3", group))
                         .get(1L))
-                .hasMessageContainingAll("never read the command at index", "Groups.rebuild");
-        assertThat(Failures.restart(fleet, 3).get(1L)).hasMessageContaining("never read the command at index");
+                .hasMessageContainingAll("did not complete the command at index", "Groups.rebuild");
+        assertThat(Failures.restart(fleet, 3).get(1L)).hasMessageContaining("did not complete the command at index");
 
         fleet.await(fleet.host(3).groups().rebuild(1, TIMEOUT));
         assertThat(fleet.count(3)).isEqualTo(6L);
@@ -86,16 +94,116 @@ class UnreadCommandsTest {
         assertThat(fleet.count(4)).isEqualTo(2L);
     }
 
-    private void failInABatchOfSix(Mistake mistake) {
+    @Test
+    void resumeDoesNotSkipTheCommandOnWhichUpdateThrew() {
+        counters.repaired.add("h3");
+        failInABatchOfSix(Mistake.THROWS_AT_INVALID_COMMAND);
+        fleet.await(fleet.host(3).groups().resume(1));
+
+        assertThat(Failures.restart(fleet, 3).get(1L)).hasMessageContaining("did not complete the command at index");
+    }
+
+    @Test
+    void resumeAndStartReplicaReplayTheCommandAfterAnOrdinaryException() {
+        counters.repaired.add("h3");
+        failInABatchOfSix(Mistake.THROWS_BEFORE_INVALID_COMMAND);
+        fleet.await(fleet.host(3).groups().resume(1));
+
+        fleet.host(3).groups().startReplica(1, fleet.factory("h3", 1));
+
+        assertThat(fleet.count(3)).isEqualTo(6L);
+    }
+
+    @Test
+    void acceptStateStartsAGroupWhoseMajorityIsRefused() {
+        for (int host = 2; host <= 3; host++) {
+            counters.mistakes.put("h" + host, Mistake.THROWS_AT_INVALID_COMMAND);
+        }
+        var unused = fleet.host(1).propose(1, FileCounters.INVALID, TIMEOUT);
+        awaitQuarantine(2);
+        awaitQuarantine(3);
+        fleet.stage.runFor(500);
+        counters.mistakes.clear();
+        for (int host = 2; host <= 3; host++) {
+            fleet.await(fleet.host(host).groups().resume(1));
+            assertThat(Failures.restart(fleet, host).get(1L)).hasMessageContaining("StoppedHost.acceptState");
+        }
+
+        for (int host = 2; host <= 3; host++) {
+            fleet.crash(host);
+            try (StoppedHost stopped = fleet.stage.stopped("h" + host)) {
+                stopped.acceptState(1);
+            }
+            fleet.start(host);
+        }
+
+        assertThat(fleet.write(1).value()).isEqualTo(2);
+        assertThat(fleet.count(3)).isEqualTo(2L);
+    }
+
+    @Test
+    void verifyRefusesAnIndexThatCoversAnIncompleteCommand() {
+        long failed = failInABatchOfSix(Mistake.THROWS_AT_INVALID_COMMAND);
+        fleet.stage.runFor(500);
+        fleet.crash(3);
+
+        try (StoppedHost stopped = fleet.stage.stopped("h3")) {
+            stopped.verify(1, failed - 1);
+            assertThatThrownBy(() -> stopped.verify(1, failed))
+                    .isInstanceOf(FlotillaException.BadDirectory.class)
+                    .hasMessageContaining("did not complete the command at index " + failed);
+            stopped.acceptState(1);
+            stopped.verify(1, failed);
+        }
+    }
+
+    @Test
+    void inMemoryReplicaStartsAfterAnOlderReleaseHasReplayedTheFailedBatch() throws LogDbException {
+        Fleet memory = new Fleet(StateMachineKind.IN_MEMORY).create(1, 3);
+        memory.crash(3);
+        for (int i = 0; i < 6; i++) {
+            memory.write(1);
+        }
+        memory.disk("h3", 1).duringNextUpdate(() -> {
+            throw new IllegalStateException("a bug");
+        });
+        memory.start(3);
+        memory.until(() -> memory.host(3).info(1).replicaRole() == ReplicaRole.QUARANTINED);
+        memory.stage.runFor(500);
+        memory.crash(3);
+        // Release 0.5 replays the batch and takes a snapshot, but leaves the record as it is.
+        WriteBatch unchanged = new WriteBatch();
+        try (LogDb store = memory.stage.disk("h3").open()) {
+            String key = RecordKeys.readingKey(1);
+            unchanged
+                    .records()
+                    .add(new WriteBatch.RecordWrite(key, store.records().get(key)));
+        }
+        memory.start(3);
+        memory.compact(3);
+        memory.crash(3);
+        try (LogDb store = memory.stage.disk("h3").open()) {
+            store.save(unchanged);
+        }
+
+        memory.start(3);
+
+        assertThat(memory.count(3)).isEqualTo(6L);
+    }
+
+    /** Returns the index of the invalid command. */
+    private long failInABatchOfSix(Mistake mistake) {
         fleet.crash(3);
         counters.mistakes.put("h3", mistake);
-        fleet.await(fleet.host(1).propose(1, FileCounters.INVALID, TIMEOUT));
+        long index = fleet.await(fleet.host(1).propose(1, FileCounters.INVALID, TIMEOUT))
+                .index();
         for (int i = 0; i < 5; i++) {
             fleet.write(1);
         }
         fleet.start(3);
         awaitQuarantine(3);
         counters.mistakes.clear();
+        return index;
     }
 
     private void awaitQuarantine(int host) {
