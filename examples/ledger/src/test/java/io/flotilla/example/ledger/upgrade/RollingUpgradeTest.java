@@ -30,6 +30,7 @@ class RollingUpgradeTest {
 
     @Test
     @Tag("long")
+    @Tag("release")
     void upgradeAndRollbackLoseNothing(@TempDir Path directory) throws Exception {
         try (Hosts hosts = new Hosts(OrderServer.class, directory)) {
             for (String id : IDS) {
