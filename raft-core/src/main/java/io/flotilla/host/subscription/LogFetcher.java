@@ -246,16 +246,12 @@ final class LogFetcher {
     private void onMembershipFailure(FlotillaException cause) {
         boolean permanent = cause instanceof FlotillaException.GroupDestroyed
                 || cause instanceof FlotillaException.Unsupported
-                || (cause instanceof FlotillaException.UnknownGroup && members.isEmpty());
-        // A failed replica learns of no new members, and the known ones are gone.
-        boolean stranded =
-                (cause instanceof FlotillaException.Unavailable || cause instanceof FlotillaException.UnknownGroup)
+                || (cause instanceof FlotillaException.UnknownGroup && members.isEmpty())
+                || (cause instanceof FlotillaException.Unavailable
                         && !host.requests().canRoute(groupId)
-                        && !anyMemberAnswered();
+                        && !anyMemberAnswered());
         if (permanent) {
             onError.accept(cause);
-        } else if (stranded) {
-            onError.accept(failures.getOrDefault(host.hostId(), cause));
         } else if (destroyed) {
             onError.accept(new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId));
         } else {

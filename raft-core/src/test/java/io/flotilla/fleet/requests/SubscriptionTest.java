@@ -380,7 +380,7 @@ class SubscriptionTest {
     }
 
     @Test
-    void subscriptionBesideAQuarantinedReplicaSurvivesAnElection() {
+    void subscriptionBesideAQuarantinedReplicaSurvivesAnElectionAndAnOutage() {
         start(IN_MEMORY, 0);
         quarantineHost3();
         var subscriber = subscribe(3);
@@ -393,7 +393,12 @@ class SubscriptionTest {
 
         fleet.crash(1);
         fleet.crash(2);
-        awaitError(subscriber, FlotillaException.Unavailable.class);
+        fleet.stage.runFor(20_000);
+        fleet.start(1);
+        fleet.start(2);
+        fleet.stage.runFor(5_000);
+        write(1, 1, 3);
+        assertReceivesAll(subscriber);
     }
 
     @Test
