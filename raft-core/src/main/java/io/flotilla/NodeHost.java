@@ -111,10 +111,10 @@ public final class NodeHost implements AutoCloseable {
      * <p>If this host has no replica of the group, or its replica was removed, it looks up the leader through its
      * peers, which must run a version that supports leader lookup.
      *
-     * @param payload at most {@link io.flotilla.config.Limits#MAX_PAYLOAD_BYTES} bytes
+     * @param payload at most {@link NodeHostConfig#maxMessageBytes} bytes
      * @return the state machine's result. Fails with {@link FlotillaException.UnknownGroup} if no peer that is
      *     connected, or connects within a second, has the group, and with {@link FlotillaException.ResultUnavailable}
-     *     if a forwarded command was applied but its result does not fit in a frame. Check
+     *     if a forwarded command was applied but its result is too large to be sent. Check
      *     {@link FlotillaException#outcome} before retrying
      */
     public CompletableFuture<ProposalResult> propose(long groupId, byte[] payload, Duration timeout) {

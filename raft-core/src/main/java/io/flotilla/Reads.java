@@ -31,12 +31,13 @@ public interface Reads {
     CompletableFuture<@Nullable Object> atIndex(long groupId, long index, Object query, Duration timeout);
 
     /**
-     * Returns consecutive committed entries from the local log, up to the applied index. Blocks on the disk.
+     * Returns consecutive committed entries from the local log, up to the applied index. Blocks on the disk. A large
+     * command is returned whole at its index, after internal entries for its parts.
      *
      * @param fromIndex the first entry, at least 1. The list is empty if that entry has not been applied here yet
      * @param maxBytes the limit for all entries, each counted as its command plus 64 bytes; 1 byte to 64 MiB. The first
      *     entry is returned even if it is larger
-     * @throws FlotillaException.LogCompacted if the log no longer has {@code fromIndex}
+     * @throws FlotillaException.LogCompacted if the log no longer has {@code fromIndex}, or a part of the command there
      * @throws FlotillaException.UnknownGroup if this host has no replica
      * @throws FlotillaException.WitnessReplica if its replica is a witness
      */
@@ -56,7 +57,7 @@ public interface Reads {
      *
      * <p>If this host has no full replica, a {@code byte[]} query is sent to the leader, whose state machine must
      * answer with {@code byte[]} or null; the query and the answer may each have up to
-     * {@link io.flotilla.config.Limits#MAX_PAYLOAD_BYTES} bytes. Any other query then fails with
+     * {@link io.flotilla.config.NodeHostConfig#maxMessageBytes} bytes. Any other query then fails with
      * {@link FlotillaException.UnknownGroup} or {@link FlotillaException.WitnessReplica}.
      *
      * @param query must not be modified until the read completes

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * Obtain it from {@link io.flotilla.NodeHost#sessions}. It works on any host.
  *
  * <p>Thread safe, and no method blocks. Payloads are copied before a call returns, and have at most {@value
- * io.flotilla.config.Limits#MAX_SESSION_PAYLOAD_BYTES} bytes. Each timeout includes the opening of a session. If that
+ * io.flotilla.config.Limits#MAX_SESSION_PAYLOAD_BYTES} bytes, or the host's {@code maxMessageBytes} if that is more.
+ * Each timeout includes the opening of a session. If that
  * fails, the outcome is {@code NOT_APPLIED}; while a member runs a release before 0.3, the error is
  * {@link io.flotilla.FlotillaException.Unsupported}.
  */

@@ -36,7 +36,8 @@ public interface Session {
      *
      * @throws FlotillaException.Busy if too many proposals are in flight
      * @throws FlotillaException.SessionExpired if the session is closed
-     * @throws FlotillaException.PayloadTooBig above {@value Limits#MAX_SESSION_PAYLOAD_BYTES} bytes
+     * @throws FlotillaException.PayloadTooBig above both {@value Limits#MAX_SESSION_PAYLOAD_BYTES} bytes and the host's
+     *     {@code maxMessageBytes}
      */
     SessionCommand prepare(byte[] payload);
 

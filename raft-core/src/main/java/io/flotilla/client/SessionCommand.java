@@ -22,7 +22,7 @@ public final class SessionCommand {
     public static SessionCommand fromBytes(byte[] bytes) {
         int length = bytes.length - Long.BYTES;
         if (SessionEntry.operation(bytes, Long.BYTES, length) != SessionEntry.COMMAND
-                || length > SessionEntry.HEADER_LENGTH + Limits.MAX_SESSION_PAYLOAD_BYTES) {
+                || length > SessionEntry.HEADER_LENGTH + Limits.MAX_LARGE_MESSAGE_BYTES) {
             throw new FlotillaException.InvalidRequest("these " + bytes.length
                     + " bytes are not a session command; pass the result of SessionCommand.toBytes");
         }

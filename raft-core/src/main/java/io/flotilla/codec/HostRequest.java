@@ -27,6 +27,36 @@ public sealed interface HostRequest {
         }
     }
 
+    /**
+     * A piece of a {@link Propose} or a query that does not fit in a frame. Pieces are sent in order, with the same id, and only to hosts
+     * with {@link io.flotilla.model.GroupFeatures#LARGE_COMMANDS}. The request may be refused at any piece.
+     */
+    record RequestPiece(long requestId, long groupId, long groupUid, int timeoutMs, Content content, Piece piece)
+            implements HostRequest {
+        /** What the pieces add up to. */
+        public enum Content {
+            COMMAND,
+            SESSION_COMMAND,
+            QUERY,
+            LEASE_QUERY
+        }
+
+        /** The request with the joined bytes. */
+        public HostRequest whole(byte[] bytes) {
+            return switch (content) {
+                case COMMAND -> new Propose(requestId, groupId, groupUid, timeoutMs, bytes);
+                case SESSION_COMMAND -> new Propose(requestId, groupId, groupUid, timeoutMs, bytes, EntryKind.SESSION);
+                case QUERY, LEASE_QUERY ->
+                    new CallGroup(
+                            requestId,
+                            groupId,
+                            groupUid,
+                            timeoutMs,
+                            new GroupCall.Query(bytes, content == Content.LEASE_QUERY));
+            };
+        }
+    }
+
     /** Runs a call on the leader's host. */
     record CallGroup(long requestId, long groupId, long groupUid, int timeoutMs, GroupCall<?> call)
             implements HostRequest {}

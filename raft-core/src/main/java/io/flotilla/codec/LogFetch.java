@@ -2,6 +2,7 @@ package io.flotilla.codec;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
+import io.flotilla.config.Limits;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -25,8 +26,14 @@ public record LogFetch(long groupId, long fromIndex, int waitMs, int maxBytes) {
     /** The {@code waitMs} of a local fetch, which waits as long as the replica is active. Invalid between hosts. */
     public static final int NO_TIMEOUT = -1;
 
-    /** The highest valid {@code maxBytes}. Any command fits. */
-    private static final int MAX_BYTES = 2 << 20;
+    /**
+     * The highest {@code nextBytes}. It announces a command that does not fit in a frame. A subscriber then fetches with {@link
+     * #LARGE_BYTES}; one of release 0.5 fetches with this value, and is refused.
+     */
+    public static final int LARGE_IS_NEXT = 2 << 20;
+
+    /** The highest valid {@code maxBytes}. Any batch fits. */
+    public static final int LARGE_BYTES = Limits.MAX_LARGE_MESSAGE_BYTES + 4096;
 
     private static final int MAX_WAIT_MS = 60_000;
     private static final int REQUEST_BYTES = 2 * Long.BYTES + 2 * Integer.BYTES;
@@ -82,7 +89,10 @@ public record LogFetch(long groupId, long fromIndex, int waitMs, int maxBytes) {
         LogFetch fetch = new LogFetch(in.getLong(), in.getLong(), in.getInt(), in.getInt());
         require(fetch.fromIndex >= 1, "fromIndex", fetch.fromIndex);
         require(fetch.waitMs >= 0 && fetch.waitMs <= MAX_WAIT_MS, "waitMs", fetch.waitMs);
-        require(fetch.maxBytes >= 1 && fetch.maxBytes <= MAX_BYTES, "maxBytes", fetch.maxBytes);
+        require(
+                fetch.maxBytes >= 1 && (fetch.maxBytes <= LARGE_IS_NEXT || fetch.maxBytes == LARGE_BYTES),
+                "maxBytes",
+                fetch.maxBytes);
         return fetch;
     }
 
@@ -94,7 +104,7 @@ public record LogFetch(long groupId, long fromIndex, int waitMs, int maxBytes) {
         long nextIndex = in.getLong();
         require(nextIndex >= fromIndex, "nextIndex", nextIndex);
         int nextBytes = in.getInt();
-        require(nextBytes >= 0 && nextBytes <= MAX_BYTES, "nextBytes", nextBytes);
+        require(nextBytes >= 0 && nextBytes <= LARGE_IS_NEXT, "nextBytes", nextBytes);
         boolean compacted = in.get() != 0;
         String leader = new String(readBytes(in, Byte.toUnsignedInt(in.get())), StandardCharsets.UTF_8);
         List<LogEntry> commands = new ArrayList<>();

@@ -3,6 +3,7 @@ package io.flotilla.codec;
 import io.flotilla.Outcome;
 import io.flotilla.codec.HostRequest.Propose;
 import io.flotilla.codec.HostRequest.Reconfigure;
+import io.flotilla.codec.HostRequest.RequestPiece;
 import io.flotilla.codec.HostRequest.SnapshotChunk;
 import io.flotilla.codec.HostRequest.SnapshotHeld;
 import io.flotilla.codec.HostRequest.SnapshotNotice;
@@ -10,6 +11,7 @@ import io.flotilla.codec.HostRequest.SnapshotWanted;
 import io.flotilla.codec.HostRequest.Transfer;
 import io.flotilla.codec.HostResponse.Failed;
 import io.flotilla.codec.HostResponse.ProposeOk;
+import io.flotilla.codec.HostResponse.ResultPiece;
 import io.flotilla.codec.HostResponse.SnapshotChunkOk;
 import io.flotilla.codec.HostResponse.TransferOk;
 import io.flotilla.config.Limits;
@@ -44,11 +46,13 @@ import org.agrona.DirectBuffer;
  *  11 Sleep        u8 step (0 offer, 1 accept, 2 wake), i64 term, i64 index, i64 epoch
  *  12 Echo         u8 is a reply
  *  13 SnapshotNotice u8 kind (0 progress, 1 needed, 2 failed, 3 too old), i64 replicaId, i64 index
+ *  14 RequestPiece u8 content (0 command, 1 session entry, 2 query, 3 lease query), i32 total, i32 offset, bytes to the end
  * RESPONSE  every record: i64 requestId; then
  *   1 ProposeOk    i64 index, i64 term, i64 value, u8 has data, data to the end of the record
  *   2 Failed       u16 code, u8 outcome (0 not applied, 1 unknown, 2 applied), text
  *   3 TransferOk
  *   4 SnapshotChunkOk bytes to the end of the record
+ *   5 ResultPiece  i64 index, i64 term, i64 value, i32 total, i32 offset, bytes to the end of the record
  * </pre>
  */
 public final class RequestCodec {
@@ -68,6 +72,7 @@ public final class RequestCodec {
     private static final int SLEEP = 11;
     private static final int ECHO = 12;
     private static final int SNAPSHOT_NOTICE = 13;
+    private static final int REQUEST_PIECE = 14;
     /** Group calls and host calls are encoded as proposals with these entry kinds, which never appear in a log. */
     private static final byte GROUP_CALL = 127;
 
@@ -79,11 +84,17 @@ public final class RequestCodec {
             SnapshotNotice.Kind.NEEDED,
             SnapshotNotice.Kind.FAILED,
             SnapshotNotice.Kind.TOO_OLD);
+    private static final List<RequestPiece.Content> CONTENTS = List.of(
+            RequestPiece.Content.COMMAND,
+            RequestPiece.Content.SESSION_COMMAND,
+            RequestPiece.Content.QUERY,
+            RequestPiece.Content.LEASE_QUERY);
     private static final List<MemberRole> ROLES = List.of(MemberRole.VOTER, MemberRole.LEARNER, MemberRole.WITNESS);
     private static final int PROPOSE_OK = 1;
     private static final int FAILED = 2;
     private static final int TRANSFER_OK = 3;
     private static final int SNAPSHOT_CHUNK_OK = 4;
+    private static final int RESULT_PIECE = 5;
     private static final int REQUEST_LENGTH = RecordWalker.HEADER_LENGTH + 3 * Long.BYTES + Integer.BYTES;
     private static final int RESPONSE_LENGTH = RecordWalker.HEADER_LENGTH + Long.BYTES;
     private static final int PROPOSE_OK_LENGTH = RESPONSE_LENGTH + 3 * Long.BYTES + Byte.BYTES;
@@ -107,7 +118,7 @@ public final class RequestCodec {
         records.wrapFrame(buffer, offset, length);
         int skipped = 0;
         while (records.next()) {
-            if (records.kind() < PROPOSE || records.kind() > SNAPSHOT_NOTICE) {
+            if (records.kind() < PROPOSE || records.kind() > REQUEST_PIECE) {
                 skipped++;
                 continue;
             }
@@ -125,7 +136,7 @@ public final class RequestCodec {
         records.wrapFrame(buffer, offset, length);
         int skipped = 0;
         while (records.next()) {
-            if (records.kind() < PROPOSE_OK || records.kind() > SNAPSHOT_CHUNK_OK) {
+            if (records.kind() < PROPOSE_OK || records.kind() > RESULT_PIECE) {
                 skipped++;
                 continue;
             }
@@ -145,6 +156,9 @@ public final class RequestCodec {
         }
         if (kind == PROPOSE) {
             return new Propose(requestId, groupId, groupUid, timeoutMs, body.readBytes(body.remaining()));
+        }
+        if (kind == REQUEST_PIECE) {
+            return new RequestPiece(requestId, groupId, groupUid, timeoutMs, readContent(body), Piece.read(body));
         }
         if (kind == ECHO) {
             HostRequest echo = new HostRequest.Echo(requestId, groupId, body.readBoolean());
@@ -188,6 +202,14 @@ public final class RequestCodec {
         return kind == TRANSFER
                 ? new Transfer(requestId, groupId, groupUid, timeoutMs, value)
                 : new SnapshotWanted(requestId, groupId, groupUid, timeoutMs, value);
+    }
+
+    private static RequestPiece.Content readContent(PayloadReader body) throws BadFrameException {
+        int content = body.readByte();
+        if (content >= CONTENTS.size()) {
+            throw new BadFrameException("the content of a piece must be 0 to 3, found " + content);
+        }
+        return CONTENTS.get(content);
     }
 
     private static HostRequest readWithKind(
@@ -315,6 +337,9 @@ public final class RequestCodec {
             body.requireEnd();
             return new ProposeOk(requestId, index, term, value, data);
         }
+        if (kind == RESULT_PIECE) {
+            return new ResultPiece(requestId, body.readLong(), body.readLong(), body.readLong(), Piece.read(body));
+        }
         if (kind == SNAPSHOT_CHUNK_OK) {
             return new SnapshotChunkOk(requestId, body.readBytes(body.remaining()));
         }
@@ -335,6 +360,8 @@ public final class RequestCodec {
             return REQUEST_LENGTH + (reconfigure.isConditional() ? Long.BYTES : 0) + targetLength(reconfigure.target());
         } else if (request instanceof SnapshotChunk) {
             return REQUEST_LENGTH + 4 * Long.BYTES;
+        } else if (request instanceof RequestPiece next) {
+            return REQUEST_LENGTH + Byte.BYTES + next.piece().length();
         } else if (request instanceof SnapshotHeld held) {
             return REQUEST_LENGTH
                     + 5 * Long.BYTES
@@ -366,6 +393,8 @@ public final class RequestCodec {
             return FAILED_LENGTH + truncatedUtf8(failed.message()).length;
         } else if (response instanceof SnapshotChunkOk part) {
             return RESPONSE_LENGTH + part.bytes().length;
+        } else if (response instanceof ResultPiece next) {
+            return RESPONSE_LENGTH + 3 * Long.BYTES + next.piece().length();
         }
         return RESPONSE_LENGTH;
     }
@@ -389,6 +418,9 @@ public final class RequestCodec {
             HostCallCodec.append(frame, call);
         } else if (request instanceof Transfer transfer) {
             frame.appendLong(transfer.target());
+        } else if (request instanceof RequestPiece next) {
+            frame.appendByte(CONTENTS.indexOf(next.content()));
+            next.piece().appendTo(frame);
         } else if (request instanceof SnapshotChunk part) {
             frame.appendLong(part.source());
             frame.appendLong(part.index());
@@ -456,6 +488,13 @@ public final class RequestCodec {
             appendHeader(frame, length, SNAPSHOT_CHUNK_OK);
             frame.appendLong(part.requestId());
             frame.append(part.bytes(), 0, part.bytes().length);
+        } else if (response instanceof ResultPiece next) {
+            appendHeader(frame, length, RESULT_PIECE);
+            frame.appendLong(next.requestId());
+            frame.appendLong(next.index());
+            frame.appendLong(next.term());
+            frame.appendLong(next.value());
+            next.piece().appendTo(frame);
         } else {
             appendHeader(frame, length, TRANSFER_OK);
             frame.appendLong(response.requestId());
@@ -477,6 +516,8 @@ public final class RequestCodec {
             return SLEEP;
         } else if (request instanceof HostRequest.Echo) {
             return ECHO;
+        } else if (request instanceof RequestPiece) {
+            return REQUEST_PIECE;
         } else if (request instanceof Transfer) {
             return TRANSFER;
         }

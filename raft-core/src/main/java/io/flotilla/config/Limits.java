@@ -16,11 +16,11 @@ public final class Limits {
     /** The maximum handshake frame size in bytes. Small, because the peer is not identified yet. */
     public static final int MAX_HANDSHAKE_BYTES = 4096;
 
-    /** The maximum payload of a command outside a session, in bytes. An entry and its headers must fit in one frame. */
+    /** The default of {@link NodeHostConfig.Builder#maxMessageBytes}: the largest plain command that fits in one entry and frame. */
     public static final int MAX_PAYLOAD_BYTES = MAX_FRAME_BYTES - 4096;
 
     /**
-     * The maximum payload of a session command in bytes. Leaves room for a header, such as a condition, around the
+     * The largest session command in bytes that fits in one entry. Leaves room for a header, such as a condition, around the
      * largest plain payload. Hosts of release 0.3 replicate and apply such commands, but cannot be asked to propose
      * more than {@link #MAX_PAYLOAD_BYTES}.
      */
@@ -31,6 +31,9 @@ public final class Limits {
      * frame, which leaves space for other messages.
      */
     public static final int MAX_MESSAGE_BYTES = MAX_FRAME_BYTES / 2;
+
+    /** The highest value of {@link NodeHostConfig.Builder#maxMessageBytes}. */
+    public static final int MAX_LARGE_MESSAGE_BYTES = 64 << 20;
 
     /** The maximum number of members in a group. Bounds the size of membership entries and the cost of a heartbeat. */
     public static final int MAX_MEMBERS = 63;

@@ -197,6 +197,11 @@ public final class NodeHostConfig {
         return values.applicationVersion;
     }
 
+    /** The largest command, forwarded query or answer in bytes; see {@link Builder#maxMessageBytes}. */
+    public int maxMessageBytes() {
+        return values.maxMessageBytes;
+    }
+
     /** The value of {@link Builder#joining}; null if it was not set. */
     public @Nullable Boolean joining() {
         return values.joining;
@@ -236,6 +241,7 @@ public final class NodeHostConfig {
         private @Nullable HostMetrics metrics;
         private boolean placement;
         private int applicationVersion;
+        private int maxMessageBytes = Limits.MAX_PAYLOAD_BYTES;
         private @Nullable Boolean joining;
 
         private Builder(
@@ -370,6 +376,20 @@ public final class NodeHostConfig {
             return this;
         }
 
+        /**
+         * Sets the largest command, forwarded query, and result or answer from another host. Use the same value on all hosts: a request
+         * must pass the limits of the caller's host and of the leader's. Committed commands are applied and delivered to subscribers
+         * whatever the setting. A command above the default fails with {@link FlotillaException.Unsupported} until all members of its
+         * group run a release that has this method.
+         *
+         * @param bytes from {@link Limits#MAX_PAYLOAD_BYTES}, the default, to {@link Limits#MAX_LARGE_MESSAGE_BYTES}, and at most half of
+         *     {@link EngineConfig#maxBytesInMemory}; checked by {@link #build}
+         */
+        public Builder maxMessageBytes(int bytes) {
+            maxMessageBytes = bytes;
+            return this;
+        }
+
         /** Sends measurements to {@code receiver}. Off by default. */
         public Builder metrics(@Nullable HostMetrics receiver) {
             metrics = receiver;
@@ -390,6 +410,14 @@ public final class NodeHostConfig {
                 problems.add("advertisedAddress: " + problem);
             }
             checkAddressBook(problems, addresses);
+            if (maxMessageBytes < Limits.MAX_PAYLOAD_BYTES || maxMessageBytes > Limits.MAX_LARGE_MESSAGE_BYTES) {
+                problems.add("maxMessageBytes must be within " + Limits.MAX_PAYLOAD_BYTES + ".."
+                        + Limits.MAX_LARGE_MESSAGE_BYTES + ", not " + maxMessageBytes);
+            } else if (maxMessageBytes > engine.maxBytesInMemory() / 2) {
+                problems.add("maxMessageBytes is " + maxMessageBytes + ", but maxBytesInMemory is "
+                        + engine.maxBytesInMemory()
+                        + " and must be at least twice that; raise it or the heap, or lower maxMessageBytes");
+            }
             throwIfProblems(problems);
             return new NodeHostConfig(copy());
         }
@@ -414,6 +442,7 @@ public final class NodeHostConfig {
             copy.metrics = metrics;
             copy.placement = placement;
             copy.applicationVersion = applicationVersion;
+            copy.maxMessageBytes = maxMessageBytes;
             copy.joining = joining;
             return copy;
         }

@@ -31,6 +31,7 @@ import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.replica.Completions;
 import io.flotilla.replica.RequestMemory;
 import io.flotilla.request.Measurements;
+import io.flotilla.request.MessageLimits;
 import io.flotilla.snapshot.FileSnapshotStorage;
 import io.flotilla.snapshot.HostSnapshots;
 import io.flotilla.spi.AgentRunner;
@@ -176,6 +177,7 @@ public final class Engine {
         return new EngineContext(
                 engine,
                 InternalLimits.of(config.agentRunner()),
+                new MessageLimits(config.maxMessageBytes()),
                 clock,
                 random,
                 transport,
@@ -308,6 +310,10 @@ public final class Engine {
         return context.config().hibernation()
                 ? Handshake.HIBERNATION | (context.limits().support() ? Handshake.SUPPORT : 0)
                 : 0;
+    }
+
+    public MessageLimits messageLimits() {
+        return context.messageLimits();
     }
 
     /** The handshake's feature bits that the simulator omits to imitate an older release. */

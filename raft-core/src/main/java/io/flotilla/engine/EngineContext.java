@@ -22,6 +22,7 @@ import io.flotilla.engine.worker.Outbound;
 import io.flotilla.replica.Completions;
 import io.flotilla.replica.RequestMemory;
 import io.flotilla.request.Measurements;
+import io.flotilla.request.MessageLimits;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.RandomSource;
 import io.flotilla.spi.Transport;
@@ -39,6 +40,7 @@ import java.util.function.Predicate;
 record EngineContext(
         EngineConfig config,
         InternalLimits limits,
+        MessageLimits messageLimits,
         Clock clock,
         RandomSource random,
         Transport transport,
@@ -75,6 +77,7 @@ record EngineContext(
                 memory,
                 events,
                 metrics,
+                messageLimits,
                 limits.pacedRounds(),
                 MemoryShares.waitingResponses(config));
     }

@@ -21,6 +21,7 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
             onUnreachable(lost.hostId());
         } else if (event instanceof WorkerEvent.ResponsesLost lost) {
             parts.router.onResponsesLost(lost.hostId());
+            parts.server.onDisconnected(lost.hostId());
         } else if (event instanceof WorkerEvent.Connected connected) {
             onConnected(connected.hostId());
         } else if (event instanceof WorkerEvent.ConflictReported other) {
@@ -96,6 +97,7 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
     private void onUnreachable(String host) {
         parts.groups.leaders().onUnreachable(host);
         parts.router.onUnreachable(host);
+        parts.server.onDisconnected(host);
     }
 
     private void onConnected(String host) {

@@ -9,6 +9,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
     /** When the worker must run again if no input arrives. */
     long nextDeadlineNs() {
         boolean callersWait = !parts.router.isEmpty()
+                || parts.server.isReceiving()
                 || parts.snapshotSender.hasDelayedChunks()
                 || parts.outbound.hasWaiters()
                 || parts.refusedAppends.count() > 0
@@ -29,6 +30,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
     public void checkDeadlines() {
         parts.admission.takeExpired().forEach(parts.router::submit);
         parts.router.poll();
+        parts.server.poll();
         parts.snapshotSender.sendDue();
         parts.refusedAppends.invite(frames::receive);
         parts.drainer.poll();

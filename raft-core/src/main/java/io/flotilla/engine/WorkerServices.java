@@ -47,6 +47,7 @@ import io.flotilla.snapshot.OutgoingSnapshot;
 import io.flotilla.snapshot.SnapshotSaver;
 import io.flotilla.snapshot.SnapshotSlots;
 import io.flotilla.snapshot.TransferFileQuota;
+import io.flotilla.spi.LogDb;
 import io.flotilla.spi.WriteBatch;
 import java.util.List;
 import java.util.Set;
@@ -199,6 +200,16 @@ final class WorkerServices implements ReplicaServices {
     @Override
     public void readRange(Replica replica, Update.RangeWanted range) {
         appends.read(replica, range);
+    }
+
+    @Override
+    public LogDb store() {
+        return context.logReader().store();
+    }
+
+    @Override
+    public int maxPartBytes() {
+        return context.limits().maxPartBytes();
     }
 
     @Override

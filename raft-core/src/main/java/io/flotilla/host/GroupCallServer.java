@@ -4,7 +4,6 @@ import io.flotilla.FlotillaException;
 import io.flotilla.LeaderInfo;
 import io.flotilla.Outcome;
 import io.flotilla.codec.GroupCall;
-import io.flotilla.codec.RequestCodec;
 import io.flotilla.host.bootstrap.GroupCreator;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.RequestIntake;
@@ -77,7 +76,7 @@ public final class GroupCallServer {
         if (call instanceof GroupCall.Query query) {
             long index = query.lease() ? ReadRequest.LEASE : ReadRequest.READ_INDEX;
             return requests.submit(new ReadRequest(groupId, query.query(), index, timeoutNs))
-                    .thenApply(GroupCallServer::bytesOf);
+                    .thenApply(this::bytesOf);
         } else if (call instanceof GroupCall.Change change) {
             return requests.submit(new ReconfigureRequest(groupId, change.edit(), timeoutNs));
         } else if (call instanceof GroupCall.Transfer transfer) {
@@ -122,15 +121,16 @@ public final class GroupCallServer {
         return voter;
     }
 
-    private static byte @Nullable [] bytesOf(@Nullable Object answer) {
+    private byte @Nullable [] bytesOf(@Nullable Object answer) {
         if (answer != null && !(answer instanceof byte[])) {
             throw FlotillaException.LookupFailed.remote("the state machine returned "
                     + answer.getClass().getName() + "; it must answer a query from another host with byte[] or null");
         }
         byte[] bytes = (byte[]) answer;
-        if (bytes != null && bytes.length > RequestCodec.MAX_RESULT_BYTES) {
+        if (bytes != null && bytes.length > requests.limits().maxResultBytes()) {
             throw new FlotillaException.PayloadTooBig("the answer has " + bytes.length + " bytes, but at most "
-                    + RequestCodec.MAX_RESULT_BYTES + " can be sent to another host; query less, or read on a member");
+                    + requests.limits().maxResultBytes()
+                    + " can be sent to another host; query less, or read on a member, or raise maxMessageBytes");
         }
         return bytes == null ? null : bytes.clone();
     }

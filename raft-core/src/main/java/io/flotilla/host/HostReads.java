@@ -14,6 +14,7 @@ import io.flotilla.model.EntryKind;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.request.ReadRequest;
+import io.flotilla.rsm.RunReader;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import java.time.Duration;
@@ -103,7 +104,12 @@ public final class HostReads implements Reads {
                 return List.of();
             }
             try {
-                entries = entries(store.read(handle.key(), fromIndex, high, maxBytes), fromIndex, high, maxBytes);
+                List<EntryBlock> blocks = store.read(handle.key(), fromIndex, high, maxBytes);
+                if (!blocks.isEmpty() && EntryKind.isTail(blocks.get(0).kind())) {
+                    EntryBlock joined = new RunReader(store, handle.key(), List.of()).join(blocks.get(0));
+                    blocks = joined == null ? List.of() : List.of(joined);
+                }
+                entries = entries(blocks, fromIndex, high, maxBytes);
             } catch (LogDbException | CorruptBlockException e) {
                 throw new FlotillaException.Unavailable(
                         Outcome.NOT_APPLIED, handle.key() + " cannot read its log: " + e.getMessage(), e);
@@ -118,12 +124,15 @@ public final class HostReads implements Reads {
         return entries;
     }
 
-    /** Copies the entries {@code [low, high)}, up to {@code maxBytes} as in {@link Reads#log}. */
+    /** Copies the entries {@code [low, high)}, up to {@code maxBytes} as in {@link Reads#log}. Stops before the tail of a large command. */
     public static List<LogEntry> entries(List<EntryBlock> blocks, long low, long high, int maxBytes) {
         List<LogEntry> entries = new ArrayList<>();
         EntryCursor cursor = new EntryCursor();
         long bytes = 0;
         for (EntryBlock stored : blocks) {
+            if (EntryKind.isTail(stored.kind())) {
+                break;
+            }
             EntryBlock block = stored.decompress();
             cursor.wrap(block);
             while (cursor.next() && cursor.index() < high) {

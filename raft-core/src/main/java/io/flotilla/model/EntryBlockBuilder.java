@@ -108,7 +108,7 @@ public final class EntryBlockBuilder {
         return withHeader(bytes, firstIndex, count, term, groupUid);
     }
 
-    private static EntryBlock withHeader(byte[] bytes, long firstIndex, int count, long term, long groupUid) {
+    static EntryBlock withHeader(byte[] bytes, long firstIndex, int count, long term, long groupUid) {
         int size = bytes.length - EntryBlock.HEADER_LENGTH;
         UnsafeBuffer buffer = new UnsafeBuffer(bytes);
         buffer.putByte(EntryBlock.VERSION_OFFSET, (byte) EntryBlock.VERSION);

@@ -19,6 +19,12 @@ public final class EntryKind {
     /** The payload of a {@link #SESSION} entry, followed by a timestamp. */
     public static final byte TIMED_SESSION = 19;
 
+    /** A part of a {@link LargeCommand}. This kind and the tails require {@link GroupFeatures#LARGE_COMMANDS}. */
+    public static final byte PART = 4;
+
+    /** Added to a command or session kind, with or without a timestamp, for the last entry of a {@link LargeCommand}. */
+    private static final int TAIL = 8;
+
     private EntryKind() {}
 
     /**
@@ -26,7 +32,7 @@ public final class EntryKind {
      * skipped.
      */
     public static boolean isKnown(byte kind) {
-        return (kind >= EMPTY && kind <= SESSION) || timestampLength(kind) > 0;
+        return (kind >= EMPTY && kind <= PART) || isTail(kind) || timestampLength(kind) > 0;
     }
 
     /** Returns whether the kind is a user's command outside a session, with or without a timestamp. */
@@ -44,6 +50,25 @@ public final class EntryKind {
      * timestamp is the group time in milliseconds, little endian.
      */
     public static int timestampLength(byte kind) {
-        return kind == TIMER || kind == TIMED_COMMAND || kind == TIMED_SESSION ? Long.BYTES : 0;
+        return kind == TIMER || (kind & ~TAIL) == TIMED_COMMAND || (kind & ~TAIL) == TIMED_SESSION ? Long.BYTES : 0;
+    }
+
+    /** Returns whether the kind is the last entry of a {@link LargeCommand}. */
+    public static boolean isTail(byte kind) {
+        return (kind & TAIL) != 0 && (isCommand(joined(kind)) || isSession(joined(kind)));
+    }
+
+    /** Returns whether the kind is a part or the tail of a {@link LargeCommand}. */
+    public static boolean isInRun(byte kind) {
+        return kind == PART || isTail(kind);
+    }
+
+    /** Returns the kind of the command that a tail ends. Other known kinds are returned unchanged. */
+    public static byte joined(byte kind) {
+        return (byte) (kind & ~TAIL);
+    }
+
+    static byte tailOf(byte kind) {
+        return (byte) (kind | TAIL);
     }
 }

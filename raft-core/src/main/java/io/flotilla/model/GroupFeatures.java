@@ -30,6 +30,9 @@ public record GroupFeatures(
     /** Feature bit: application versions. It is recorded only for groups that require one. */
     public static final long APPLICATION_VERSIONS = 1L << 22;
 
+    /** Feature bit: commands, queries and results above the frame size. It is recorded at a group's first such command. */
+    public static final long LARGE_COMMANDS = 1L << 23;
+
     /** The longest lease. An election can be delayed by this long. */
     public static final int MAX_LEASE_MS = 60_000;
     /** The state of a group that has used no optional feature. */
@@ -59,7 +62,15 @@ public record GroupFeatures(
 
     /** Returns the feature bits of this release. */
     public static long known() {
-        return SESSIONS | LEASES | WITNESSES | DESTROY | TIME | COMPRESSION | REGISTRY | APPLICATION_VERSIONS;
+        return SESSIONS
+                | LEASES
+                | WITNESSES
+                | DESTROY
+                | TIME
+                | COMPRESSION
+                | REGISTRY
+                | APPLICATION_VERSIONS
+                | LARGE_COMMANDS;
     }
 
     /** Returns whether every member is recorded to support all of {@code bits}. */

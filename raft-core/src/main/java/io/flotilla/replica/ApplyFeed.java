@@ -3,6 +3,7 @@ package io.flotilla.replica;
 import io.flotilla.HostMetrics;
 import io.flotilla.config.Limits;
 import io.flotilla.model.EntryBlock;
+import io.flotilla.model.EntryKind;
 import io.flotilla.model.Update;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.request.Proposal;
@@ -54,6 +55,9 @@ final class ApplyFeed {
     private long synced;
     /** Blocks from the store that continue after {@link #applied}. */
     private List<EntryBlock> fromStore = List.of();
+    /** The large command that starts after {@link #applied}; null if there is none, or it has not been seen yet. */
+    private @Nullable CommandRun run;
+
     /** Lookups for the next task. */
     private final List<LookupTask> lookups = new ArrayList<>(0);
 
@@ -79,6 +83,11 @@ final class ApplyFeed {
 
     long appliedIndex() {
         return applied;
+    }
+
+    /** The highest index whose state the state machine has. It exceeds the applied index while committed parts wait for their tail. */
+    long readableIndex() {
+        return run == null ? applied : run.lastCommittedPart(raft);
     }
 
     /**
@@ -238,6 +247,9 @@ final class ApplyFeed {
     }
 
     private boolean fillTask(long last) {
+        if (run != null) {
+            return fillTask(run);
+        }
         ApplyTask task = task();
         long low = applied + 1;
         long high = Math.min(last + 1, low + task.size.next());
@@ -251,7 +263,38 @@ final class ApplyFeed {
             }
             return false;
         }
-        high = Math.min(high, limitBlocks(task.blocks, high) + 1);
+        if (EntryKind.isInRun(task.blocks.get(0).kind())) {
+            EntryBlock first = task.blocks.get(0);
+            task.blocks.clear();
+            run = new CommandRun(first);
+            return fillTask(run);
+        }
+        setRange(task, Math.min(high, limitBlocks(task.blocks, high) + 1), last);
+        return true;
+    }
+
+    /**
+     * Gives the task a whole run, unless its end is not committed yet. No limit can fall inside a run, except that of a leadership whose
+     * first entry was overwritten.
+     */
+    private boolean fillTask(CommandRun next) {
+        long last = next.lastIndex(raft);
+        if (last == 0) {
+            return false;
+        }
+        ApplyTask task = task();
+        if (!raft.collect(applied + 1, last + 1, task.blocks)) {
+            fromStore.stream().filter(block -> block.lastIndex() <= last).forEach(task.blocks::add);
+        }
+        task.blocks.forEach(block -> taskBytes += block.length());
+        task.run = next;
+        setRange(task, last + 1, raft.applyTo());
+        return true;
+    }
+
+    /** Ends the task before {@code high}. The entries up to {@code last} are committed. */
+    private void setRange(ApplyTask task, long high, long last) {
+        long low = applied + 1;
         task.low = low;
         task.high = high;
         if (versions != null) {
@@ -270,11 +313,10 @@ final class ApplyFeed {
                             HostMetrics.Sample.REPLICATION_NS,
                             task.batches.get(i).measuredNs());
         }
-        return true;
     }
 
     /**
-     * Trims {@code blocks} to those that start before {@code high}, stopping once {@link #MAX_TASK_BYTES} is reached.
+     * Trims {@code blocks} to those that start before {@code high}, stopping at a large command or at {@link #MAX_TASK_BYTES}.
      * Returns the last index of the remaining blocks.
      */
     private long limitBlocks(List<EntryBlock> blocks, long high) {
@@ -282,7 +324,8 @@ final class ApplyFeed {
         long uncompressedBytes = 0;
         while (count < blocks.size()
                 && uncompressedBytes < MAX_TASK_BYTES
-                && blocks.get(count).firstIndex() < high) {
+                && blocks.get(count).firstIndex() < high
+                && !EntryKind.isInRun(blocks.get(count).kind())) {
             taskBytes += blocks.get(count).length();
             uncompressedBytes += blocks.get(count++).uncompressedLength();
         }
@@ -298,11 +341,16 @@ final class ApplyFeed {
         if (applies) {
             applied = done.high - 1;
             replica.handle().limit().onProgress();
+            if (done.run != null) {
+                appliedBytes += done.run.onApplied(replica.snapshots());
+                run = null;
+                done.blocks.clear();
+            }
             for (int i = 0; i < done.blocks.size(); i++) {
                 EntryBlock block = done.blocks.get(i);
                 if (block.lastIndex() <= applied) {
                     appliedBytes += block.uncompressedLength();
-                    replica.snapshots().onBlockApplied(block);
+                    replica.snapshots().onBlockApplied(block.lastIndex(), block.length());
                 }
             }
         } else if (done.syncOnly) {

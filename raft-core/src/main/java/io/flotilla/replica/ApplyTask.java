@@ -10,6 +10,7 @@ import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
 import io.flotilla.rsm.ReplicaMachine;
+import io.flotilla.rsm.RunReader;
 import io.flotilla.rsm.SyncPoint;
 import io.flotilla.statemachine.StorageFullException;
 import java.util.ArrayList;
@@ -37,6 +38,10 @@ public final class ApplyTask implements ReplicaMachine.Results {
     long low;
 
     long high;
+    /** The large command that fills the range; null for none. {@link #blocks} then has only those of its entries that are in memory. */
+    @Nullable
+    CommandRun run;
+
     /** The leader callback that the task runs instead of applying; null for none. */
     LeaderEvents.@Nullable Event leaderEvent;
     /** Whether the task syncs the state machine instead of applying. */
@@ -76,7 +81,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
 
     /** Whether this task may block, usually on a disk, and so must run on an apply thread. */
     public boolean mayBlock() {
-        return syncOnly || leaderEvent != null || (low < high && machine.applyMayBlock());
+        return syncOnly || leaderEvent != null || run != null || (low < high && machine.applyMayBlock());
     }
 
     /** Runs user code, on an apply thread or, if it does not block, on the step worker. */
@@ -92,10 +97,16 @@ public final class ApplyTask implements ReplicaMachine.Results {
             } else if (low < high) {
                 long startNs = metrics.now();
                 long beganNs = services.clockNs();
-                machine.apply(decompressedBlocks(), low, high, batches.isEmpty() ? null : this);
+                machine.apply(
+                        run == null
+                                ? decompressedBlocks()
+                                : run.join(new RunReader(services.store(), replica.key(), blocks), high),
+                        low,
+                        high,
+                        batches.isEmpty() ? null : this);
                 // Other entries than commands say nothing about the state machine, but they must end a probe.
                 if (machine.commandIndex() >= low || size.next() == 1) {
-                    size.onApplied(high - low, services.clockNs() - beganNs);
+                    size.onApplied(run == null ? high - low : 1, services.clockNs() - beganNs);
                 }
                 metrics.recordSince(HostMetrics.Sample.APPLY_NS, startNs);
                 metrics.record(HostMetrics.Sample.APPLY_ENTRIES, high - low);
@@ -193,7 +204,13 @@ public final class ApplyTask implements ReplicaMachine.Results {
         while (batchAt < batches.size() && batches.get(batchAt).lastIndex() < index) {
             batchAt++;
         }
-        return batchAt < batches.size() && batches.get(batchAt).firstIndex() <= index ? batches.get(batchAt) : null;
+        ProposalBatch batch =
+                batchAt < batches.size() && batches.get(batchAt).firstIndex() <= index ? batches.get(batchAt) : null;
+        if (batch != null && run != null) {
+            // The caller is about to be answered, and its next large command may need this memory.
+            replica.handle().release(batch.takePayloadBytes());
+        }
+        return batch;
     }
 
     private void deferCompletion(Runnable completing) {
@@ -231,6 +248,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
         started = false;
         syncOnly = false;
         leaderEvent = null;
+        run = null;
         syncProblem = null;
         checkpoint = null;
         failure = null;

@@ -22,7 +22,8 @@ final class FeatureChange {
     private static final long RECORDED_ON_USE = GroupFeatures.TIME
             | GroupFeatures.COMPRESSION
             | GroupFeatures.REGISTRY
-            | GroupFeatures.APPLICATION_VERSIONS;
+            | GroupFeatures.APPLICATION_VERSIONS
+            | GroupFeatures.LARGE_COMMANDS;
 
     private FeatureChange() {}
 
@@ -73,6 +74,21 @@ final class FeatureChange {
                         commonFeatures(membership, services) | feature, leaseMs, destroy, compression, version)),
                 nowNs);
         return false;
+    }
+
+    /** Appends a membership entry with a feature that every member supports, unless the leader cannot change its membership now. */
+    static void tryRecord(long feature, RaftNode raft, ReplicaServices services, long nowNs) {
+        if (raft.canPropose()) {
+            GroupFeatures current = raft.membership().features();
+            raft.step(
+                    new LocalInput.SetFeatures(new GroupFeatures(
+                            commonFeatures(raft.membership(), services) | feature,
+                            current.leaseMs(),
+                            false,
+                            current.compression(),
+                            current.applicationVersion())),
+                    nowNs);
+        }
     }
 
     /** Returns the error that names a member without {@code feature}; null if all support it. */
@@ -145,6 +161,8 @@ final class FeatureChange {
             return "group time";
         } else if (feature == GroupFeatures.REGISTRY) {
             return "the group registry";
+        } else if (feature == GroupFeatures.LARGE_COMMANDS) {
+            return "large commands";
         }
         return feature == GroupFeatures.WITNESSES ? "witnesses" : "destroying groups";
     }

@@ -240,16 +240,8 @@ public final class GroupClock {
         Membership membership = raft.membership();
         FlotillaException refusal = FeatureChange.unsupportedError(groupId(), membership, GroupFeatures.TIME, services);
         unsupported = refusal == null ? null : refusal.getMessage();
-        if (refusal == null && raft.canPropose()) {
-            long bits = FeatureChange.commonFeatures(membership, services) | GroupFeatures.TIME;
-            raft.step(
-                    new LocalInput.SetFeatures(new GroupFeatures(
-                            bits,
-                            membership.features().leaseMs(),
-                            false,
-                            membership.features().compression(),
-                            membership.features().applicationVersion())),
-                    protocolNowNs);
+        if (refusal == null) {
+            FeatureChange.tryRecord(GroupFeatures.TIME, raft, services, protocolNowNs);
         }
     }
 

@@ -153,7 +153,7 @@ final class LagMonitor {
         if (!lag.knowsCommit() && leads()) {
             onLeaderCommit(raft.term(), raft.commitIndex());
         }
-        long appliesInNs = lag.update(replica.appliedIndex(), raft.applyTo(), services.nowNs());
+        long appliesInNs = lag.update(replica.readableIndex(), raft.applyTo(), services.nowNs());
         stuck = stuck && replica.handle().isStuck();
         measuredNs = stuck || replica.isInstalling() ? LagReport.UNKNOWN : appliesInNs;
         raft.serving().setLag(measuredNs);

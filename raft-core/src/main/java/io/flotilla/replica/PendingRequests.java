@@ -50,6 +50,9 @@ final class PendingRequests {
     /** Whether some waiting proposal may belong to a session. */
     private boolean mayHaveSessionEntries;
 
+    /** Whether some waiting proposal may have to be cut into parts. */
+    private boolean mayHaveLargeCommands;
+
     private boolean hasMoreToAppend;
     /**
      * The term that all waiting {@link FencedProposal}s expect; 0 if there are none, and -1 if their terms may differ.
@@ -165,11 +168,12 @@ final class PendingRequests {
         // permit may have come from an earlier replica.
         // A timer entry needs no permit: a group has one at a time, and a full limit would starve it.
         if (proposal.kind() != EntryKind.TIMER && !proposal.acquirePermit(handle.limit())) {
-            services.fail(proposal, handle.busyError());
+            services.fail(proposal, handle.busyError(proposal.weight()));
             return;
         }
         proposals.waiting().addLast(proposal);
         mayHaveSessionEntries |= proposal.kind() == EntryKind.SESSION;
+        mayHaveLargeCommands |= ProposalBatcher.isCut(proposal, services.maxPartBytes());
         if (proposal instanceof FencedProposal fenced && fenced.term() != fencedTerm) {
             fencedTerm = -1;
         }
@@ -245,7 +249,7 @@ final class PendingRequests {
         if (!proposals.waiting().isEmpty()) {
             appendOrForwardProposals(nowNs);
         }
-        if (indexedReads.count() > 0) {
+        if (indexedReads.count() > 0 || (!reads.isEmpty() && feed.readableIndex() > feed.appliedIndex())) {
             serveReads();
             any = true;
         }
@@ -284,8 +288,14 @@ final class PendingRequests {
             if (timer != null && proposals.waiting().remove(timer)) {
                 services.fail(timer, new FlotillaException.Busy("the timer entry is postponed"));
             }
+            if (mayHaveLargeCommands) {
+                if (!LargeCommandGate.admit(replica, proposals.waiting(), services, nowNs)) {
+                    return;
+                }
+                mayHaveLargeCommands = false; // the feature is recorded in this log, or no proposal needs it
+            }
             if (clock == null || !clock.isStarting()) {
-                hasMoreToAppend = batcher.append(raft, proposals, replica.groupUid(), clock, nowNs, services.metrics());
+                hasMoreToAppend = batcher.append(raft, proposals, replica.groupUid(), clock, nowNs, services);
             }
             return;
         }
@@ -349,8 +359,8 @@ final class PendingRequests {
 
     /** Serves the reads whose index is applied. */
     void serveReads() {
-        serve(reads.take(feed.appliedIndex()));
-        serve(indexedReads.take(feed.appliedIndex()));
+        serve(reads.take(feed.readableIndex()));
+        serve(indexedReads.take(feed.readableIndex()));
     }
 
     private void serve(List<ReadRequest> ready) {

@@ -5,6 +5,7 @@ import io.flotilla.config.Limits;
 import io.flotilla.model.Compression;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
+import io.flotilla.model.LargeCommand;
 import io.flotilla.model.LocalInput;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.request.Measurements;
@@ -12,6 +13,7 @@ import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +32,9 @@ public final class ProposalBatcher {
     /** A block that compresses worse than predicted is rebuilt if it exceeds its target size by this factor. */
     private static final int MAX_OVERSHOOT = 2;
 
+    /** Parts follow the block size of the link, but not below this. It bounds the number of entries of a command. */
+    private static final int MIN_PART_BYTES = 16 << 10;
+
     private final ArrayList<byte[]> payloads = new ArrayList<>();
     private final ArrayList<Proposal> batched = new ArrayList<>();
 
@@ -45,7 +50,7 @@ public final class ProposalBatcher {
             long groupUid,
             @Nullable GroupClock clock,
             long nowNs,
-            Measurements metrics) {
+            ReplicaServices services) {
         pending.setLingering(false);
         if (raft.uncommittedBlocks() >= EAGER_BLOCKS) {
             long sinceAppendNs = pending.newestAgeNs(nowNs);
@@ -56,6 +61,8 @@ public final class ProposalBatcher {
                 return false;
             }
         }
+        Measurements metrics = services.metrics();
+        int maxPartBytes = LargeCommandGate.isOpen(raft) ? services.maxPartBytes() : Integer.MAX_VALUE;
         long bytes = 0;
         GroupClock running = clock != null && clock.isRunning() ? clock : null;
         int overhead = EntryBlock.ENTRY_HEADER_LENGTH + (running == null ? 0 : Long.BYTES);
@@ -64,40 +71,75 @@ public final class ProposalBatcher {
         while (pending.isWorthAppending() && raft.canPropose() && bytes < blockBytes / 2) {
             byte kind = waiting.element().kind();
             long timeMs = running == null ? 0 : running.nowMs();
+            if (isCut(waiting.element(), maxPartBytes)) {
+                bytes += appendRun(raft, pending, groupUid, running, nowNs, services);
+                continue;
+            }
             // The link carries compressed bytes, which the last block predicts.
             int limit = (int) Math.min(Limits.MAX_BLOCK_BYTES, (long) blockBytes * pending.compressionRatio());
-            takeProposals(waiting, limit, overhead);
+            takeProposals(waiting, limit, overhead, maxPartBytes);
             EntryBlock block = buildBlock(raft, groupUid, running != null, timeMs);
             if (block.length() > MAX_OVERSHOOT * blockBytes && batched.size() > 1) {
                 while (!batched.isEmpty()) {
                     waiting.addFirst(batched.remove(batched.size() - 1));
                 }
-                takeProposals(waiting, blockBytes, overhead);
+                takeProposals(waiting, blockBytes, overhead, maxPartBytes);
                 block = buildBlock(raft, groupUid, running != null, timeMs);
             }
             pending.setCompressionRatio(Math.max(1, block.uncompressedLength() / block.length()));
             if (running != null) {
                 running.onAppending(kind, block.lastIndex(), timeMs);
             }
-            ProposalBatch batch = finishBatch(raft, nowNs);
-            pending.onAppended(batch);
-            batch.setMeasuredNs(metrics.now());
-            metrics.record(
-                    HostMetrics.Sample.QUEUE_NS,
-                    batch.measuredNs() - batch.proposal(0).submittedNs());
-            metrics.record(HostMetrics.Sample.APPEND_ENTRIES, batch.count());
+            onAppended(finishBatch(raft.lastIndex() + 1, raft.term(), nowNs), pending, metrics);
             bytes += block.uncompressedLength();
             raft.step(new LocalInput.Propose(block), nowNs);
         }
         return bytes > 0 && !waiting.isEmpty();
     }
 
-    private void takeProposals(ArrayDeque<Proposal> waiting, int blockBytes, int entryOverhead) {
+    /** Whether a proposal becomes a {@link LargeCommand}. */
+    static boolean isCut(Proposal proposal, int maxPartBytes) {
+        return proposal.isLarge() || proposal.commandLength() > maxPartBytes;
+    }
+
+    /** Appends the next proposal as a run, with no other entry in between. Returns the length of its payload. */
+    private int appendRun(
+            RaftNode raft,
+            PendingProposals pending,
+            long groupUid,
+            @Nullable GroupClock clock,
+            long nowNs,
+            ReplicaServices services) {
+        if (!LargeCommandGate.isOpen(raft)) {
+            throw new IllegalStateException("a large command has passed the gate of a group without that feature");
+        }
+        Proposal proposal = pending.waiting().removeFirst();
+        byte[] payload = proposal.payload();
+        long timeMs = clock == null ? -1 : clock.nowMs();
+        int partBytes = Math.min(services.maxPartBytes(), Math.max(MIN_PART_BYTES, raft.blockBytes()));
+        List<EntryBlock> run = new LargeCommand.Whole(
+                        proposal.kind(), payload, payload.length - proposal.commandLength(), timeMs)
+                .cut(partBytes, raft.lastIndex() + 1, raft.term(), groupUid);
+        long tailIndex = raft.lastIndex() + run.size();
+        if (clock != null) {
+            clock.onAppending(proposal.kind(), tailIndex, timeMs);
+        }
+        batched.clear();
+        batched.add(proposal);
+        onAppended(finishBatch(tailIndex, raft.term(), nowNs), pending, services.metrics());
+        for (EntryBlock block : run) {
+            raft.step(new LocalInput.Propose(compressIfEnabled(block, raft, groupUid)), nowNs);
+        }
+        return payload.length;
+    }
+
+    private void takeProposals(ArrayDeque<Proposal> waiting, int blockBytes, int entryOverhead, int maxPartBytes) {
         int length = EntryBlock.HEADER_LENGTH;
         batched.clear();
         while (true) {
             Proposal proposal = waiting.peekFirst();
             if (proposal == null
+                    || isCut(proposal, maxPartBytes)
                     || (!batched.isEmpty() && proposal.kind() != batched.get(0).kind())
                     || (!batched.isEmpty() && length + proposal.payload().length + entryOverhead > blockBytes)) {
                 break;
@@ -115,10 +157,23 @@ public final class ProposalBatcher {
                 ? EntryBlockBuilder.timed(kind, payloads, timeMs, raft.lastIndex() + 1, raft.term(), groupUid)
                 : EntryBlockBuilder.of(kind, payloads, raft.lastIndex() + 1, raft.term(), groupUid);
         payloads.clear();
+        return compressIfEnabled(block, raft, groupUid);
+    }
+
+    private static EntryBlock compressIfEnabled(EntryBlock block, RaftNode raft, long groupUid) {
         return raft.membership().features().compression() == Compression.LZ4 ? block.compress(groupUid) : block;
     }
 
-    private ProposalBatch finishBatch(RaftNode raft, long nowNs) {
+    private static void onAppended(ProposalBatch batch, PendingProposals pending, Measurements metrics) {
+        pending.onAppended(batch);
+        batch.setMeasuredNs(metrics.now());
+        metrics.record(
+                HostMetrics.Sample.QUEUE_NS,
+                batch.measuredNs() - batch.proposal(0).submittedNs());
+        metrics.record(HostMetrics.Sample.APPEND_ENTRIES, batch.count());
+    }
+
+    private ProposalBatch finishBatch(long firstIndex, long term, long nowNs) {
         long earliest = Long.MAX_VALUE;
         long bytes = 0;
         for (int i = 0; i < batched.size(); i++) {
@@ -128,6 +183,6 @@ public final class ProposalBatcher {
         }
         Proposal[] slots = batched.toArray(new Proposal[0]);
         batched.clear();
-        return new ProposalBatch(raft.lastIndex() + 1, raft.term(), slots, bytes, earliest, nowNs);
+        return new ProposalBatch(firstIndex, term, slots, bytes, earliest, nowNs);
     }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import io.flotilla.config.Limits;
 import io.flotilla.model.MemoryBudget;
 import io.flotilla.request.MemoryLimit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -28,6 +29,12 @@ public final class ProposalLimit implements MemoryLimit {
     private final long limitBytes;
     private final MemoryBudget memory;
     private final AtomicLong state = new AtomicLong();
+    /**
+     * The size of the largest request above the frame size that may be in flight; 0 for none. It counts against the host's budget, but
+     * not against the group's limit or share, so that any admitted size fits and small requests pass it. Races only make it stale.
+     */
+    private volatile long exemptBytes;
+
     /** Whether {@link #retire} was called. Guarded by {@code this}, as are all changes to the borrowed portions. */
     private boolean retired;
 
@@ -59,18 +66,24 @@ public final class ProposalLimit implements MemoryLimit {
 
     @Override
     public boolean tryAcquire(long bytes) {
+        boolean large =
+                bytes > Limits.MAX_FRAME_BYTES && bytes <= Limits.MAX_LARGE_MESSAGE_BYTES + Limits.MAX_FRAME_BYTES;
+        long exempt = large ? Math.max(exemptBytes, bytes) : exemptBytes;
         while (true) {
             // Adding first and undoing on failure would make concurrent callers fail too.
             long before = state.get();
             long after = (before & BYTES_MASK) + bytes;
-            if (after > limitBytes) {
+            if (after - exempt > limitBytes) {
                 return false;
             }
             if (after <= borrowedBytesOf(before)) {
                 if (state.compareAndSet(before, before + bytes)) {
+                    if (large) {
+                        exemptBytes = exempt;
+                    }
                     return true;
                 }
-            } else if (!borrow(after)) {
+            } else if (!borrow(after, exempt)) {
                 return false;
             }
         }
@@ -79,6 +92,9 @@ public final class ProposalLimit implements MemoryLimit {
     @Override
     public void release(long bytes) {
         long left = state.addAndGet(-bytes);
+        if (exemptBytes > (left & BYTES_MASK)) {
+            exemptBytes = (left & BYTES_MASK) > Limits.MAX_FRAME_BYTES ? left & BYTES_MASK : 0;
+        }
         long used = portions(left & BYTES_MASK);
         if (used == 0 || left / ONE_PORTION - used > Math.min(used, 2 * MAX_SPARE_PORTIONS)) {
             returnSparePortions();
@@ -166,23 +182,23 @@ public final class ProposalLimit implements MemoryLimit {
      * Borrows enough portions for {@code need} bytes. Returns false if the host's budget is exhausted; after true, the
      * caller must retry its reservation.
      */
-    private synchronized boolean borrow(long need) {
+    private synchronized boolean borrow(long need, long exempt) {
         long held = state.get() / ONE_PORTION;
         long missing = portions(need) - held;
         long spare = Math.min(held / 2, MAX_SPARE_PORTIONS);
         return !retired
                 && (missing <= 0
-                        || (spare > 0 && tryTakePortions(held, missing + spare))
-                        || tryTakePortions(held, missing));
+                        || (spare > 0 && tryTakePortions(held, missing + spare, exempt))
+                        || tryTakePortions(held, missing, exempt));
     }
 
     /**
      * Takes {@code count} portions from the host's budget. After its first proposal, a group gets at most half of what
      * the other groups leave, so that a slow group cannot block them.
      */
-    private boolean tryTakePortions(long held, long count) {
+    private boolean tryTakePortions(long held, long count, long exempt) {
         long freeAfter = (memory.limitBytes() - memory.reservedBytes()) / PORTION_BYTES - count;
-        boolean lent = (held == 0 || held + count <= freeAfter)
+        boolean lent = (held == 0 || held + count - portions(exempt) <= freeAfter)
                 && (!exceedsStalledShare(count * PORTION_BYTES)
                         || (held == 0 && tryReserveProbe(count * PORTION_BYTES)))
                 && memory.tryReserve(count * PORTION_BYTES);

@@ -567,6 +567,11 @@ public final class Replica extends Scheduled {
         return feed.appliedIndex();
     }
 
+    /** See {@link ApplyFeed#readableIndex}. */
+    long readableIndex() {
+        return feed.readableIndex();
+    }
+
     /** Removes and returns the requests that the successor of this replica can serve after a snapshot install. */
     public List<Request> takeRepeatable() {
         return requests().takeRepeatable();

@@ -217,10 +217,10 @@ public final class ReplicaHandle {
         return limit;
     }
 
-    /** The error for a proposal that {@link #limit} has refused. */
-    public FlotillaException busyError() {
+    /** The error for a request of this many bytes that {@link #limit} has refused. */
+    public FlotillaException busyError(long bytes) {
         long used = limit.bytes();
-        String reached = used + Limits.MAX_PAYLOAD_BYTES > config.maxUncommittedBytes()
+        String reached = used + Math.max(bytes, Limits.MAX_PAYLOAD_BYTES) > config.maxUncommittedBytes()
                 ? "the limit of the group is " + config.maxUncommittedBytes()
                 : "all groups of this host together have " + memory.reservedBytes() + ", and the limit of the host is "
                         + memory.limitBytes()

@@ -15,6 +15,7 @@ import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
+import io.flotilla.spi.LogDb;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +50,12 @@ public interface ReplicaServices extends PeerStatus, SnapshotServices {
 
     /** Reads a range of the log. {@link Replica#onRange} follows. */
     void readRange(Replica replica, Update.RangeWanted range);
+
+    /** The log store, for an apply task that joins a large command. May be called on any thread. */
+    LogDb store();
+
+    /** Commands above this many bytes are cut into parts of this size. Only the simulator has a limit here. */
+    int maxPartBytes();
 
     /** Forwards a proposal from a follower to its leader, or fails it if that is not possible. */
     void forward(Proposal proposal, Replica follower);

@@ -2,7 +2,6 @@ package io.flotilla.replica;
 
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
-import io.flotilla.model.EntryBlock;
 import io.flotilla.model.Member;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
@@ -99,8 +98,8 @@ public final class RetainedLog {
         }
     }
 
-    void onApplied(EntryBlock block) {
-        add(block.lastIndex(), block.length(), 1);
+    void onApplied(long lastIndex, int length) {
+        add(lastIndex, length, 1);
     }
 
     private void add(long lastIndex, long bytes, long blocks) {

@@ -7,7 +7,6 @@ import io.flotilla.codec.StoredRecord.RetainedLogRecord;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.Limits;
-import io.flotilla.model.EntryBlock;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.raft.RaftNode;
@@ -540,10 +539,10 @@ public final class Snapshots implements RetainedLog.Owner {
     // ---- compaction -------------------------------------------------------------------------------------------------
 
     /** Called when the last entry of a block has been applied. */
-    void onBlockApplied(EntryBlock block) {
-        retained.onApplied(block);
+    void onBlockApplied(long lastIndex, int length) {
+        retained.onApplied(lastIndex, length);
         if (retention != null) {
-            retention.add(block.lastIndex(), block.length());
+            retention.add(lastIndex, length);
         }
     }
 

@@ -2,6 +2,8 @@ package io.flotilla.request;
 
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
+import io.flotilla.codec.SessionEntry;
+import io.flotilla.config.Limits;
 import io.flotilla.model.EntryKind;
 
 /** A command for a group's log. It is the only object that the leader's host allocates for each proposal. */
@@ -25,6 +27,17 @@ public sealed class Proposal extends RoutedRequest<ProposalResult> permits Fence
     /** The command; read only. */
     public byte[] payload() {
         return payload;
+    }
+
+    /** The length of the payload in bytes, without a session header. */
+    public int commandLength() {
+        return payload.length - (kind == EntryKind.SESSION ? SessionEntry.HEADER_LENGTH : 0);
+    }
+
+    /** Whether the command fits neither in one entry nor in one frame. */
+    public boolean isLarge() {
+        return commandLength()
+                > (kind == EntryKind.SESSION ? Limits.MAX_SESSION_PAYLOAD_BYTES : Limits.MAX_PAYLOAD_BYTES);
     }
 
     public byte kind() {

@@ -12,7 +12,7 @@ public final class ProposalBatch {
     private final long firstIndex;
     private final long term;
     private final Proposal[] proposals;
-    private final long payloadBytes;
+    private long payloadBytes;
     private final long earliestDeadlineNs;
     private final long appendedNs;
     /** The append time, as given by {@link Measurements#now}. Used only by the step worker. */
@@ -62,6 +62,13 @@ public final class ProposalBatch {
     /** Bytes that count against the group's limit until the batch is done. */
     public long payloadBytes() {
         return payloadBytes;
+    }
+
+    /** Hands the permit to the apply task that owns this whole batch, and returns its bytes. */
+    public long takePayloadBytes() {
+        long bytes = payloadBytes;
+        payloadBytes = 0;
+        return bytes;
     }
 
     /** When the block was appended, in protocol time. */

@@ -123,7 +123,8 @@ public final class SessionTable {
     public void replay(EntryBlock block, long low, long high) {
         EntryCursor cursor = new EntryCursor();
         cursor.wrap(block);
-        while (EntryKind.isSession(block.kind()) && cursor.next() && cursor.index() < high) {
+        // The tail of a large command starts with its session header.
+        while (EntryKind.isSession(EntryKind.joined(block.kind())) && cursor.next() && cursor.index() < high) {
             if (cursor.index() >= low) {
                 apply(cursor.index(), block.bytes(), cursor.payloadOffset(), cursor.contentLength());
             }

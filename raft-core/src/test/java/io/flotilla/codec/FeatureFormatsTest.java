@@ -83,7 +83,19 @@ class FeatureFormatsTest {
     }
 
     static Stream<Format> formats() {
-        return Stream.of(hostFormats(), recordFormats(), otherFormats()).flatMap(formats -> formats);
+        return Stream.of(hostFormats(), recordFormats(), otherFormats(), pieceFormats())
+                .flatMap(formats -> formats);
+    }
+
+    private static Stream<Format> pieceFormats() {
+        return Stream.of(
+                request(
+                        "RequestPiece",
+                        new HostRequest.RequestPiece(
+                                1, GROUP, UID, 1000, HostRequest.RequestPiece.Content.QUERY, new Piece(258, 4, TAIL)),
+                        TAIL.length),
+                response(
+                        "ResultPiece", new HostResponse.ResultPiece(1, 2, 3, 4, new Piece(258, 4, TAIL)), TAIL.length));
     }
 
     private static Stream<Format> hostFormats() {
@@ -313,7 +325,7 @@ class FeatureFormatsTest {
 
     @Test
     void applicationVersionIsInTheUpperHalfOfTheFeatures() {
-        assertThat(Handshake.groupFeatures(258)).isEqualTo(0x0000_0102_0044_cf00L);
+        assertThat(Handshake.groupFeatures(258)).isEqualTo(0x0000_0102_00c4_cf00L);
         assertThat(Handshake.applicationVersion(0x8000_0102_ffff_ffffL)).isEqualTo(258);
     }
 
@@ -416,6 +428,21 @@ class FeatureFormatsTest {
                 "request " + name,
                 request,
                 () -> payload(FrameType.REQUEST, writer -> writer.add(request)),
+                decoder,
+                tailBytes);
+    }
+
+    private static Format response(String name, HostResponse response, int tailBytes) {
+        Decoder decoder = bytes -> {
+            List<HostResponse> decoded = new ArrayList<>();
+            UnsafeBuffer frame = frameOf(bytes);
+            RequestCodec.decodeResponses(frame, 0, frame.capacity(), decoded::add);
+            return decoded.get(0);
+        };
+        return new Format(
+                "response " + name,
+                response,
+                () -> payload(FrameType.RESPONSE, writer -> writer.add(response)),
                 decoder,
                 tailBytes);
     }

@@ -19,6 +19,7 @@ import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.replica.Completions;
 import io.flotilla.replica.RequestMemory;
 import io.flotilla.request.Measurements;
+import io.flotilla.request.MessageLimits;
 import io.flotilla.snapshot.HostSnapshots;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.StoreCapacity;
@@ -53,6 +54,7 @@ final class StillWorker {
         return new EngineContext(
                 EngineConfig.DEFAULT,
                 InternalLimits.PRODUCTION,
+                MessageLimits.DEFAULT,
                 clock,
                 random,
                 transport,

@@ -2,13 +2,16 @@ package io.flotilla.fleet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.FrameWriter;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HandshakeCodec;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.HostRequest;
+import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.Lane;
+import io.flotilla.codec.RequestCodec;
 import io.flotilla.config.Limits;
 import io.flotilla.sim.Stage;
 import io.flotilla.spi.BadFrameException;
@@ -16,6 +19,7 @@ import io.flotilla.spi.FrameParts;
 import io.flotilla.spi.Transport;
 import io.flotilla.spi.TransportException;
 import io.flotilla.spi.TransportListener;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -27,6 +31,7 @@ public final class ScriptedPeer implements TransportListener {
     private final Stage stage;
     private final String name;
     private final Transport transport;
+    private final List<HostResponse> responses = new ArrayList<>();
 
     public ScriptedPeer(Stage stage, String name) throws TransportException {
         this.stage = stage;
@@ -37,6 +42,11 @@ public final class ScriptedPeer implements TransportListener {
         transport.setAddresses(addresses);
         transport.start(this);
         stage.runFor(1_000);
+    }
+
+    /** The responses received so far. */
+    public List<HostResponse> responses() {
+        return responses;
     }
 
     public void send(String host, HostRequest request) {
@@ -87,7 +97,11 @@ public final class ScriptedPeer implements TransportListener {
     }
 
     @Override
-    public void onFrame(String from, DirectBuffer buffer, int offset, int length) {}
+    public void onFrame(String from, DirectBuffer buffer, int offset, int length) throws BadFrameException {
+        if (FrameCodec.type(buffer, offset) == FrameType.RESPONSE) {
+            RequestCodec.decodeResponses(buffer, offset, length, responses::add);
+        }
+    }
 
     @Override
     public void onFramesEnd() {}

@@ -75,4 +75,20 @@ class ProposalLimitTest {
         assertThat(wide.borrowedBytes()).isEqualTo(1L << 35);
         assertThat(wide.tryAcquire(1)).isFalse();
     }
+
+    @Test
+    void oneLargeRequestFitsBesideSmallOnesWhateverTheLimit() {
+        MemoryBudget host = new MemoryBudget(16 << 20);
+        ProposalLimit group = new ProposalLimit(1 << 20, host);
+
+        assertThat(group.tryAcquire(1000)).isTrue();
+        assertThat(group.tryAcquire(8 << 20)).isTrue();
+        assertThat(group.tryAcquire(1000)).isTrue();
+        assertThat(group.tryAcquire(2 << 20)).isFalse();
+
+        group.release(8 << 20);
+        assertThat(group.tryAcquire(1 << 20)).isFalse();
+        group.release(2000);
+        assertThat(host.reservedBytes()).isZero();
+    }
 }

@@ -1,6 +1,7 @@
 package io.flotilla.engine.flow;
 
 import io.flotilla.config.GroupConfig;
+import io.flotilla.config.Limits;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -65,5 +66,10 @@ public final class Timings {
     /** The longest queue in a socket. Heartbeats wait behind it, and three are sent per election timeout. */
     long maxQueueingDelayNs() {
         return electionTimeoutNs() / 3;
+    }
+
+    /** The time that an attempt gets on top of its usual timeout: a second for each whole MiB, because a retry starts from the first byte. */
+    public static long transferAllowanceNs(int bytes) {
+        return bytes / Limits.MAX_FRAME_BYTES * 1_000_000_000L;
     }
 }

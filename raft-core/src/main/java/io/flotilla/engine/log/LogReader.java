@@ -44,6 +44,10 @@ public final class LogReader implements EngineAgent {
         this.store = store;
     }
 
+    public LogDb store() {
+        return store;
+    }
+
     public void setAgentHandle(AgentRunner.Running handle) {
         running = handle;
     }

@@ -8,7 +8,9 @@ import io.flotilla.codec.GroupCallCodec;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostCallCodec;
 import io.flotilla.codec.HostRequest;
+import io.flotilla.codec.HostRequest.RequestPiece;
 import io.flotilla.codec.HostResponse;
+import io.flotilla.codec.Piece;
 import io.flotilla.codec.SessionEntry;
 import io.flotilla.config.Limits;
 import io.flotilla.model.EntryKind;
@@ -29,6 +31,9 @@ final class Forwarding {
 
     /** The handshake feature bits that a host needs in order to accept the request; 0 for none. */
     static long requiredFeatures(Request request) {
+        if (largePayload(request) != null) {
+            return Handshake.CALLS | GroupFeatures.LARGE_COMMANDS;
+        }
         if (request instanceof Proposal proposal) {
             if (proposal.kind() == EntryKind.COMMAND) {
                 return 0;
@@ -49,7 +54,7 @@ final class Forwarding {
 
     static HostRequest message(Request request, long requestId, long groupUid, long nowNs) {
         long groupId = request.groupId();
-        int timeoutMs = (int) Math.max(1, Math.min(Integer.MAX_VALUE, (request.deadlineNs() - nowNs) / 1_000_000));
+        int timeoutMs = timeoutMs(request, nowNs);
         if (request instanceof Proposal proposal) {
             return new HostRequest.Propose(
                     requestId, groupId, groupUid, timeoutMs, proposal.payload(), proposal.kind());
@@ -73,6 +78,36 @@ final class Forwarding {
                     chunk.offset());
         }
         return new HostRequest.Transfer(requestId, groupId, groupUid, timeoutMs, ((TransferRequest) request).target());
+    }
+
+    /** The command or query of a request that must be sent in pieces; otherwise null. */
+    static byte @Nullable [] largePayload(Request request) {
+        if (request instanceof Proposal proposal) {
+            return proposal.isLarge() ? proposal.payload() : null;
+        }
+        return request instanceof GroupCallRequest<?> call
+                        && call.call() instanceof GroupCall.Query query
+                        && query.query().length > Limits.MAX_PAYLOAD_BYTES
+                ? query.query()
+                : null;
+    }
+
+    /** The message for a piece of the request's {@link #largePayload}. */
+    static HostRequest message(Request request, Piece piece, long requestId, long groupUid, long nowNs) {
+        RequestPiece.Content content;
+        if (request instanceof Proposal proposal) {
+            content = proposal.kind() == EntryKind.SESSION
+                    ? RequestPiece.Content.SESSION_COMMAND
+                    : RequestPiece.Content.COMMAND;
+        } else {
+            GroupCall.Query query = (GroupCall.Query) ((GroupCallRequest<?>) request).call();
+            content = query.lease() ? RequestPiece.Content.LEASE_QUERY : RequestPiece.Content.QUERY;
+        }
+        return new RequestPiece(requestId, request.groupId(), groupUid, timeoutMs(request, nowNs), content, piece);
+    }
+
+    private static int timeoutMs(Request request, long nowNs) {
+        return (int) Math.max(1, Math.min(Integer.MAX_VALUE, (request.deadlineNs() - nowNs) / 1_000_000));
     }
 
     /** Completes the request with a response that is not {@link HostResponse.Failed}. */

@@ -9,9 +9,7 @@ import io.flotilla.codec.HostCallCodec;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
-import io.flotilla.codec.RequestCodec;
 import io.flotilla.codec.SessionEntry;
-import io.flotilla.config.Limits;
 import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.runtime.CallbackExecutor;
 import io.flotilla.engine.worker.ActiveReplicas;
@@ -25,11 +23,13 @@ import io.flotilla.model.KnownStores;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Membership;
 import io.flotilla.raft.RaftNode;
+import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.MembershipTargets;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.GroupCallRequest;
 import io.flotilla.request.HostCallRequest;
+import io.flotilla.request.MessageLimits;
 import io.flotilla.request.PeerRequest;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.RoutedRequest;
@@ -52,6 +52,7 @@ public final class PeerRequestServer {
     private final Inbox inbox;
     private final Outbound outbound;
     private final ResponseQueue responses;
+    private final IncomingRequests incoming;
     private final CallbackExecutor userCode;
     /** The number of proposals and group calls that have no response yet. */
     private final AtomicInteger serving = new AtomicInteger();
@@ -72,7 +73,8 @@ public final class PeerRequestServer {
         this.timers = timers;
         this.inbox = inbox;
         this.outbound = outbound;
-        this.responses = new ResponseQueue(outbound, timers, host.maxWaitingResponseBytes());
+        this.responses = new ResponseQueue(outbound, timers, host);
+        this.incoming = new IncomingRequests(host.messageLimits(), this::refuse);
         this.userCode = userCode;
     }
 
@@ -86,6 +88,23 @@ public final class PeerRequestServer {
         return received;
     }
 
+    /** Whether a large request is incomplete, so that {@link #poll} has work. */
+    public boolean isReceiving() {
+        return !incoming.isEmpty();
+    }
+
+    /** Drops the incomplete requests whose time is up. */
+    public void poll() {
+        if (isReceiving()) {
+            incoming.expire(timers.nowNs());
+        }
+    }
+
+    /** Drops the incomplete requests of a host whose connection has broken. */
+    public void onDisconnected(String hostId) {
+        incoming.onDisconnected(hostId);
+    }
+
     /** Serves any request that concerns neither snapshots nor hibernation. */
     public void serve(HostRequest request, String fromHost) {
         if (request instanceof HostRequest.CallHost call) {
@@ -93,7 +112,16 @@ public final class PeerRequestServer {
             return;
         }
         Replica replica = groups.find(request.groupId(), request.groupUid());
-        if (request instanceof HostRequest.Malformed malformed) {
+        if (request instanceof HostRequest.RequestPiece piece) {
+            boolean leads = replica != null
+                    && replica.failure() == null
+                    && replica.raft().role() == RoleKind.LEADER;
+            HostRequest whole =
+                    incoming.add(piece, fromHost, replica != null && leads ? replica.handle() : null, timers.nowNs());
+            if (whole != null) {
+                serve(whole, fromHost);
+            }
+        } else if (request instanceof HostRequest.Malformed malformed) {
             refuse(request, fromHost, new FlotillaException.InvalidRequest("malformed call: " + malformed.problem()));
         } else if (replica == null || replica.failure() != null) {
             refuse(request, fromHost, new FlotillaException.NoLeader(request.groupId()));
@@ -113,9 +141,11 @@ public final class PeerRequestServer {
 
     private void servePropose(HostRequest.Propose propose, String fromHost, ReplicaHandle handle) {
         boolean inSession = propose.kind() == EntryKind.SESSION;
-        int maxBytes = inSession ? Limits.MAX_SESSION_PAYLOAD_BYTES : Limits.MAX_PAYLOAD_BYTES;
+        int maxBytes = inSession
+                ? host.messageLimits().maxSessionBytes()
+                : host.messageLimits().maxBytes();
         if (propose.payload().length > maxBytes + (inSession ? SessionEntry.HEADER_LENGTH : 0)) {
-            refuse(propose, fromHost, new FlotillaException.PayloadTooBig(propose.payload().length, maxBytes));
+            refuse(propose, fromHost, MessageLimits.tooBig(propose.payload().length, maxBytes));
             return;
         }
         Proposal proposal = new Proposal(
@@ -129,14 +159,14 @@ public final class PeerRequestServer {
         acquirePermitAndSubmit(proposal, handle);
     }
 
-    private static HostResponse responseTo(HostRequest.Propose propose, ProposalResult result) {
-        if (result.data() != null && result.data().length > RequestCodec.MAX_RESULT_BYTES) {
+    private HostResponse responseTo(HostRequest.Propose propose, ProposalResult result) {
+        if (result.data() != null && result.data().length > host.messageLimits().maxResultBytes()) {
             return ForwardedFailure.toResponse(
                     propose.requestId(),
                     new FlotillaException.ResultUnavailable("the command was applied at index " + result.index()
                             + ", but its result of " + result.data().length + " bytes exceeds the limit of "
-                            + RequestCodec.MAX_RESULT_BYTES
-                            + " for forwarded proposals; fetch large values with a read"));
+                            + host.messageLimits().maxResultBytes()
+                            + " for forwarded proposals; fetch large values with a read, or raise maxMessageBytes"));
         }
         return new HostResponse.ProposeOk(
                 propose.requestId(), result.index(), result.term(), result.value(), result.data());
@@ -144,11 +174,13 @@ public final class PeerRequestServer {
 
     private <R extends @Nullable Object> void serveGroupCall(
             HostRequest request, GroupCall<R> call, String fromHost, ReplicaHandle handle) {
-        if (call instanceof GroupCall.Query query && query.query().length > Limits.MAX_PAYLOAD_BYTES) {
+        if (call instanceof GroupCall.Query query
+                && query.query().length > host.messageLimits().maxBytes()) {
             refuse(
                     request,
                     fromHost,
-                    new FlotillaException.PayloadTooBig(query.query().length, Limits.MAX_PAYLOAD_BYTES));
+                    MessageLimits.tooBig(
+                            query.query().length, host.messageLimits().maxBytes()));
             return;
         }
         if ((call instanceof GroupCall.ReadMembership || call instanceof GroupCall.Change)
@@ -174,7 +206,7 @@ public final class PeerRequestServer {
                 request instanceof GroupCallRequest<?> call && !(call.call() instanceof GroupCall.Query);
         if (!request.acquirePermit(handle.limit())
                 && !(administrative && request.acquirePermit(host.memory().hostCalls()))) {
-            request.reject(handle.busyError());
+            request.reject(handle.busyError(request.weight()));
         } else if (groups.admission().mayBypassQueue()) {
             request.start(timers.nowNs());
             router.dispatch(request);

@@ -14,6 +14,7 @@ import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
+import io.flotilla.codec.Piece;
 import io.flotilla.codec.RequestCodec;
 import io.flotilla.engine.flow.PeerSender;
 import io.flotilla.engine.flow.Priority;
@@ -102,6 +103,7 @@ public final class RequestRouter {
     private final LeaderLookup lookup;
     private final TransferPacer transfers;
     private final StalledRequests stalled;
+    private final IncomingResults results;
 
     private long nextRequestId;
     private long nextTransferPosition;
@@ -130,6 +132,7 @@ public final class RequestRouter {
         this.userCode = userCode;
         this.lookup = new LeaderLookup(host.peers(), timers, outbound);
         this.transfers = new TransferPacer(host.maxTransfers());
+        this.results = new IncomingResults(host.messageLimits(), host.maxWaitingResponseBytes());
         this.stalled = new StalledRequests(table, host.memory(), userCode, timers.nowNs());
         this.nextRequestId = (random >>> (2 * WORKER_BITS) << WORKER_BITS) | worker;
     }
@@ -141,7 +144,7 @@ public final class RequestRouter {
 
     /** Whether no request waits, so that {@link #poll} has nothing to do. */
     public boolean isEmpty() {
-        return table.isEmpty();
+        return table.isEmpty() && results.isEmpty();
     }
 
     public void reportGauges(Gauges gauges) {
@@ -344,7 +347,7 @@ public final class RequestRouter {
         }
         ReplicaHandle handle = request instanceof RoutedRequest ? localHandle(request.groupId()) : null;
         if (handle != null && !((RoutedRequest<?>) request).acquirePermit(handle.limit())) {
-            return handle.busyError();
+            return handle.busyError(((RoutedRequest<?>) request).weight());
         }
         return tryEnqueue(WAITING_FOR_LEADER, request.groupId(), new Entry(request, "", handle));
     }
@@ -518,7 +521,37 @@ public final class RequestRouter {
         }
         long requestId = nextRequestId;
         nextRequestId += 1 << WORKER_BITS;
-        send(new Entry(request, toHost, null), requestId, groupUid);
+        Entry entry = new Entry(request, toHost, null);
+        byte[] large = Forwarding.largePayload(request);
+        if (large == null) {
+            send(entry, requestId, groupUid);
+        } else {
+            sendInPieces(entry, large, requestId, groupUid);
+        }
+    }
+
+    /** The request counts as forwarded at once, because the other host may refuse it at any piece. */
+    private void sendInPieces(Entry entry, byte[] payload, long requestId, long groupUid) {
+        table.add(FORWARDED, requestId, entry);
+        new PieceSender(outbound.sender(entry.host()), entry.request().groupId(), payload, false) {
+            @Override
+            void send(Piece piece) {
+                outbound.send(
+                        entry.host(), Forwarding.message(entry.request(), piece, requestId, groupUid, timers.nowNs()));
+            }
+
+            @Override
+            public boolean isObsolete() {
+                return !isForwarded(requestId);
+            }
+
+            @Override
+            public void onDropped() {}
+        }.await();
+    }
+
+    private boolean isForwarded(long requestId) {
+        return table.first(FORWARDED, requestId) != null;
     }
 
     private boolean isLeaderSilent(Request request, String leaderHost) {
@@ -579,6 +612,13 @@ public final class RequestRouter {
     public void onResponse(HostResponse response, String fromHost) {
         Entry entry = table.first(FORWARDED, response.requestId());
         if (entry == null || !entry.host().equals(fromHost)) {
+            return;
+        }
+        if (response instanceof HostResponse.ResultPiece piece) {
+            HostResponse whole = results.add(piece, entry.request());
+            if (whole != null) {
+                onResponse(whole, fromHost);
+            }
             return;
         }
         table.take(FORWARDED, response.requestId());
@@ -656,6 +696,9 @@ public final class RequestRouter {
         }
         table.takeIf(State.IN_STATE_MACHINE, entry -> entry.request().future().isDone());
         stalled.shed(timers.nowNs());
+        if (!results.isEmpty()) {
+            results.retain(this::isForwarded);
+        }
         rerouteUnsent();
         retryWaiting();
         pollLookups();

@@ -5,12 +5,15 @@ import io.flotilla.Outcome;
 import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
+import io.flotilla.codec.Piece;
 import io.flotilla.codec.RequestCodec;
 import io.flotilla.engine.flow.PeerSender;
 import io.flotilla.engine.flow.Priority;
 import io.flotilla.engine.flow.Waiter;
+import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
+import io.flotilla.model.GroupFeatures;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -27,17 +30,28 @@ final class ResponseQueue {
 
     private final Outbound outbound;
     private final Timers timers;
+    private final Peers peers;
     private final long limitBytes;
     private final Map<String, Long> bytesByHost = new TreeMap<>();
     private long waitingBytes;
 
-    ResponseQueue(Outbound outbound, Timers timers, long limitBytes) {
+    /** The bytes of the results that are being sent in pieces. They have their own limit, so that they displace no small ones. */
+    private long largeBytes;
+
+    ResponseQueue(Outbound outbound, Timers timers, RoutingContext host) {
         this.timers = timers;
         this.outbound = outbound;
-        this.limitBytes = limitBytes;
+        this.peers = host.peers();
+        this.limitBytes = host.maxWaitingResponseBytes();
     }
 
     void send(String toHost, HostRequest request, HostResponse response, long deadlineNs) {
+        if (response instanceof HostResponse.ProposeOk ok
+                && ok.data() != null
+                && ok.data().length > RequestCodec.MAX_RESULT_BYTES) {
+            sendInPieces(toHost, request, ok, ok.data(), deadlineNs);
+            return;
+        }
         int bytes = RequestCodec.length(response);
         Priority priority = bytes > BULK_BYTES ? Priority.BULK : Priority.FRESH;
         PeerSender sender = outbound.sender(toHost);
@@ -61,6 +75,50 @@ final class ResponseQueue {
             sender.awaitToRespond(
                     priority, request.groupId(), bytes, Waiter.of(() -> timers.nowNs() - untilNs < 0, send, drop));
         }
+    }
+
+    private void sendInPieces(
+            String toHost, HostRequest request, HostResponse.ProposeOk ok, byte[] data, long deadlineNs) {
+        if (peers.incarnations().lacksFeature(toHost, GroupFeatures.LARGE_COMMANDS)) {
+            fail(toHost, request, olderReleaseError(request, toHost, data.length));
+            return;
+        }
+        if (largeBytes > 0 && largeBytes + data.length > limitBytes) {
+            fail(toHost, request, overflowError(request, data.length));
+            return;
+        }
+        largeBytes += data.length;
+        new PieceSender(outbound.sender(toHost), request.groupId(), data, true) {
+            @Override
+            void send(Piece piece) {
+                largeBytes -= piece.isLast() ? data.length : 0;
+                outbound.send(
+                        toHost, new HostResponse.ResultPiece(ok.requestId(), ok.index(), ok.term(), ok.value(), piece));
+            }
+
+            @Override
+            public boolean isObsolete() {
+                return timers.nowNs() - deadlineNs >= 0;
+            }
+
+            @Override
+            public void onDropped() {
+                largeBytes -= data.length;
+                fail(toHost, request, lateError(data.length));
+            }
+        }.await();
+    }
+
+    private void fail(String toHost, HostRequest request, FlotillaException cause) {
+        outbound.send(toHost, ForwardedFailure.toResponse(request.requestId(), cause));
+    }
+
+    private static FlotillaException olderReleaseError(HostRequest request, String host, int bytes) {
+        String problem =
+                "host " + host + " runs a release that cannot receive a result of " + bytes + " bytes; upgrade it";
+        return request instanceof HostRequest.Propose
+                ? new FlotillaException.ResultUnavailable("the command was applied, but " + problem)
+                : new FlotillaException.PayloadTooBig(problem);
     }
 
     private void count(String host, long bytes) {

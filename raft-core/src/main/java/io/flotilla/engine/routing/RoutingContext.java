@@ -5,6 +5,7 @@ import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.replica.RequestMemory;
 import io.flotilla.request.Measurements;
+import io.flotilla.request.MessageLimits;
 
 /**
  * The host-wide parts that routing needs.
@@ -18,5 +19,6 @@ public record RoutingContext(
         RequestMemory memory,
         GroupEvents events,
         Measurements metrics,
+        MessageLimits messageLimits,
         int maxTransfers,
         long maxWaitingResponseBytes) {}

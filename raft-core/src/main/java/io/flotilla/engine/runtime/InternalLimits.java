@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param laggingLogBytes the fixed cost of a snapshot transfer: sending this much log is cheaper, however small the state
  * @param support whether awake groups may rely on pulses; without it, a host behaves like release 0.3
  * @param maxResultBytes a further limit on {@link MemoryShares#sessionResults}
+ * @param maxPartBytes a further limit on the parts of large commands. A command above it is cut if its group can apply parts
  */
 public record InternalLimits(
         int maxMessageBytes,
@@ -33,7 +34,8 @@ public record InternalLimits(
         long maxLogBytes,
         long laggingLogBytes,
         boolean support,
-        long maxResultBytes) {
+        long maxResultBytes,
+        int maxPartBytes) {
     public static final InternalLimits PRODUCTION = new InternalLimits(
             Limits.MAX_MESSAGE_BYTES,
             Limits.MAX_SESSIONS,
@@ -65,7 +67,8 @@ public record InternalLimits(
                 maxLogBytes,
                 laggingLogBytes,
                 support,
-                Long.MAX_VALUE);
+                Long.MAX_VALUE,
+                Integer.MAX_VALUE);
     }
 
     public InternalLimits withSupport(boolean value) {
@@ -79,7 +82,8 @@ public record InternalLimits(
                 maxLogBytes,
                 laggingLogBytes,
                 value,
-                maxResultBytes);
+                maxResultBytes,
+                maxPartBytes);
     }
 
     public InternalLimits withLaggingLogBytes(long bytes) {
@@ -93,7 +97,8 @@ public record InternalLimits(
                 maxLogBytes,
                 bytes,
                 support,
-                maxResultBytes);
+                maxResultBytes,
+                maxPartBytes);
     }
 
     /** Implemented by the simulator's {@link AgentRunner}. */

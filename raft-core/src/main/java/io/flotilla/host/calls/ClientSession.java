@@ -9,6 +9,7 @@ import io.flotilla.client.SessionCommand;
 import io.flotilla.codec.SessionEntry;
 import io.flotilla.config.Limits;
 import io.flotilla.request.Futures;
+import io.flotilla.request.MessageLimits;
 import io.flotilla.request.Request;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -102,15 +103,17 @@ final class ClientSession implements Session {
     }
 
     private byte[] newEntry(byte[] payload, byte state) {
-        if (payload.length > Limits.MAX_SESSION_PAYLOAD_BYTES) {
-            throw new FlotillaException.PayloadTooBig(payload.length, Limits.MAX_SESSION_PAYLOAD_BYTES);
+        if (payload.length > requests.limits().maxSessionBytes()) {
+            throw MessageLimits.tooBig(payload.length, requests.limits().maxSessionBytes());
         }
         if (closed) {
             throw new FlotillaException.SessionExpired(
                     Outcome.NOT_APPLIED,
                     "session " + id + " of group " + groupId + " is closed or was evicted; open a new one");
         }
-        byte[] entry = SessionEntry.encode(SessionEntry.COMMAND, id, token, payload);
+        byte[] entry = state == IN_FLIGHT && RequestIntake.isLarge(payload.length)
+                ? requests.copyLarge(groupId, payload.length, () -> encode(payload))
+                : encode(payload);
         synchronized (lock) {
             if (next - lowest == Limits.SESSION_WINDOW && states[slot(lowest)] == REPEATABLE) {
                 lowest++;
@@ -129,6 +132,10 @@ final class ClientSession implements Session {
             SessionEntry.putSequence(entry, next++, lowest);
         }
         return entry;
+    }
+
+    private byte[] encode(byte[] payload) {
+        return SessionEntry.encode(SessionEntry.COMMAND, id, token, payload);
     }
 
     long id() {

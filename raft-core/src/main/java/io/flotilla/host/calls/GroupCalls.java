@@ -7,7 +7,6 @@ import io.flotilla.Routing;
 import io.flotilla.client.Session;
 import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.SessionEntry;
-import io.flotilla.config.Limits;
 import io.flotilla.engine.runtime.SplitMixRandom;
 import io.flotilla.host.calls.RetriedRequest.Effect;
 import io.flotilla.host.replicas.ReplicaRegistry;
@@ -23,6 +22,7 @@ import io.flotilla.request.CallerFuture;
 import io.flotilla.request.Futures;
 import io.flotilla.request.GroupCallRequest;
 import io.flotilla.request.MembershipRequest;
+import io.flotilla.request.MessageLimits;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReconfigureRequest;
 import io.flotilla.request.Request;
@@ -60,11 +60,11 @@ public final class GroupCalls {
 
     public CompletableFuture<@Nullable Object> readOnLeader(
             long groupId, byte[] query, boolean lease, Duration timeout) {
-        if (query.length > Limits.MAX_PAYLOAD_BYTES) {
+        if (query.length > requests.limits().maxBytes()) {
             return requests.metrics()
                     .countRefusal(
                             HostMetrics.Operation.READ,
-                            new FlotillaException.PayloadTooBig(query.length, Limits.MAX_PAYLOAD_BYTES));
+                            MessageLimits.tooBig(query.length, requests.limits().maxBytes()));
         }
         CallerFuture<@Nullable Object> answer = new CallerFuture<>();
         requests.metrics().countWhenDone(HostMetrics.Operation.READ, answer);

@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.HostCalls;
 import io.flotilla.Outcome;
 import io.flotilla.codec.Handshake;
+import io.flotilla.codec.LogFetch;
 import io.flotilla.codec.RequestCodec;
 import io.flotilla.engine.Engine;
 import io.flotilla.request.CallerFuture;
@@ -106,7 +107,7 @@ public final class HostCallRouter implements HostCalls {
         CompletableFuture<byte[]> result = CompletableFuture.completedFuture(request)
                 .thenCompose(bytes -> service(name).serve(bytes));
         return Futures.map(result, answer -> {
-            if (answer.length > RequestCodec.MAX_RESULT_BYTES) {
+            if (answer.length > RequestCodec.MAX_RESULT_BYTES && !name.equals(LogFetch.SERVICE)) {
                 throw new FlotillaException.PayloadTooBig(answer.length, RequestCodec.MAX_RESULT_BYTES);
             }
             return answer;

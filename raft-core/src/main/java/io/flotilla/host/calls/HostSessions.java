@@ -5,9 +5,9 @@ import io.flotilla.HostMetrics;
 import io.flotilla.ProposalResult;
 import io.flotilla.client.ManagedSessions;
 import io.flotilla.client.SessionCommand;
-import io.flotilla.config.Limits;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.Futures;
+import io.flotilla.request.MessageLimits;
 import io.flotilla.request.Request;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -31,7 +31,7 @@ public final class HostSessions implements ManagedSessions {
 
     @Override
     public CompletableFuture<ProposalResult> propose(long groupId, byte[] payload, Duration timeout) {
-        if (payload.length > Limits.MAX_SESSION_PAYLOAD_BYTES) {
+        if (payload.length > requests.limits().maxSessionBytes()) {
             return requests.metrics().countRefusal(HostMetrics.Operation.PROPOSAL, tooBig(payload));
         }
         ManagedProposal proposal = new ManagedProposal(groupId, deadlineNs(timeout));
@@ -42,7 +42,7 @@ public final class HostSessions implements ManagedSessions {
 
     @Override
     public CompletableFuture<SessionCommand> prepare(long groupId, byte[] payload, Duration timeout) {
-        if (payload.length > Limits.MAX_SESSION_PAYLOAD_BYTES) {
+        if (payload.length > requests.limits().maxSessionBytes()) {
             return CompletableFuture.failedFuture(tooBig(payload));
         }
         byte[] copy = payload.clone();
@@ -87,8 +87,8 @@ public final class HostSessions implements ManagedSessions {
         return requests.nowNs() + Request.timeoutNs(timeout);
     }
 
-    private static FlotillaException tooBig(byte[] payload) {
-        return new FlotillaException.PayloadTooBig(payload.length, Limits.MAX_SESSION_PAYLOAD_BYTES);
+    private FlotillaException tooBig(byte[] payload) {
+        return MessageLimits.tooBig(payload.length, requests.limits().maxSessionBytes());
     }
 
     /**
@@ -112,7 +112,13 @@ public final class HostSessions implements ManagedSessions {
                 send(open, payload);
                 return;
             }
-            byte[] copy = payload.clone();
+            byte[] copy;
+            try {
+                copy = requests.copyOf(groupId, payload);
+            } catch (FlotillaException.Busy e) {
+                completeExceptionally(e);
+                return;
+            }
             var unused = forProposals.get(groupId, copy.length, deadlineNs).whenComplete((session, failure) -> {
                 if (failure == null) {
                     send(session, copy);

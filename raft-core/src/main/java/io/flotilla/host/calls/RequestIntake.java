@@ -23,12 +23,14 @@ import io.flotilla.request.FencedProposal;
 import io.flotilla.request.HostCallRequest;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.MemoryLimit;
+import io.flotilla.request.MessageLimits;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.Request;
 import io.flotilla.request.RoutedRequest;
 import io.flotilla.request.TimedRequest;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -55,13 +57,21 @@ public final class RequestIntake {
             int offset,
             Duration timeout,
             Routing routing) {
-        if (length > Limits.MAX_PAYLOAD_BYTES) {
-            return refuse(new FlotillaException.PayloadTooBig(length, Limits.MAX_PAYLOAD_BYTES));
+        if (length > limits().maxBytes()) {
+            return refuse(MessageLimits.tooBig(length, limits().maxBytes()));
+        }
+        byte[] copy;
+        try {
+            copy = isLarge(length)
+                    ? copyLarge(groupId, length, () -> copy(length, payload, buffer, offset))
+                    : copy(length, payload, buffer, offset);
+        } catch (FlotillaException.Busy e) {
+            return refuse(e);
         }
         return countAndOffer(new Proposal(
                 groupId,
                 EntryKind.COMMAND,
-                copy(length, payload, buffer, offset),
+                copy,
                 Request.timeoutNs(timeout),
                 routing,
                 metrics().now()));
@@ -75,20 +85,53 @@ public final class RequestIntake {
 
     /** Proposes a copy of {@code payload} if the local replica is the leader of {@code term}. */
     public CompletableFuture<ProposalResult> proposeInTerm(long groupId, long term, byte[] payload, Duration timeout) {
-        if (payload.length > Limits.MAX_PAYLOAD_BYTES) {
-            return refuse(new FlotillaException.PayloadTooBig(payload.length, Limits.MAX_PAYLOAD_BYTES));
+        if (payload.length > limits().maxBytes()) {
+            return refuse(MessageLimits.tooBig(payload.length, limits().maxBytes()));
         }
         if (term < 1) {
             return refuse(new FlotillaException.InvalidRequest(
                     "the expected term is " + term + ", but terms start at 1; pass the term from onLeaderStart"));
         }
+        byte[] copy;
+        try {
+            copy = copyOf(groupId, payload);
+        } catch (FlotillaException.Busy e) {
+            return refuse(e);
+        }
         return countAndOffer(new FencedProposal(
                 groupId,
                 term,
                 EntryKind.COMMAND,
-                payload.clone(),
+                copy,
                 Request.timeoutNs(timeout),
                 metrics().now()));
+    }
+
+    static boolean isLarge(int length) {
+        return length > Limits.MAX_FRAME_BYTES;
+    }
+
+    /** Copies a command. Throws as {@link #copyLarge} does. */
+    byte[] copyOf(long groupId, byte[] payload) {
+        return isLarge(payload.length) ? copyLarge(groupId, payload.length, payload::clone) : payload.clone();
+    }
+
+    /**
+     * Makes the copy of a large command under a permit, so that many callers at once cannot fill the heap with copies that are then refused.
+     *
+     * @throws FlotillaException.Busy if the group has no memory for it
+     */
+    byte[] copyLarge(long groupId, int length, Supplier<byte[]> copier) {
+        MemoryLimit limit = limitOf(groupId);
+        if (!limit.tryAcquire(length)) {
+            ReplicaHandle handle = replicas.member(groupId);
+            throw handle == null ? RoutingErrors.remoteLimitReached() : handle.busyError(length);
+        }
+        try {
+            return copier.get();
+        } finally {
+            limit.release(length);
+        }
     }
 
     private CompletableFuture<ProposalResult> refuse(FlotillaException cause) {
@@ -98,6 +141,12 @@ public final class RequestIntake {
     /** Gives a request its memory permit and queues it, or fails it. */
     public void offer(RoutedRequest<?> request) {
         FlotillaException refusal = refusal(request.timeoutNs());
+        if (refusal == null
+                && request instanceof Proposal proposal
+                && proposal.commandLength() > limits().maxSessionBytes()) {
+            // The command was prepared on a host with a higher limit.
+            refusal = MessageLimits.tooBig(proposal.commandLength(), limits().maxSessionBytes());
+        }
         refusal = refusal != null ? refusal : acquirePermit(request);
         if (refusal != null) {
             request.reject(refusal);
@@ -122,7 +171,7 @@ public final class RequestIntake {
         if (engine.isStoreFull()) {
             return new FlotillaException.Busy("the disk of this host's log store is full; free some space");
         }
-        return request.acquirePermit(handle.limit()) ? null : handle.busyError();
+        return request.acquirePermit(handle.limit()) ? null : handle.busyError(request.weight());
     }
 
     /** The memory limit that proposals to this group count against. */
@@ -144,6 +193,10 @@ public final class RequestIntake {
         DelayRequest delay = new DelayRequest(groupId, delayNs);
         delay.observe(then);
         enqueue(delay);
+    }
+
+    public MessageLimits limits() {
+        return engine.messageLimits();
     }
 
     public Timings timings() {

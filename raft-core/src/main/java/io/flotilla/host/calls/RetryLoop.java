@@ -2,6 +2,7 @@ package io.flotilla.host.calls;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.config.Limits;
+import io.flotilla.engine.flow.Timings;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.Futures;
 import java.util.concurrent.CompletableFuture;
@@ -34,6 +35,11 @@ public abstract class RetryLoop<T extends @Nullable Object> extends CallerFuture
     /** Called once for each failed attempt. Returns whether another attempt could succeed. */
     protected abstract boolean shouldRetry(FlotillaException failure);
 
+    /** The bytes that each attempt sends. */
+    protected int requestBytes() {
+        return 0;
+    }
+
     /** The pause after an attempt, given the number of failures before it. */
     protected long pauseNs(int earlierFailures) {
         return PAUSE_NS;
@@ -51,7 +57,7 @@ public abstract class RetryLoop<T extends @Nullable Object> extends CallerFuture
     public final CompletableFuture<T> start(long timeoutNs) {
         long nowNs = requests.nowNs();
         deadlineNs = nowNs + timeoutNs;
-        attemptNs = requests.timings().attemptTimeoutNs();
+        attemptNs = requests.timings().attemptTimeoutNs() + Timings.transferAllowanceNs(requestBytes());
         attempt(Math.min(attemptNs, timeoutNs), nowNs);
         return this;
     }

@@ -21,6 +21,11 @@ public class SessionProposal extends RetriedRequest<ProposalResult> {
         return new Proposal(groupId, EntryKind.SESSION, entry, timeoutNs, Routing.FORWARD, nowNs);
     }
 
+    @Override
+    protected final int requestBytes() {
+        return entry.length;
+    }
+
     /** Returns a copy of the user's command. */
     final byte[] command() {
         return Arrays.copyOfRange(entry, SessionEntry.HEADER_LENGTH, entry.length);

@@ -4,8 +4,14 @@ import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
 import io.flotilla.Outcome;
 import io.flotilla.codec.LogFetch;
+import io.flotilla.codec.SessionEntry;
+import io.flotilla.config.Limits;
 import io.flotilla.host.HostReads;
+import io.flotilla.model.EntryBlock;
+import io.flotilla.model.EntryKind;
+import io.flotilla.model.LargeCommand;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.rsm.RunReader;
 import io.flotilla.rsm.SkippedEntries;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
@@ -28,14 +34,78 @@ record CommandReader(LogDb store) {
         if (fromIndex >= high) {
             return batch(replica, fromIndex, 0, List.of());
         }
-        List<LogEntry> entries = readEntries(replica, fromIndex, high, Math.min(maxBytes, BATCH_BYTES));
+        if (fromIndex < replica.firstIndex()) {
+            return compacted(replica, fromIndex);
+        }
+        int readBytes = Math.min(maxBytes, BATCH_BYTES);
+        try {
+            List<EntryBlock> blocks = store.read(replica.key(), fromIndex, high, readBytes);
+            RunReader run = new RunReader(store, replica.key(), List.of());
+            EntryBlock tail = blocks.isEmpty() ? null : tailOf(blocks.get(0), high, run);
+            return tail == null
+                    ? select(replica, HostReads.entries(blocks, fromIndex, high, readBytes), fromIndex, high, maxBytes)
+                    : readLarge(replica, run, tail, fromIndex, high, maxBytes);
+        } catch (FlotillaException e) {
+            throw e;
+        } catch (LogDbException | RuntimeException e) { // one damaged log must not stop the other subscriptions
+            throw new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED, replica.key() + " cannot read its log: " + e.getMessage(), e);
+        }
+    }
+
+    /** The applied tail of the large command that {@code block} belongs to; null if there is none. */
+    private static @Nullable EntryBlock tailOf(EntryBlock block, long high, RunReader run) throws LogDbException {
+        if (block.kind() != EntryKind.PART) {
+            return EntryKind.isTail(block.kind()) ? block : null;
+        }
+        long index = LargeCommand.tailIndex(block);
+        EntryBlock tail = index < high ? run.blockAt(index) : null;
+        return tail != null && tail.term() == block.term() ? tail : null;
+    }
+
+    /** Returns a batch with only the large command that ends with {@code tail}. */
+    private static LogFetch.Batch readLarge(
+            ReplicaHandle replica, RunReader run, EntryBlock tail, long fromIndex, long high, int maxBytes)
+            throws LogDbException {
+        long index = tail.firstIndex();
+        int nextBytes = index + 1 < high ? FetchBudget.SMALL_FETCH_BYTES : 0;
+        boolean inSession = EntryKind.isSession(EntryKind.joined(tail.kind()));
+        SkippedEntries.Status status = statusOf(
+                inSession ? LogEntry.Type.SESSION_COMMAND : LogEntry.Type.COMMAND,
+                index,
+                replica.machine().skippedEntries());
+        if (status == SkippedEntries.Status.SKIPPED) {
+            return batch(replica, index + 1, nextBytes, List.of());
+        }
+        if (status == SkippedEntries.Status.UNKNOWN || LargeCommand.firstIndex(tail) < replica.firstIndex()) {
+            return compacted(replica, index);
+        }
+        int length = LargeCommand.payloadLength(tail) - (inSession ? SessionEntry.HEADER_LENGTH : 0);
+        boolean fitsFrame = length <= (inSession ? Limits.MAX_SESSION_PAYLOAD_BYTES : Limits.MAX_PAYLOAD_BYTES);
+        if (!fitsFrame && maxBytes == LogFetch.LARGE_IS_NEXT) {
+            throw new FlotillaException.Unsupported("the command at index " + index + " has " + length
+                    + " bytes, which the subscriber's release cannot receive; upgrade its host");
+        }
+        if (fitsFrame ? length > maxBytes : maxBytes != LogFetch.LARGE_BYTES) {
+            return batch(replica, fromIndex, fitsFrame ? length : LogFetch.LARGE_IS_NEXT, List.of());
+        }
+        EntryBlock joined = run.join(tail);
+        return joined == null
+                ? compacted(replica, index)
+                : batch(replica, index + 1, nextBytes, HostReads.entries(List.of(joined), index, index + 1, maxBytes));
+    }
+
+    /** Returns a batch with the executed commands among {@code entries}. */
+    private static LogFetch.Batch select(
+            ReplicaHandle replica, List<LogEntry> entries, long fromIndex, long high, int maxBytes) {
         if (!entries.isEmpty() && HostReads.sizeOf(entries.get(0)) > maxBytes) {
             return batch(replica, fromIndex, nextBytes(entries, high - fromIndex), List.of());
         }
         List<LogEntry> commands = new ArrayList<>();
         long nextIndex = fromIndex;
         for (LogEntry entry : entries) {
-            SkippedEntries.Status status = statusOf(entry, replica.machine().skippedEntries());
+            SkippedEntries.Status status =
+                    statusOf(entry.type(), entry.index(), replica.machine().skippedEntries());
             if (status == SkippedEntries.Status.UNKNOWN) {
                 break;
             }
@@ -58,22 +128,10 @@ record CommandReader(LogDb store) {
         return (int) Math.max(average, Math.min(BATCH_BYTES, 2 * remainingEntries * average));
     }
 
-    private List<LogEntry> readEntries(ReplicaHandle replica, long low, long high, int maxBytes) {
-        if (low < replica.firstIndex()) {
-            return List.of();
-        }
-        try {
-            return HostReads.entries(store.read(replica.key(), low, high, maxBytes), low, high, maxBytes);
-        } catch (LogDbException | RuntimeException e) { // one damaged log must not stop the other subscriptions
-            throw new FlotillaException.Unavailable(
-                    Outcome.NOT_APPLIED, replica.key() + " cannot read its log: " + e.getMessage(), e);
-        }
-    }
-
-    private static SkippedEntries.Status statusOf(LogEntry entry, @Nullable SkippedEntries skipped) {
-        return switch (entry.type()) {
+    private static SkippedEntries.Status statusOf(LogEntry.Type type, long index, @Nullable SkippedEntries skipped) {
+        return switch (type) {
             case COMMAND -> SkippedEntries.Status.EXECUTED;
-            case SESSION_COMMAND -> skipped == null ? SkippedEntries.Status.UNKNOWN : skipped.statusOf(entry.index());
+            case SESSION_COMMAND -> skipped == null ? SkippedEntries.Status.UNKNOWN : skipped.statusOf(index);
             case MEMBERSHIP, INTERNAL -> SkippedEntries.Status.SKIPPED;
         };
     }

@@ -16,6 +16,7 @@ final class FetchBudget {
     /** A fetch of up to this size needs no permit. Only such a fetch may wait for new entries. */
     static final int SMALL_FETCH_BYTES = 4 << 10;
 
+    /** A single fetch may exceed this. */
     private static final int BYTES_PER_SOURCE = 4 << 20;
 
     private record Waiter(int bytes, CompletableFuture<Boolean> granted) {}
@@ -25,7 +26,7 @@ final class FetchBudget {
         int usedBytes;
 
         void grant() {
-            while (!waiters.isEmpty() && usedBytes + waiters.element().bytes <= BYTES_PER_SOURCE) {
+            while (!waiters.isEmpty() && (usedBytes == 0 || usedBytes + waiters.element().bytes <= BYTES_PER_SOURCE)) {
                 Waiter next = waiters.remove();
                 usedBytes += next.bytes;
                 next.granted.complete(true);

@@ -6,12 +6,14 @@ import io.flotilla.LogEntry;
 import io.flotilla.Outcome;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.LogFetch;
+import io.flotilla.engine.flow.Timings;
 import io.flotilla.host.calls.HostService;
 import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.replica.ReplicaHandle;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -118,7 +120,8 @@ final class LogFetcher {
     }
 
     private void fetchFrom(String source, int waitMs) {
-        int bytes = source.equals(lastSource) ? nextBytes : 0;
+        int suggested = source.equals(lastSource) ? nextBytes : 0;
+        int bytes = suggested == LogFetch.LARGE_IS_NEXT ? LogFetch.LARGE_BYTES : suggested;
         Consumer<FlotillaException> failed = cause -> onFailure(source, cause);
         if (bytes > FetchBudget.SMALL_FETCH_BYTES) {
             host.loop()
@@ -156,8 +159,9 @@ final class LogFetcher {
             localFetch = host.server().fetch(request);
             return localFetch;
         }
-        return host.hostCalls()
-                .call(source, SERVICE, request, host.requests().attemptTimeout().plusMillis(waitMs));
+        Duration timeout =
+                host.requests().attemptTimeout().plusMillis(waitMs).plusNanos(Timings.transferAllowanceNs(maxBytes));
+        return host.hostCalls().call(source, SERVICE, request, timeout);
     }
 
     private void onBatch(String source, LogFetch.Batch batch, int waitMs) {

@@ -63,6 +63,7 @@ class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainState>, 
     @Override
     public Result update(Command command) {
         long commandId = command.buffer().getLong(command.offset(), ByteOrder.BIG_ENDIAN);
+        cluster.commands.requireWhole(command.copyBytes(), "state machine");
         apply(commandId, command);
         return new Result(state.count(), ResultData.of(cluster.settings, commandId));
     }

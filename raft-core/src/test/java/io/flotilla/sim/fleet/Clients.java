@@ -135,7 +135,7 @@ final class Clients {
                 host,
                 "managed propose",
                 timeoutMs,
-                (node, timeout) -> node.sessions().propose(group.id, command(commandId), timeout),
+                (node, timeout) -> node.sessions().propose(group.id, managedCommand(commandId), timeout),
                 result -> {
                     group.history.onAcknowledged(commandId, result);
                     cluster.reach("managed proposal applied");
@@ -147,9 +147,21 @@ final class Clients {
         cluster.proposedMs.put(commandId, cluster.nowMs());
         boolean large =
                 cluster.settings.isFinite() && !cluster.settings.lowersLogMemory() && cluster.numbers.chance(10);
-        return ByteBuffer.allocate(large ? LARGE_COMMAND_BYTES : (int) cluster.numbers.pick(8, 8, 100, 300))
-                .putLong(commandId)
-                .array();
+        long shortest = cluster.settings.cutsCommands() ? 100 : 8;
+        return cluster.commands.create(
+                commandId, large ? LARGE_COMMAND_BYTES : (int) cluster.numbers.pick(8, shortest, 100, 300));
+    }
+
+    /** Some runs with parts of the real size have commands that travel in pieces. */
+    private byte[] managedCommand(long commandId) {
+        if (!cluster.settings.largeResults()
+                || cluster.settings.cutsCommands()
+                || cluster.settings.lowersLogMemory()
+                || !cluster.numbers.chance(5)) {
+            return command(commandId);
+        }
+        cluster.proposedMs.put(commandId, cluster.nowMs());
+        return cluster.commands.create(commandId, Limits.MAX_FRAME_BYTES + 1);
     }
 
     private void read(GroupModel group, FleetHost host, long timeoutMs) {

@@ -2,6 +2,7 @@ package io.flotilla.sim.fleet;
 
 import io.flotilla.GroupInfo;
 import io.flotilla.ReplicaRole;
+import io.flotilla.config.Limits;
 import io.flotilla.config.SnapshotLimits;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.sim.Link;
@@ -49,6 +50,8 @@ final class Cluster {
     /** By command id: when the command was first proposed. */
     final Map<Long, Long> proposedMs = new HashMap<>();
 
+    final Commands commands = new Commands(this);
+
     final List<String> trace = new ArrayList<>();
     /** How often the run reached each situation of interest. */
     final SortedMap<String, Long> reached = new TreeMap<>();
@@ -77,6 +80,7 @@ final class Cluster {
         stage.configure((hostId, config) -> config.resolver(host(hostId).application)
                 .placement(settings.placement())
                 .applicationVersion(host(hostId).application.build)
+                .maxMessageBytes(2 * Limits.MAX_FRAME_BYTES)
                 .leaderBalancing(settings.leaderBalancing()));
         if (settings.isFinite()) {
             stage.setSnapshotLimits(new SnapshotLimits(2, 2, 1 << 16)); // makes the chunks small

@@ -13,6 +13,7 @@ public final class FleetCoverage {
             "call during close",
             "checkConsistency succeeded",
             "command with a version",
+            "command stored in parts",
             "failed replica rebuilt",
             "working replica rebuilt",
             "quarantine resumed",

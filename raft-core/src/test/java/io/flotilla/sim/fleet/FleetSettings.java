@@ -67,17 +67,7 @@ record FleetSettings(
             // The checks expect a forwarded write to take less than half an election timeout.
             electionMs = 2 * shape.number(Setting.ELECTION_MS);
         }
-        InternalLimits limits = new InternalLimits(
-                (int) numbers.pick(100, 100, 1000, Limits.MAX_MESSAGE_BYTES),
-                (int) numbers.pick(2, 4, Limits.MAX_SESSIONS),
-                (int) numbers.pick(16, 256),
-                (int) numbers.pick(2, 1024),
-                (int) numbers.pick(1, 1024, 1024),
-                numbers.pick(LogBound.SMALL_BLOCKS, Long.MAX_VALUE),
-                numbers.pick(1000, Long.MAX_VALUE, Long.MAX_VALUE),
-                numbers.pick(4_000, InternalLimits.PRODUCTION.laggingLogBytes()),
-                true,
-                numbers.pick(0, Long.MAX_VALUE, Long.MAX_VALUE));
+        InternalLimits limits = drawLimits(numbers, shape);
         boolean largeResults = numbers.chance(15) && FiniteResources.maxCommandBytes(shape) >= Limits.MAX_FRAME_BYTES;
         EngineConfig engine = drawEngine(numbers, electionMs);
         return new FleetSettings(
@@ -95,6 +85,42 @@ record FleetSettings(
                 (int) numbers.pick(0, 0, 0, 40),
                 largeResults,
                 numbers.chance(40));
+    }
+
+    private static InternalLimits drawLimits(SeededNumbers numbers, Shape shape) {
+        int messageBytes = (int) numbers.pick(100, 100, 1000, Limits.MAX_MESSAGE_BYTES);
+        int sessions = (int) numbers.pick(2, 4, Limits.MAX_SESSIONS);
+        int pacedRounds = (int) numbers.pick(16, 256);
+        int groupsInProgress = (int) numbers.pick(2, 1024);
+        int manyAwake = (int) numbers.pick(1, 1024, 1024);
+        long logBlocks = numbers.pick(LogBound.SMALL_BLOCKS, Long.MAX_VALUE);
+        return new InternalLimits(
+                messageBytes,
+                sessions,
+                pacedRounds,
+                groupsInProgress,
+                manyAwake,
+                logBlocks,
+                numbers.pick(1000, Long.MAX_VALUE, Long.MAX_VALUE),
+                numbers.pick(4_000, InternalLimits.PRODUCTION.laggingLogBytes()),
+                true,
+                numbers.pick(0, Long.MAX_VALUE, Long.MAX_VALUE),
+                drawPartBytes(numbers, shape, logBlocks));
+    }
+
+    /**
+     * A quarter of the runs cut commands into parts. Each part is a block, and may take a round trip. The checks of progress allow
+     * for that only with few parts on finite links, and without a lowered limit on blocks.
+     */
+    private static int drawPartBytes(SeededNumbers numbers, Shape shape, long logBlocks) {
+        int tiny = shape.is(Setting.LINK_KBIT) ? 3_000 : 40;
+        int bytes = (int) numbers.pick(tiny, 2L * tiny, Integer.MAX_VALUE, Integer.MAX_VALUE);
+        return logBlocks == LogBound.SMALL_BLOCKS ? Integer.MAX_VALUE : bytes;
+    }
+
+    /** Whether commands far below the frame size are cut into parts. */
+    boolean cutsCommands() {
+        return limits.maxPartBytes() != Integer.MAX_VALUE;
     }
 
     private static EngineConfig drawEngine(SeededNumbers numbers, int electionMs) {

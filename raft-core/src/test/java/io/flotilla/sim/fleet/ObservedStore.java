@@ -5,6 +5,7 @@ import io.flotilla.codec.StoredRecord;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.model.CorruptBlockException;
 import io.flotilla.model.EntryBlock;
+import io.flotilla.model.EntryKind;
 import io.flotilla.model.LogStart;
 import io.flotilla.model.LogWrite;
 import io.flotilla.model.MembershipEntry;
@@ -125,6 +126,9 @@ final class ObservedStore implements LogDb {
         for (EntryBlock block : write.blocks()) {
             if (block.isCompressed()) {
                 checkCompressed(write, copy, block);
+            }
+            if (EntryKind.isTail(block.kind())) {
+                cluster.reach("command stored in parts");
             }
             copy.lastIndex = block.lastIndex();
             copy.lastTerm = block.term();

@@ -122,6 +122,7 @@ final class Subscribers {
                     Map.entry(entry.index(), ByteBuffer.wrap(entry.command()).getLong());
             Map.Entry<Long, Long> expected = group.history.commandFrom(nextIndex);
             require(found.equals(expected), "gets index=command " + found + ", not " + expected);
+            cluster.commands.requireWhole(entry.command(), "subscriber");
             cluster.reach("subscriber got " + entry.type());
             demand--;
             received = true;

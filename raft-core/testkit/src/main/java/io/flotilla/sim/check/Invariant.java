@@ -86,6 +86,7 @@ public enum Invariant {
     FAILED_STATE("a state machine that has thrown gets no further command and no read, and its replica recovers"),
     APPLICATION_VERSIONS(
             "each command has one version, at least the required one, and no host applies or restores a newer one than its own"),
+    WHOLE_COMMANDS("a command that was cut into parts reaches state machines and subscribers whole, or not at all"),
     SNAPSHOTS_CONTAINED(
             "groups that do not depend on a lasting snapshot fault keep serving, gain members and compact their logs");
 

@@ -1,0 +1,104 @@
+package io.flotilla.engine.routing;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.codec.HostResponse;
+import io.flotilla.codec.HostResponse.ResultPiece;
+import io.flotilla.codec.LogFetch;
+import io.flotilla.request.HostCallRequest;
+import io.flotilla.request.MessageLimits;
+import io.flotilla.request.Proposal;
+import io.flotilla.request.Request;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/** Joins the pieces of the large results of forwarded requests. Owned by the step worker. */
+final class IncomingResults {
+    private final MessageLimits limits;
+
+    /** Limits the bytes of all incomplete results. A single one may exceed it. */
+    private final long limitBytes;
+
+    private final Map<Long, PieceBuffer> byRequestId = new TreeMap<>();
+    private long reservedBytes;
+
+    IncomingResults(MessageLimits limits, long limitBytes) {
+        this.limits = limits;
+        this.limitBytes = limitBytes;
+    }
+
+    boolean isEmpty() {
+        return byRequestId.isEmpty();
+    }
+
+    /** Takes a piece of the result of {@code request}. Returns the whole response or a failure; null if more pieces must follow. */
+    @Nullable
+    HostResponse add(ResultPiece next, Request request) {
+        long requestId = next.requestId();
+        int total = next.piece().totalBytes();
+        PieceBuffer buffer = byRequestId.get(requestId);
+        if (buffer == null && next.piece().offset() == 0) {
+            FlotillaException refusal = refusal(request, total);
+            if (refusal != null) {
+                return failure(next, request, refusal);
+            }
+            buffer = new PieceBuffer(total);
+            byRequestId.put(requestId, buffer);
+            reservedBytes += total;
+        }
+        if (buffer == null || !buffer.tryAdd(next.piece())) {
+            remove(requestId);
+            return failure(
+                    next,
+                    request,
+                    new FlotillaException.Unavailable(
+                            Outcome.UNKNOWN, "a piece of the result was lost or out of order", null));
+        }
+        if (!buffer.isComplete()) {
+            return null;
+        }
+        remove(requestId);
+        return new HostResponse.ProposeOk(requestId, next.index(), next.term(), next.value(), buffer.bytes());
+    }
+
+    private @Nullable FlotillaException refusal(Request request, int total) {
+        // A subscriber must get every committed command, whatever its host's setting.
+        boolean isFetch =
+                request instanceof HostCallRequest call && call.service().equals(LogFetch.SERVICE);
+        int maxBytes = isFetch ? LogFetch.LARGE_BYTES : limits.maxResultBytes();
+        if (total > maxBytes) {
+            return new FlotillaException.PayloadTooBig("the result has " + total + " bytes, but this host accepts "
+                    + maxBytes + "; raise its maxMessageBytes");
+        }
+        return reservedBytes > 0 && reservedBytes + total > limitBytes
+                ? new FlotillaException.Busy("the result of " + total
+                        + " bytes was discarded, because other large results are arriving; request fewer at once")
+                : null;
+    }
+
+    private static HostResponse failure(ResultPiece piece, Request request, FlotillaException cause) {
+        return ForwardedFailure.toResponse(
+                piece.requestId(),
+                request instanceof Proposal
+                        ? new FlotillaException.ResultUnavailable(
+                                "the command was applied at index " + piece.index() + ", but " + cause.getMessage())
+                        : cause);
+    }
+
+    /** Drops the results for which no request waits any more. */
+    void retain(LongPredicate isAwaited) {
+        for (long requestId : List.copyOf(byRequestId.keySet())) {
+            if (!isAwaited.test(requestId)) {
+                remove(requestId);
+            }
+        }
+    }
+
+    private void remove(long requestId) {
+        PieceBuffer buffer = byRequestId.remove(requestId);
+        reservedBytes -= buffer == null ? 0 : buffer.bytes().length;
+    }
+}

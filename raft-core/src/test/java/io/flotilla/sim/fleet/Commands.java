@@ -1,0 +1,45 @@
+package io.flotilla.sim.fleet;
+
+import io.flotilla.config.Limits;
+import io.flotilla.sim.check.Invariant;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Makes the clients' commands, and checks that each arrives with exactly its bytes. */
+final class Commands {
+    private final Cluster cluster;
+    private final Map<Long, Integer> lengths = new HashMap<>();
+
+    Commands(Cluster cluster) {
+        this.cluster = cluster;
+    }
+
+    byte[] create(long commandId, int length) {
+        lengths.put(commandId, length);
+        return bytesOf(commandId, length);
+    }
+
+    void requireWhole(byte[] command, String receiver) {
+        long commandId = ByteBuffer.wrap(command).getLong();
+        Integer length = lengths.get(commandId);
+        cluster.require(
+                length != null && Arrays.equals(command, bytesOf(commandId, length)),
+                Invariant.WHOLE_COMMANDS,
+                () -> receiver + " gets " + command.length + " bytes that are not command " + commandId + " of "
+                        + length);
+        if (command.length > Limits.MAX_FRAME_BYTES) {
+            cluster.reach(receiver + " got a command above the frame size");
+        }
+    }
+
+    /** The id, then short runs of equal bytes. They can be compressed, and differ between commands and between parts. */
+    private static byte[] bytesOf(long commandId, int length) {
+        byte[] bytes = ByteBuffer.allocate(length).putLong(commandId).array();
+        for (int i = Long.BYTES; i < length; i++) {
+            bytes[i] = (byte) (commandId + i / 37);
+        }
+        return bytes;
+    }
+}
