@@ -6,6 +6,7 @@ import io.flotilla.ProposalResult;
 import io.flotilla.client.Session;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.config.Limits;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.example.infrastructure.Infrastructure;
 import io.flotilla.example.infrastructure.Link;
@@ -42,6 +43,7 @@ final class Cluster implements Target, AutoCloseable {
 
     private boolean leaseReads;
     private boolean placement;
+    private int maxMessageBytes = Limits.MAX_PAYLOAD_BYTES;
     private Infrastructure infrastructure = new Infrastructure();
     private final List<Link> links = new ArrayList<>();
 
@@ -54,6 +56,7 @@ final class Cluster implements Target, AutoCloseable {
         Path directory = options.directory;
         Cluster cluster = new Cluster(options.metrics ? new ScrapedMetrics() : null);
         cluster.infrastructure = options.infrastructure;
+        cluster.maxMessageBytes = Math.max(Limits.MAX_PAYLOAD_BYTES, options.payloadBytes);
         try {
             cluster.openHosts(directory, REPLICAS, engine, wiring);
             cluster.startGroups(
@@ -239,10 +242,11 @@ final class Cluster implements Target, AutoCloseable {
         exchangeAddresses();
     }
 
-    private static NodeHostConfig.Builder config(int number, Path directory, EngineConfig engine, Wiring wiring) {
+    private NodeHostConfig.Builder config(int number, Path directory, EngineConfig engine, Wiring wiring) {
         String hostId = hostId(number);
         return NodeHostConfig.builder(DEPLOYMENT, hostId, directory.resolve(hostId), wiring.logDb(), wiring.transport())
                 .listenAddress("127.0.0.1:0")
+                .maxMessageBytes(maxMessageBytes)
                 .engine(engine);
     }
 

@@ -122,7 +122,7 @@ final class Options {
     private void validate() {
         infrastructure.validate();
         requireWithin("--groups", groups, 1, 1_000_000);
-        requireWithin("--payload", payloadBytes, 0, 1 << 20);
+        requireWithin("--payload", payloadBytes, 0, Limits.MAX_LARGE_MESSAGE_BYTES);
         requireWithin("--window", window, 1, 1 << 20);
         requireWithin("--rate", rate, 0, 100_000_000);
         requireWithin("--warmup", warmupSeconds, 0, 3600);
