@@ -71,7 +71,11 @@ public final class DocumentsDemo {
         }
     }
 
+    /** Two documents have 5 MB. */
     private static String contentOf(int number) {
+        if (number == 100 || number == 300) {
+            return Integer.toString(number).repeat(1_700_000);
+        }
         return Integer.toString(number).repeat(1 + number % 500);
     }
 

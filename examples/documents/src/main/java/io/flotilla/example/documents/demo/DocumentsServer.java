@@ -26,7 +26,7 @@ public record DocumentsServer(NodeHost host) {
         Path directory = Path.of(args[1]);
         var transport = NettyTransport.factory(NettyTransportConfig.loopback());
         var config = NodeHostConfig.builder("documents", args[0], directory, LmdbLogDb.factory(), transport);
-        config.listenAddress("127.0.0.1:0");
+        config.listenAddress("127.0.0.1:0").maxMessageBytes(8 << 20);
         try (var stores = new RocksDbStores(directory.resolve("state"), 64 << 20)) {
             StateMachineFactory factory = stores.factory((group, replica) -> new Documents());
             try (NodeHost host = NodeHost.open(config.resolver(group -> factory).build())) {
