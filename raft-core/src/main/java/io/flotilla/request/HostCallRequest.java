@@ -8,10 +8,17 @@ public final class HostCallRequest extends RoutedRequest<byte[]> {
     private final String hostId;
     private final String service;
     private final byte[] payload;
+    private final long allowanceNs;
 
     /** @param payload a copy that belongs to the request */
     public HostCallRequest(String hostId, String service, byte[] payload, long timeoutNs) {
-        super(HostRequest.CallHost.WORKER_KEY, timeoutNs, Routing.LOCAL_ONLY);
+        this(hostId, service, payload, timeoutNs, 0);
+    }
+
+    /** @param allowanceNs extra time for a large response, which lasts only while the other host is not silent */
+    public HostCallRequest(String hostId, String service, byte[] payload, long timeoutNs, long allowanceNs) {
+        super(HostRequest.CallHost.WORKER_KEY, timeoutNs + allowanceNs, Routing.LOCAL_ONLY);
+        this.allowanceNs = allowanceNs;
         this.hostId = hostId;
         this.service = service;
         this.payload = payload;
@@ -27,6 +34,10 @@ public final class HostCallRequest extends RoutedRequest<byte[]> {
 
     public boolean isProbe() {
         return service.isEmpty();
+    }
+
+    public boolean hasAllowance() {
+        return allowanceNs > 0;
     }
 
     public String hostId() {

@@ -92,6 +92,15 @@ final class Forwarding {
                 : null;
     }
 
+    /** Whether the request is an attempt that has extra time for a large transfer, and that its caller can safely repeat. */
+    static boolean hasAllowance(Request request) {
+        if (request instanceof HostCallRequest call) {
+            return call.hasAllowance();
+        }
+        return largePayload(request) != null
+                && (!(request instanceof Proposal proposal) || proposal.kind() == EntryKind.SESSION);
+    }
+
     /** The message for a piece of the request's {@link #largePayload}. */
     static HostRequest message(Request request, Piece piece, long requestId, long groupUid, long nowNs) {
         RequestPiece.Content content;

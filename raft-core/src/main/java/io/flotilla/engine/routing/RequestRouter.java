@@ -16,6 +16,7 @@ import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.Piece;
 import io.flotilla.codec.RequestCodec;
+import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.flow.PeerSender;
 import io.flotilla.engine.flow.Priority;
 import io.flotilla.engine.flow.Waiter;
@@ -51,7 +52,9 @@ import io.flotilla.request.SnapshotRequest;
 import io.flotilla.request.TransferRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.agrona.collections.LongArrayList;
 import org.jspecify.annotations.Nullable;
@@ -92,6 +95,17 @@ public final class RequestRouter {
 
     private static final List<State> STATES = List.of(State.values());
 
+    private static final class LargeTransfer {
+        final long startNs;
+        /** Whether the whole request has left. Until then, the other host cannot run it. */
+        boolean isSent;
+
+        LargeTransfer(long startNs, boolean isSent) {
+            this.startNs = startNs;
+            this.isSent = isSent;
+        }
+    }
+
     private final RoutingContext host;
     private final ActiveReplicas groups;
     private final StartingReplicas starting;
@@ -104,6 +118,8 @@ public final class RequestRouter {
     private final TransferPacer transfers;
     private final StalledRequests stalled;
     private final IncomingResults results;
+    /** The forwarded requests that depend on a large transfer, by request id. */
+    private final Map<Long, LargeTransfer> largeTransfers = new TreeMap<>();
 
     private long nextRequestId;
     private long nextTransferPosition;
@@ -144,7 +160,7 @@ public final class RequestRouter {
 
     /** Whether no request waits, so that {@link #poll} has nothing to do. */
     public boolean isEmpty() {
-        return table.isEmpty() && results.isEmpty();
+        return table.isEmpty() && results.isEmpty() && largeTransfers.isEmpty();
     }
 
     public void reportGauges(Gauges gauges) {
@@ -533,9 +549,12 @@ public final class RequestRouter {
     /** The request counts as forwarded at once, because the other host may refuse it at any piece. */
     private void sendInPieces(Entry entry, byte[] payload, long requestId, long groupUid) {
         table.add(FORWARDED, requestId, entry);
+        LargeTransfer transfer = new LargeTransfer(timers.nowNs(), false);
+        largeTransfers.put(requestId, transfer);
         new PieceSender(outbound.sender(entry.host()), entry.request().groupId(), payload, false) {
             @Override
             void send(Piece piece) {
+                transfer.isSent = piece.isLast();
                 outbound.send(
                         entry.host(), Forwarding.message(entry.request(), piece, requestId, groupUid, timers.nowNs()));
             }
@@ -578,6 +597,9 @@ public final class RequestRouter {
         if (!needsCredit(request) || sender.tryAcquire(Priority.FRESH, bytes)) {
             table.add(FORWARDED, requestId, entry);
             outbound.send(entry.host(), message);
+            if (Forwarding.hasAllowance(request)) {
+                largeTransfers.put(requestId, new LargeTransfer(timers.nowNs(), true));
+            }
         } else {
             table.add(WAITING_FOR_CREDIT, requestId, entry);
             long untilNs = outbound.links().timings().sendDeadlineNs(request.deadlineNs(), timers.nowNs());
@@ -607,6 +629,38 @@ public final class RequestRouter {
                         RoutingErrors.silent(entry.host(), entry.request().groupId()));
             }
         }
+    }
+
+    /** Ends the large transfers whose peer has fallen silent: the extra time for a transfer lasts only while the peer is heard. */
+    private void watchLargeTransfers() {
+        for (long requestId : List.copyOf(largeTransfers.keySet())) {
+            Entry entry = table.first(FORWARDED, requestId);
+            if (entry == null) {
+                largeTransfers.remove(requestId);
+                continue;
+            }
+            FlotillaException silence = checkPeer(entry, Objects.requireNonNull(largeTransfers.get(requestId)));
+            if (silence != null) {
+                table.take(FORWARDED, requestId);
+                fail(entry.request(), silence);
+            }
+        }
+    }
+
+    /** Probes an idle peer. Returns the error for the request if the peer is silent; otherwise null. */
+    private @Nullable FlotillaException checkPeer(Entry entry, LargeTransfer transfer) {
+        Request request = entry.request();
+        PeerLinks links = outbound.links();
+        long nowNs = timers.nowNs();
+        if (links.isSilent(entry.host(), links.timings().electionTimeoutNs() / 4, nowNs)) {
+            outbound.probe(entry.host());
+        }
+        if (!transfer.isSent) {
+            return isLeaderSilent(request, entry.host()) ? RoutingErrors.silent(entry.host(), request.groupId()) : null;
+        }
+        long timeoutNs = links.timings().attemptTimeoutNs();
+        boolean silent = nowNs - transfer.startNs >= timeoutNs && links.isSilent(entry.host(), timeoutNs, nowNs);
+        return silent && Forwarding.hasAllowance(request) ? RoutingErrors.fellSilent(entry.host()) : null;
     }
 
     public void onResponse(HostResponse response, String fromHost) {
@@ -698,6 +752,9 @@ public final class RequestRouter {
         stalled.shed(timers.nowNs());
         if (!results.isEmpty()) {
             results.retain(this::isForwarded);
+        }
+        if (!largeTransfers.isEmpty()) {
+            watchLargeTransfers();
         }
         rerouteUnsent();
         retryWaiting();

@@ -82,6 +82,11 @@ public final class RoutingErrors {
                 Outcome.UNKNOWN, "no response from the other host before the deadline");
     }
 
+    static FlotillaException fellSilent(String hostId) {
+        return new FlotillaException.DeadlineExceeded(
+                Outcome.UNKNOWN, "host " + hostId + " fell silent before its response was complete");
+    }
+
     static FlotillaException leaderTimeout(Request request) {
         return request instanceof ReadyRequest
                 ? new FlotillaException.DeadlineExceeded(

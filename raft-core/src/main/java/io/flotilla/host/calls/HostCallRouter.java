@@ -52,23 +52,34 @@ public final class HostCallRouter implements HostCalls {
 
     /** Makes an internal call. Fails with {@code Unsupported} if that host's release lacks the service. */
     public <Q, R> CompletableFuture<R> call(String hostId, HostService<Q, R> service, Q request, Duration timeout) {
+        return call(hostId, service, request, timeout, 0);
+    }
+
+    /** Makes an internal call that gets {@code allowanceNs} more for a large response, while that host is not silent. */
+    public <Q, R> CompletableFuture<R> call(
+            String hostId, HostService<Q, R> service, Q request, Duration timeout, long allowanceNs) {
         if (engine.incarnations().lacksFeature(hostId, service.feature())) {
             return CompletableFuture.failedFuture(new FlotillaException.Unsupported(
                     "host " + hostId + " runs a release without " + service.name() + "; upgrade it first"));
         }
-        return call(hostId, service.name(), service.requests().encoder().apply(request), timeout)
+        return send(hostId, service.name(), service.requests().encoder().apply(request), timeout, allowanceNs)
                 .thenApply(bytes -> service.responses().apply(request).decode(service.name(), bytes));
     }
 
     @Override
     public CompletableFuture<byte[]> call(String hostId, String service, byte[] request, Duration timeout) {
+        return send(hostId, service, request, timeout, 0);
+    }
+
+    private CompletableFuture<byte[]> send(
+            String hostId, String service, byte[] request, Duration timeout, long allowanceNs) {
         long timeoutNs = Request.timeoutNs(timeout);
         FlotillaException refusal = requests.refusal(timeoutNs);
         refusal = refusal != null ? refusal : refusal(hostId, service, request);
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
         }
-        HostCallRequest call = new HostCallRequest(hostId, service, request.clone(), timeoutNs);
+        HostCallRequest call = new HostCallRequest(hostId, service, request.clone(), timeoutNs, allowanceNs);
         requests.offer(call);
         CompletableFuture<byte[]> result = call.exceptionally(cause -> {
             throw cause instanceof FlotillaException.LeadershipLost lost

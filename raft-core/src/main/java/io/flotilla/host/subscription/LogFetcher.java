@@ -159,9 +159,8 @@ final class LogFetcher {
             localFetch = host.server().fetch(request);
             return localFetch;
         }
-        Duration timeout =
-                host.requests().attemptTimeout().plusMillis(waitMs).plusNanos(Timings.transferAllowanceNs(maxBytes));
-        return host.hostCalls().call(source, SERVICE, request, timeout);
+        Duration timeout = host.requests().attemptTimeout().plusMillis(waitMs);
+        return host.hostCalls().call(source, SERVICE, request, timeout, Timings.transferAllowanceNs(maxBytes));
     }
 
     private void onBatch(String source, LogFetch.Batch batch, int waitMs) {

@@ -1,0 +1,142 @@
+package io.flotilla.fleet.requests;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.LogEntry;
+import io.flotilla.Outcome;
+import io.flotilla.config.EngineConfig;
+import io.flotilla.fleet.Fleet;
+import io.flotilla.statemachine.Command;
+import io.flotilla.statemachine.Result;
+import io.flotilla.statemachine.SnapshotFile;
+import io.flotilla.statemachine.SnapshotFiles;
+import io.flotilla.statemachine.StateMachine;
+import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StateMachineKind;
+import io.flotilla.statemachine.StopSignal;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Flow;
+import org.junit.jupiter.api.Test;
+
+/** Large messages with silent peers, slow links and little memory. A result's value counts the commands so far. */
+class LargeTransfersTest {
+    private static final int MIB = 1 << 20;
+    private static final Duration LONG = Duration.ofSeconds(100);
+
+    private int resultBytes;
+
+    private Fleet start(int maxMessageBytes, long maxBytesInMemory) {
+        EngineConfig engine = EngineConfig.forProcessors(16).withMaxBytesInMemory(maxBytesInMemory);
+        Fleet fleet = new Fleet(
+                StateMachineKind.IN_MEMORY,
+                (host, config) -> config.maxMessageBytes(maxMessageBytes).engine(engine));
+        fleet.machines = (host, group) -> StateMachineFactory.inMemory((id, replica) -> new Machine());
+        fleet.create(1, 3);
+        return fleet;
+    }
+
+    private static void setBandwidth(Fleet fleet, int kbitPerSecond) {
+        for (int host = 1; host <= 4; host++) {
+            fleet.stage.world().network().setBandwidth(host, kbitPerSecond);
+        }
+    }
+
+    private static void isolateLeader(Fleet fleet) {
+        for (int host = 2; host <= 4; host++) {
+            fleet.mute(1, host);
+        }
+    }
+
+    @Test
+    void partlySentCommandGoesToTheNextLeader() {
+        Fleet fleet = start(8 * MIB, 64 * MIB);
+        setBandwidth(fleet, 100_000);
+        var call = fleet.host(2).propose(1, new byte[8 * MIB], LONG);
+        fleet.stage.runFor(20);
+        isolateLeader(fleet);
+
+        assertThat(fleet.stage.runUntil(call::isDone, 8_000)).isTrue();
+        assertThat(call.join().value()).isEqualTo(1);
+    }
+
+    @Test
+    void fullySentCommandIsRepeatedOnlyInASession() {
+        Fleet fleet = start(8 * MIB, 64 * MIB);
+        fleet.await(fleet.host(2).sessions().propose(1, new byte[2 * MIB], LONG));
+        fleet.stage.setDelays(40);
+        long before = fleet.host(1).info(1).lastIndex();
+        var plain = fleet.host(3).propose(1, new byte[2 * MIB], Duration.ofSeconds(15));
+        fleet.until(() -> fleet.host(1).info(1).lastIndex() > before);
+        isolateLeader(fleet);
+        fleet.until(plain::isDone);
+        fleet.assertFails(plain, FlotillaException.class, Outcome.UNKNOWN);
+
+        Fleet other = start(8 * MIB, 64 * MIB);
+        other.await(other.host(2).sessions().propose(1, new byte[2 * MIB], LONG));
+        other.stage.setDelays(40);
+        long last = other.host(1).info(1).lastIndex();
+        var inSession = other.host(2).sessions().propose(1, new byte[8 * MIB], LONG);
+        other.until(() -> other.host(1).info(1).lastIndex() > last);
+        isolateLeader(other);
+        long startMs = other.stage.nowMs();
+        assertThat(other.await(inSession).value()).isEqualTo(2);
+        assertThat(other.stage.nowMs() - startMs).isLessThan(8_000);
+    }
+
+    @Test
+    void subscriberLeavesASilentSource() {
+        Fleet fleet = start(8 * MIB, 64 * MIB);
+        long from = fleet.await(fleet.host(1).reads().nextIndex(1, LONG));
+        fleet.await(fleet.host(1).propose(1, new byte[2 * MIB], LONG));
+        setBandwidth(fleet, 10_000);
+        List<LogEntry> received = new ArrayList<>();
+        fleet.host(4).reads().subscribe(1, from).subscribe(new Flow.Subscriber<LogEntry>() {
+            @Override
+            public void onSubscribe(Flow.Subscription subscription) {
+                subscription.request(1);
+            }
+
+            @Override
+            public void onNext(LogEntry entry) {
+                received.add(entry);
+            }
+
+            @Override
+            public void onError(Throwable cause) {}
+
+            @Override
+            public void onComplete() {}
+        });
+        fleet.stage.runFor(700);
+        assertThat(received).isEmpty();
+        fleet.mute(1, 4);
+
+        assertThat(fleet.stage.runUntil(() -> !received.isEmpty(), 10_000)).isTrue();
+        assertThat(received.get(0).command().length).isEqualTo(2 * MIB);
+    }
+
+    private final class Machine implements StateMachine {
+        private long count;
+
+        @Override
+        public Result update(Command command) {
+            return new Result(++count, new byte[resultBytes]);
+        }
+
+        @Override
+        public Object lookup(Object query) {
+            return new byte[resultBytes];
+        }
+
+        @Override
+        public void saveSnapshot(OutputStream out, SnapshotFiles files, StopSignal stop) {}
+
+        @Override
+        public void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) {}
+    }
+}
