@@ -21,6 +21,8 @@ public final class RequestMemory {
 
     private final MemoryBudget budget;
     private final MemoryBudget probes;
+    private final ResultBudget outgoingResults;
+    private final ResultBudget incomingResults;
     private final Clock clock;
     private final ProposalLimit hostCalls;
     private final AtomicLong stalledBytes = new AtomicLong();
@@ -31,12 +33,24 @@ public final class RequestMemory {
     public RequestMemory(long limitBytes, Clock clock) {
         this.budget = new MemoryBudget(limitBytes);
         this.probes = new MemoryBudget(Math.max(1, limitBytes / 8));
+        this.outgoingResults = new ResultBudget(limitBytes);
+        this.incomingResults = new ResultBudget(limitBytes);
         this.clock = clock;
         this.hostCalls = new ProposalLimit(MAX_REMOTE_BYTES, budget);
     }
 
     public MemoryBudget budget() {
         return budget;
+    }
+
+    /** The limit for the results that are being sent in pieces. It is separate from the budget for requests. */
+    public ResultBudget outgoingResults() {
+        return outgoingResults;
+    }
+
+    /** The limit for the results that are arriving in pieces. It is separate from the budget for requests. */
+    public ResultBudget incomingResults() {
+        return incomingResults;
     }
 
     /** The limit for host calls, and for administrative calls to a group that is at its own limit. */

@@ -5,6 +5,7 @@ import io.flotilla.Outcome;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.HostResponse.ResultPiece;
 import io.flotilla.codec.LogFetch;
+import io.flotilla.replica.ResultBudget;
 import io.flotilla.request.HostCallRequest;
 import io.flotilla.request.MessageLimits;
 import io.flotilla.request.Proposal;
@@ -17,17 +18,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Joins the pieces of the large results of forwarded requests. Owned by the step worker. */
 final class IncomingResults {
+    private record Incoming(String host, PieceBuffer buffer) {}
+
     private final MessageLimits limits;
+    private final ResultBudget budget;
+    private final Map<Long, Incoming> byRequestId = new TreeMap<>();
 
-    /** Limits the bytes of all incomplete results. A single one may exceed it. */
-    private final long limitBytes;
-
-    private final Map<Long, PieceBuffer> byRequestId = new TreeMap<>();
-    private long reservedBytes;
-
-    IncomingResults(MessageLimits limits, long limitBytes) {
+    IncomingResults(MessageLimits limits, ResultBudget budget) {
         this.limits = limits;
-        this.limitBytes = limitBytes;
+        this.budget = budget;
     }
 
     boolean isEmpty() {
@@ -36,18 +35,18 @@ final class IncomingResults {
 
     /** Takes a piece of the result of {@code request}. Returns the whole response or a failure; null if more pieces must follow. */
     @Nullable
-    HostResponse add(ResultPiece next, Request request) {
+    HostResponse add(ResultPiece next, Request request, String fromHost) {
         long requestId = next.requestId();
         int total = next.piece().totalBytes();
-        PieceBuffer buffer = byRequestId.get(requestId);
+        Incoming known = byRequestId.get(requestId);
+        PieceBuffer buffer = known == null ? null : known.buffer();
         if (buffer == null && next.piece().offset() == 0) {
-            FlotillaException refusal = refusal(request, total);
+            FlotillaException refusal = tryAdmit(request, fromHost, total);
             if (refusal != null) {
                 return failure(next, request, refusal);
             }
             buffer = new PieceBuffer(total);
-            byRequestId.put(requestId, buffer);
-            reservedBytes += total;
+            byRequestId.put(requestId, new Incoming(fromHost, buffer));
         }
         if (buffer == null || !buffer.tryAdd(next.piece())) {
             remove(requestId);
@@ -64,7 +63,8 @@ final class IncomingResults {
         return new HostResponse.ProposeOk(requestId, next.index(), next.term(), next.value(), buffer.bytes());
     }
 
-    private @Nullable FlotillaException refusal(Request request, int total) {
+    /** Reserves memory for a result. Returns null on success, and otherwise the error. */
+    private @Nullable FlotillaException tryAdmit(Request request, String fromHost, int total) {
         // A subscriber must get every committed command, whatever its host's setting.
         boolean isFetch =
                 request instanceof HostCallRequest call && call.service().equals(LogFetch.SERVICE);
@@ -73,7 +73,7 @@ final class IncomingResults {
             return new FlotillaException.PayloadTooBig("the result has " + total + " bytes, but this host accepts "
                     + maxBytes + "; raise its maxMessageBytes");
         }
-        return reservedBytes > 0 && reservedBytes + total > limitBytes
+        return !budget.tryReserve(fromHost, total)
                 ? new FlotillaException.Busy("the result of " + total
                         + " bytes was discarded, because other large results are arriving; request fewer at once")
                 : null;
@@ -98,7 +98,9 @@ final class IncomingResults {
     }
 
     private void remove(long requestId) {
-        PieceBuffer buffer = byRequestId.remove(requestId);
-        reservedBytes -= buffer == null ? 0 : buffer.bytes().length;
+        Incoming removed = byRequestId.remove(requestId);
+        if (removed != null) {
+            budget.release(removed.host(), removed.buffer().bytes().length);
+        }
     }
 }

@@ -148,7 +148,7 @@ public final class RequestRouter {
         this.userCode = userCode;
         this.lookup = new LeaderLookup(host.peers(), timers, outbound);
         this.transfers = new TransferPacer(host.maxTransfers());
-        this.results = new IncomingResults(host.messageLimits(), host.maxWaitingResponseBytes());
+        this.results = new IncomingResults(host.messageLimits(), host.memory().incomingResults());
         this.stalled = new StalledRequests(table, host.memory(), userCode, timers.nowNs());
         this.nextRequestId = (random >>> (2 * WORKER_BITS) << WORKER_BITS) | worker;
     }
@@ -669,7 +669,7 @@ public final class RequestRouter {
             return;
         }
         if (response instanceof HostResponse.ResultPiece piece) {
-            HostResponse whole = results.add(piece, entry.request());
+            HostResponse whole = results.add(piece, entry.request(), fromHost);
             if (whole != null) {
                 onResponse(whole, fromHost);
             }

@@ -14,6 +14,7 @@ import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.model.GroupFeatures;
+import io.flotilla.replica.ResultBudget;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -35,14 +36,15 @@ final class ResponseQueue {
     private final Map<String, Long> bytesByHost = new TreeMap<>();
     private long waitingBytes;
 
-    /** The bytes of the results that are being sent in pieces. They have their own limit, so that they displace no small ones. */
-    private long largeBytes;
+    /** Results that are sent in pieces have their own limit, so that they displace no small ones. */
+    private final ResultBudget largeResults;
 
     ResponseQueue(Outbound outbound, Timers timers, RoutingContext host) {
         this.timers = timers;
         this.outbound = outbound;
         this.peers = host.peers();
         this.limitBytes = host.maxWaitingResponseBytes();
+        this.largeResults = host.memory().outgoingResults();
     }
 
     void send(String toHost, HostRequest request, HostResponse response, long deadlineNs) {
@@ -83,15 +85,16 @@ final class ResponseQueue {
             fail(toHost, request, olderReleaseError(request, toHost, data.length));
             return;
         }
-        if (largeBytes > 0 && largeBytes + data.length > limitBytes) {
+        if (!largeResults.tryReserve(toHost, data.length)) {
             fail(toHost, request, overflowError(request, data.length));
             return;
         }
-        largeBytes += data.length;
         new PieceSender(outbound.sender(toHost), request.groupId(), data, true) {
             @Override
             void send(Piece piece) {
-                largeBytes -= piece.isLast() ? data.length : 0;
+                if (piece.isLast()) {
+                    largeResults.release(toHost, data.length);
+                }
                 outbound.send(
                         toHost, new HostResponse.ResultPiece(ok.requestId(), ok.index(), ok.term(), ok.value(), piece));
             }
@@ -103,7 +106,7 @@ final class ResponseQueue {
 
             @Override
             public void onDropped() {
-                largeBytes -= data.length;
+                largeResults.release(toHost, data.length);
                 fail(toHost, request, lateError(data.length));
             }
         }.await();

@@ -120,6 +120,23 @@ class LargeTransfersTest {
         assertThat(received.get(0).command().length).isEqualTo(2 * MIB);
     }
 
+    @Test
+    void concurrentResultsShareTheMemoryOfTheHost() {
+        Fleet fleet = start(4 * MIB, 8 * MIB);
+        setBandwidth(fleet, 100_000);
+        resultBytes = 3 * MIB;
+        var first = fleet.host(2).propose(1, Fleet.COMMAND, LONG);
+        var second = fleet.host(2).propose(1, Fleet.COMMAND, LONG);
+        fleet.stage.runFor(50);
+        var beyondTheLimit = fleet.host(2).propose(1, Fleet.COMMAND, LONG);
+        var ofAnotherHost = fleet.host(3).propose(1, Fleet.COMMAND, LONG);
+
+        assertThat(fleet.await(first).data()).hasSize(resultBytes);
+        assertThat(fleet.await(second).data()).hasSize(resultBytes);
+        assertThat(fleet.await(ofAnotherHost).data()).hasSize(resultBytes);
+        fleet.assertFails(beyondTheLimit, FlotillaException.ResultUnavailable.class, Outcome.APPLIED);
+    }
+
     private final class Machine implements StateMachine {
         private long count;
 
