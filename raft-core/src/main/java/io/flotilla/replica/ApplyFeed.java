@@ -57,6 +57,8 @@ final class ApplyFeed {
     private List<EntryBlock> fromStore = List.of();
     /** The large command that starts after {@link #applied}; null if there is none, or it has not been seen yet. */
     private @Nullable CommandRun run;
+    /** The last committed part of an incomplete run that has counted as progress of the group. */
+    private long lastSeenPart;
 
     /** Lookups for the next task. */
     private final List<LookupTask> lookups = new ArrayList<>(0);
@@ -280,6 +282,10 @@ final class ApplyFeed {
     private boolean fillTask(CommandRun next) {
         long last = next.lastIndex(raft);
         if (last == 0) {
+            if (raft.applyTo() > lastSeenPart) {
+                lastSeenPart = raft.applyTo();
+                replica.handle().limit().onProgress();
+            }
             return false;
         }
         ApplyTask task = task();

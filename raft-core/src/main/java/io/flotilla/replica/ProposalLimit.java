@@ -122,11 +122,11 @@ public final class ProposalLimit implements MemoryLimit {
 
     @Override
     public synchronized boolean shouldShed() {
-        return exceedsStalledShare(0);
+        return exceedsStalledShare(0, exemptBytes);
     }
 
     /** Finds out whether the group is stalled, and if so, whether {@code moreBytes} exceed the share of such groups. */
-    private boolean exceedsStalledShare(long moreBytes) {
+    private boolean exceedsStalledShare(long moreBytes, long exempt) {
         if (host == null || (borrowedBytes() == 0 && !stalled) || !host.isUnderPressure()) {
             return false;
         }
@@ -140,7 +140,9 @@ public final class ProposalLimit implements MemoryLimit {
         }
         stalled = true;
         setStalledBytes(borrowedBytes());
-        return !host.fitsStalledShare(moreBytes);
+        // The largest command is as large as the share, so one request never counts for more, whatever its overhead.
+        long excess = Math.max(0, portions(exempt) * PORTION_BYTES - host.stalledShareBytes());
+        return !host.fitsStalledShare(moreBytes - excess);
     }
 
     private void onBorrowedChanged() {
@@ -199,7 +201,7 @@ public final class ProposalLimit implements MemoryLimit {
     private boolean tryTakePortions(long held, long count, long exempt) {
         long freeAfter = (memory.limitBytes() - memory.reservedBytes()) / PORTION_BYTES - count;
         boolean lent = (held == 0 || held + count - portions(exempt) <= freeAfter)
-                && (!exceedsStalledShare(count * PORTION_BYTES)
+                && (!exceedsStalledShare(count * PORTION_BYTES, exempt)
                         || (held == 0 && tryReserveProbe(count * PORTION_BYTES)))
                 && memory.tryReserve(count * PORTION_BYTES);
         if (lent) {

@@ -84,7 +84,11 @@ public final class RequestMemory {
 
     /** Whether the stalled groups would stay within their share with {@code bytes} more. */
     boolean fitsStalledShare(long bytes) {
-        return stalledBytes.get() + bytes <= budget.limitBytes() / 2;
+        return stalledBytes.get() + bytes <= stalledShareBytes();
+    }
+
+    long stalledShareBytes() {
+        return budget.limitBytes() / 2;
     }
 
     /** Whether so little is free that a group without a leader counts as stalled at once. */

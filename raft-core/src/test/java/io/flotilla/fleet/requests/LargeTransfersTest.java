@@ -20,6 +20,7 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import org.junit.jupiter.api.Test;
 
@@ -135,6 +136,37 @@ class LargeTransfersTest {
         assertThat(fleet.await(second).data()).hasSize(resultBytes);
         assertThat(fleet.await(ofAnotherHost).data()).hasSize(resultBytes);
         fleet.assertFails(beyondTheLimit, FlotillaException.ResultUnavailable.class, Outcome.APPLIED);
+    }
+
+    @Test
+    void committedPartsCountAsProgress() {
+        Fleet fleet = start(4 * MIB, 8 * MIB);
+        setBandwidth(fleet, 8_000);
+        var large = fleet.host(1).propose(1, new byte[4 * MIB], LONG);
+        List<CompletableFuture<?>> small = new ArrayList<>();
+        for (int i = 0; i < 6; i++) {
+            fleet.stage.runFor(500);
+            small.add(fleet.host(1).propose(1, new byte[100_000], LONG));
+        }
+
+        assertThat(large).isNotDone();
+        fleet.until(() -> small.stream().allMatch(CompletableFuture::isDone));
+        assertThat(small).noneMatch(CompletableFuture::isCompletedExceptionally);
+    }
+
+    @Test
+    void largestCommandWaitsForAnElection() {
+        Fleet fleet = start(4 * MIB, 8 * MIB);
+        fleet.await(fleet.host(1).propose(1, new byte[2 * MIB], LONG));
+        fleet.stage.runFor(500);
+        fleet.crash(1);
+        fleet.crash(3);
+        fleet.stage.runFor(3_000);
+        var call = fleet.host(2).propose(1, new byte[4 * MIB], LONG);
+        fleet.stage.runFor(3_000);
+        fleet.start(3);
+
+        assertThat(fleet.await(call).value()).isEqualTo(2);
     }
 
     private final class Machine implements StateMachine {
