@@ -57,7 +57,10 @@ public abstract class RetryLoop<T extends @Nullable Object> extends CallerFuture
     public final CompletableFuture<T> start(long timeoutNs) {
         long nowNs = requests.nowNs();
         deadlineNs = nowNs + timeoutNs;
-        attemptNs = requests.timings().attemptTimeoutNs() + Timings.transferAllowanceNs(requestBytes());
+        // A retry would send a large request again from its first byte, so its attempt has the whole timeout.
+        // The router ends that attempt if the leader falls silent.
+        boolean large = Timings.transferAllowanceNs(requestBytes()) > 0;
+        attemptNs = large ? timeoutNs : requests.timings().attemptTimeoutNs();
         attempt(Math.min(attemptNs, timeoutNs), nowNs);
         return this;
     }

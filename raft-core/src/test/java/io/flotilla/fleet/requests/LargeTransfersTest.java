@@ -169,6 +169,19 @@ class LargeTransfersTest {
         assertThat(fleet.await(call).value()).isEqualTo(2);
     }
 
+    @Test
+    void sessionAppendsOneCopyOnASlowLink() {
+        Fleet fleet = start(4 * MIB, 8 * MIB);
+        setBandwidth(fleet, 4_000);
+        fleet.await(fleet.host(1).sessions().propose(1, Fleet.COMMAND, LONG));
+        long start = fleet.host(1).info(1).lastIndex();
+        fleet.await(fleet.host(1).propose(1, new byte[4 * MIB], LONG));
+        long middle = fleet.host(1).info(1).lastIndex();
+        fleet.await(fleet.host(1).sessions().propose(1, new byte[4 * MIB], LONG));
+
+        assertThat(fleet.host(1).info(1).lastIndex() - middle).isLessThan((middle - start) * 3 / 2);
+    }
+
     private final class Machine implements StateMachine {
         private long count;
 
