@@ -217,6 +217,12 @@ public final class GroupCalls {
             GroupCallRequest<R> newAttempt(long timeoutNs, long nowNs) {
                 return new GroupCallRequest<>(groupId, call, timeoutNs, Routing.FORWARD);
             }
+
+            @Override
+            protected int requestBytes() {
+                GroupCall<?> sent = call;
+                return sent instanceof GroupCall.Query query ? query.query().length : 0;
+            }
         }.start(Request.timeoutNs(timeout));
     }
 

@@ -182,6 +182,17 @@ class LargeTransfersTest {
         assertThat(fleet.host(1).info(1).lastIndex() - middle).isLessThan((middle - start) * 3 / 2);
     }
 
+    @Test
+    void largeQueryIsSentOnceOnASlowLink() {
+        Fleet fleet = start(4 * MIB, 16 * MIB);
+        setBandwidth(fleet, 8_000);
+        long startMs = fleet.stage.nowMs();
+        fleet.await(fleet.host(4).reads().onLeader(1, new byte[4 * MIB], LONG));
+
+        // One transfer takes 4.2 s, and a discarded attempt 2 s more.
+        assertThat(fleet.stage.nowMs() - startMs).isLessThan(6_000);
+    }
+
     private final class Machine implements StateMachine {
         private long count;
 
