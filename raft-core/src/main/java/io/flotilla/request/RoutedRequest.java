@@ -17,6 +17,8 @@ public abstract sealed class RoutedRequest<T extends @Nullable Object> extends T
     /** The memory of a request's own objects, in bytes. Bounds the number of tiny requests. */
     public static final int OVERHEAD_BYTES = 64;
 
+    private int spareMs;
+
     private final Routing routing;
     /** The limit that this request's permit counts against; null if the request holds no permit. */
     private @Nullable MemoryLimit permit;
@@ -83,5 +85,15 @@ public abstract sealed class RoutedRequest<T extends @Nullable Object> extends T
                 reject(cause);
             }
         });
+    }
+
+    /** Marks an attempt whose caller waits this much longer than the attempt's deadline. Call it before submitting. */
+    public final void setSpareNs(long spareNs) {
+        spareMs = (int) Math.max(0, Math.min(Integer.MAX_VALUE, spareNs / 1_000_000));
+    }
+
+    /** The time by which the deadline may be extended for a large result. */
+    public final long spareNs() {
+        return spareMs * 1_000_000L;
     }
 }

@@ -19,6 +19,7 @@ import io.flotilla.codec.RequestCodec;
 import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.flow.PeerSender;
 import io.flotilla.engine.flow.Priority;
+import io.flotilla.engine.flow.Timings;
 import io.flotilla.engine.flow.Waiter;
 import io.flotilla.engine.routing.RequestTable.Entry;
 import io.flotilla.engine.routing.RequestTable.State;
@@ -660,7 +661,8 @@ public final class RequestRouter {
         }
         long timeoutNs = links.timings().attemptTimeoutNs();
         boolean silent = nowNs - transfer.startNs >= timeoutNs && links.isSilent(entry.host(), timeoutNs, nowNs);
-        return silent && Forwarding.hasAllowance(request) ? RoutingErrors.fellSilent(entry.host()) : null;
+        boolean hasAllowance = entry.allowanceNs() > 0 || Forwarding.hasAllowance(request);
+        return silent && hasAllowance ? RoutingErrors.fellSilent(entry.host()) : null;
     }
 
     public void onResponse(HostResponse response, String fromHost) {
@@ -672,6 +674,8 @@ public final class RequestRouter {
             HostResponse whole = results.add(piece, entry.request(), fromHost);
             if (whole != null) {
                 onResponse(whole, fromHost);
+            } else if (piece.piece().offset() == 0) {
+                allowForResult(entry, piece.requestId(), piece.piece().totalBytes());
             }
             return;
         }
@@ -688,6 +692,16 @@ public final class RequestRouter {
             }
             request.future().releasePermit();
             userCode.run(() -> Forwarding.complete(request, response));
+        }
+    }
+
+    /** Gives an attempt the time to receive a large result, up to its caller's deadline. */
+    private void allowForResult(Entry entry, long requestId, int bytes) {
+        if (entry.request() instanceof RoutedRequest<?> routed && routed.spareNs() > 0) {
+            long allowanceNs = Math.min(routed.spareNs(), Timings.transferAllowanceNs(bytes));
+            table.take(FORWARDED, requestId);
+            table.add(FORWARDED, requestId, new Entry(routed, entry.host(), null, allowanceNs));
+            largeTransfers.put(requestId, new LargeTransfer(timers.nowNs(), true));
         }
     }
 

@@ -36,10 +36,19 @@ final class RequestTable {
     /**
      * @param host the host to which the request is forwarded; otherwise empty
      * @param replica the local replica for which a routed request waits; otherwise null
+     * @param allowanceNs extends the request's deadline while a large result arrives
      */
-    record Entry(Request request, String host, @Nullable ReplicaHandle replica) {
+    record Entry(Request request, String host, @Nullable ReplicaHandle replica, long allowanceNs) {
+        Entry(Request request, String host, @Nullable ReplicaHandle replica) {
+            this(request, host, replica, 0);
+        }
+
         Entry(Request request) {
             this(request, "", null);
+        }
+
+        long deadlineNs() {
+            return request.deadlineNs() + allowanceNs;
         }
     }
 
@@ -90,7 +99,7 @@ final class RequestTable {
     void add(State state, long key, Entry entry) {
         Queues queues = queues(state);
         queues.byKey.computeIfAbsent(key, unused -> new ArrayList<>(1)).add(entry);
-        queues.earliestDeadlineNs = Math.min(queues.earliestDeadlineNs, entry.request.deadlineNs());
+        queues.earliestDeadlineNs = Math.min(queues.earliestDeadlineNs, entry.deadlineNs());
         queues.count++;
         size++;
     }
@@ -122,7 +131,7 @@ final class RequestTable {
         queues.earliestDeadlineNs = Long.MAX_VALUE;
         int[] remaining = {limit};
         return takeIf(state, entry -> {
-            long deadlineNs = entry.request.deadlineNs();
+            long deadlineNs = entry.deadlineNs();
             if (deadlineNs <= nowNs && remaining[0]-- > 0) {
                 return true;
             }

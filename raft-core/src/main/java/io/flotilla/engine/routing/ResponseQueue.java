@@ -9,6 +9,7 @@ import io.flotilla.codec.Piece;
 import io.flotilla.codec.RequestCodec;
 import io.flotilla.engine.flow.PeerSender;
 import io.flotilla.engine.flow.Priority;
+import io.flotilla.engine.flow.Timings;
 import io.flotilla.engine.flow.Waiter;
 import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.worker.Outbound;
@@ -90,8 +91,12 @@ final class ResponseQueue {
             return;
         }
         new PieceSender(outbound.sender(toHost), request.groupId(), data, true) {
+            /** Granted with the first piece, as on the requester's host. */
+            private long allowanceNs;
+
             @Override
             void send(Piece piece) {
+                allowanceNs = Timings.transferAllowanceNs(data.length);
                 if (piece.isLast()) {
                     largeResults.release(toHost, data.length);
                 }
@@ -101,7 +106,9 @@ final class ResponseQueue {
 
             @Override
             public boolean isObsolete() {
-                return timers.nowNs() - deadlineNs >= 0;
+                long nowNs = timers.nowNs();
+                long silenceNs = outbound.links().timings().attemptTimeoutNs();
+                return nowNs - deadlineNs >= (outbound.links().isSilent(toHost, silenceNs, nowNs) ? 0 : allowanceNs);
             }
 
             @Override

@@ -38,6 +38,7 @@ public abstract class RetriedRequest<T extends @Nullable Object> extends RetryLo
     protected final void attempt(long timeoutNs, long nowNs) {
         mayHaveRunEarlier = effect == Effect.POSSIBLE;
         RoutedRequest<T> attempt = newAttempt(timeoutNs, nowNs);
+        attempt.setSpareNs(spareNs(timeoutNs, nowNs));
         attempt.observe(this);
         requests.offer(attempt);
     }

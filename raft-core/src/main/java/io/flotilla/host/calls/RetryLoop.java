@@ -65,6 +65,11 @@ public abstract class RetryLoop<T extends @Nullable Object> extends CallerFuture
         return this;
     }
 
+    /** The time that remains after an attempt that starts now. */
+    final long spareNs(long timeoutNs, long nowNs) {
+        return deadlineNs - nowNs - timeoutNs;
+    }
+
     protected final long remainingNs() {
         return deadlineNs - requests.nowNs();
     }

@@ -193,6 +193,19 @@ class LargeTransfersTest {
         assertThat(fleet.stage.nowMs() - startMs).isLessThan(6_000);
     }
 
+    @Test
+    void largeResultExtendsItsAttempt() {
+        Fleet fleet = start(8 * MIB, 32 * MIB);
+        setBandwidth(fleet, 16_000);
+        resultBytes = 8 * MIB;
+        var result = fleet.await(fleet.host(4).sessions().propose(1, Fleet.COMMAND, LONG));
+        assertThat(result.data()).hasSize(resultBytes);
+
+        var hurried = fleet.host(4).reads().onLeader(1, Fleet.COMMAND, Duration.ofSeconds(3));
+        assertThat(fleet.stage.runUntil(hurried::isDone, 3_100)).isTrue();
+        assertThat(hurried).isCompletedExceptionally();
+    }
+
     private final class Machine implements StateMachine {
         private long count;
 
