@@ -5,6 +5,7 @@ import io.flotilla.placement.PlacementConfig;
 import io.flotilla.sim.check.Invariant;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -62,11 +63,19 @@ final class SingleFault {
         this.placement = placement;
         this.kind = cluster.numbers.chance(25)
                 ? Kind.STALLED_DISK
-                : cluster.pick(Stream.of(Kind.values()).filter(this::isPossible).toList());
+                : cluster.pick(Stream.of(Kind.values())
+                        .filter(this::isPossible)
+                        .flatMap(each -> Collections.nCopies(weightOf(each), each).stream())
+                        .toList());
         List<FleetHost> chosen = cluster.sample(cluster.hosts, 3);
         this.victim = chosen.get(0);
         this.peer = chosen.get(1);
         this.gateway = chosen.get(2);
+    }
+
+    /** Few settings allow these faults, and few fleets show their effect. */
+    private static int weightOf(Kind fault) {
+        return fault == Kind.DISTANT ? 8 : fault == Kind.HUNG_APPLY ? 3 : 1;
     }
 
     /** Older hosts report neither their lag nor their speed. */
