@@ -87,6 +87,8 @@ final class SingleFault {
             case DISTANT ->
                 settings.olderPercent() == 0
                         && !settings.isFinite()
+                        // With one message in flight, each part of a command would take a round trip of its own.
+                        && !(settings.cutsCommands() && settings.engine().maxInflightMessages() == 1)
                         && settings.electionMs() >= 8 * DISTANT_ROUND_TRIP_MS;
             default -> true;
         };

@@ -75,7 +75,13 @@ final class Subscribers {
         while (!open.isEmpty()) {
             CheckedSubscriber subscriber = open.remove(0);
             subscriber.request(Integer.MAX_VALUE);
-            subscriber.require(cluster.stage.runUntil(subscriber::isSettled, CATCH_UP_MS), "makes no progress");
+            for (long before = subscriber.nextIndex;
+                    !cluster.stage.runUntil(subscriber::isSettled, CATCH_UP_MS);
+                    before = subscriber.nextIndex) {
+                // Each command in parts is fetched by itself, so thousands of them take longer.
+                subscriber.require(
+                        cluster.settings.cutsCommands() && subscriber.nextIndex > before, "makes no progress");
+            }
             if (!subscriber.hasEnded()) {
                 cluster.reach("subscriber caught up");
             }
