@@ -14,12 +14,9 @@ import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
-import io.flotilla.codec.Piece;
 import io.flotilla.codec.RequestCodec;
-import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.flow.PeerSender;
 import io.flotilla.engine.flow.Priority;
-import io.flotilla.engine.flow.Timings;
 import io.flotilla.engine.flow.Waiter;
 import io.flotilla.engine.routing.RequestTable.Entry;
 import io.flotilla.engine.routing.RequestTable.State;
@@ -53,9 +50,7 @@ import io.flotilla.request.SnapshotRequest;
 import io.flotilla.request.TransferRequest;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.agrona.collections.LongArrayList;
 import org.jspecify.annotations.Nullable;
@@ -96,17 +91,6 @@ public final class RequestRouter {
 
     private static final List<State> STATES = List.of(State.values());
 
-    private static final class LargeTransfer {
-        final long startNs;
-        /** Whether the whole request has left. Until then, the other host cannot run it. */
-        boolean isSent;
-
-        LargeTransfer(long startNs, boolean isSent) {
-            this.startNs = startNs;
-            this.isSent = isSent;
-        }
-    }
-
     private final RoutingContext host;
     private final ActiveReplicas groups;
     private final StartingReplicas starting;
@@ -118,9 +102,7 @@ public final class RequestRouter {
     private final LeaderLookup lookup;
     private final TransferPacer transfers;
     private final StalledRequests stalled;
-    private final IncomingResults results;
-    /** The forwarded requests that depend on a large transfer, by request id. */
-    private final Map<Long, LargeTransfer> largeTransfers = new TreeMap<>();
+    private final LargeTransfers large;
 
     private long nextRequestId;
     private long nextTransferPosition;
@@ -149,7 +131,13 @@ public final class RequestRouter {
         this.userCode = userCode;
         this.lookup = new LeaderLookup(host.peers(), timers, outbound);
         this.transfers = new TransferPacer(host.maxTransfers());
-        this.results = new IncomingResults(host.messageLimits(), host.memory().incomingResults());
+        this.large = new LargeTransfers(
+                new IncomingResults(host.messageLimits(), host.memory().incomingResults()),
+                table,
+                outbound,
+                timers,
+                this::isLeaderSilent,
+                this::fail);
         this.stalled = new StalledRequests(table, host.memory(), userCode, timers.nowNs());
         this.nextRequestId = (random >>> (2 * WORKER_BITS) << WORKER_BITS) | worker;
     }
@@ -161,7 +149,7 @@ public final class RequestRouter {
 
     /** Whether no request waits, so that {@link #poll} has nothing to do. */
     public boolean isEmpty() {
-        return table.isEmpty() && results.isEmpty() && largeTransfers.isEmpty();
+        return table.isEmpty() && large.isEmpty();
     }
 
     public void reportGauges(Gauges gauges) {
@@ -539,39 +527,12 @@ public final class RequestRouter {
         long requestId = nextRequestId;
         nextRequestId += 1 << WORKER_BITS;
         Entry entry = new Entry(request, toHost, null);
-        byte[] large = Forwarding.largePayload(request);
-        if (large == null) {
+        byte[] payload = Forwarding.largePayload(request);
+        if (payload == null) {
             send(entry, requestId, groupUid);
         } else {
-            sendInPieces(entry, large, requestId, groupUid);
+            large.sendInPieces(entry, payload, requestId, groupUid);
         }
-    }
-
-    /** The request counts as forwarded at once, because the other host may refuse it at any piece. */
-    private void sendInPieces(Entry entry, byte[] payload, long requestId, long groupUid) {
-        table.add(FORWARDED, requestId, entry);
-        LargeTransfer transfer = new LargeTransfer(timers.nowNs(), false);
-        largeTransfers.put(requestId, transfer);
-        new PieceSender(outbound.sender(entry.host()), entry.request().groupId(), payload, false) {
-            @Override
-            void send(Piece piece) {
-                transfer.isSent = piece.isLast();
-                outbound.send(
-                        entry.host(), Forwarding.message(entry.request(), piece, requestId, groupUid, timers.nowNs()));
-            }
-
-            @Override
-            public boolean isObsolete() {
-                return !isForwarded(requestId);
-            }
-
-            @Override
-            public void onDropped() {}
-        }.await();
-    }
-
-    private boolean isForwarded(long requestId) {
-        return table.first(FORWARDED, requestId) != null;
     }
 
     private boolean isLeaderSilent(Request request, String leaderHost) {
@@ -599,7 +560,7 @@ public final class RequestRouter {
             table.add(FORWARDED, requestId, entry);
             outbound.send(entry.host(), message);
             if (Forwarding.hasAllowance(request)) {
-                largeTransfers.put(requestId, new LargeTransfer(timers.nowNs(), true));
+                large.watch(requestId);
             }
         } else {
             table.add(WAITING_FOR_CREDIT, requestId, entry);
@@ -632,50 +593,15 @@ public final class RequestRouter {
         }
     }
 
-    /** Ends the large transfers whose peer has fallen silent: the extra time for a transfer lasts only while the peer is heard. */
-    private void watchLargeTransfers() {
-        for (long requestId : List.copyOf(largeTransfers.keySet())) {
-            Entry entry = table.first(FORWARDED, requestId);
-            if (entry == null) {
-                largeTransfers.remove(requestId);
-                continue;
-            }
-            FlotillaException silence = checkPeer(entry, Objects.requireNonNull(largeTransfers.get(requestId)));
-            if (silence != null) {
-                table.take(FORWARDED, requestId);
-                fail(entry.request(), silence);
-            }
-        }
-    }
-
-    /** Probes an idle peer. Returns the error for the request if the peer is silent; otherwise null. */
-    private @Nullable FlotillaException checkPeer(Entry entry, LargeTransfer transfer) {
-        Request request = entry.request();
-        PeerLinks links = outbound.links();
-        long nowNs = timers.nowNs();
-        if (links.isSilent(entry.host(), links.timings().electionTimeoutNs() / 4, nowNs)) {
-            outbound.probe(entry.host());
-        }
-        if (!transfer.isSent) {
-            return isLeaderSilent(request, entry.host()) ? RoutingErrors.silent(entry.host(), request.groupId()) : null;
-        }
-        long timeoutNs = links.timings().attemptTimeoutNs();
-        boolean silent = nowNs - transfer.startNs >= timeoutNs && links.isSilent(entry.host(), timeoutNs, nowNs);
-        boolean hasAllowance = entry.allowanceNs() > 0 || Forwarding.hasAllowance(request);
-        return silent && hasAllowance ? RoutingErrors.fellSilent(entry.host()) : null;
-    }
-
     public void onResponse(HostResponse response, String fromHost) {
         Entry entry = table.first(FORWARDED, response.requestId());
         if (entry == null || !entry.host().equals(fromHost)) {
             return;
         }
         if (response instanceof HostResponse.ResultPiece piece) {
-            HostResponse whole = results.add(piece, entry.request(), fromHost);
+            HostResponse whole = large.onPiece(piece, entry);
             if (whole != null) {
                 onResponse(whole, fromHost);
-            } else if (piece.piece().offset() == 0) {
-                allowForResult(entry, piece.requestId(), piece.piece().totalBytes());
             }
             return;
         }
@@ -692,16 +618,6 @@ public final class RequestRouter {
             }
             request.future().releasePermit();
             userCode.run(() -> Forwarding.complete(request, response));
-        }
-    }
-
-    /** Gives an attempt the time to receive a large result, up to its caller's deadline. */
-    private void allowForResult(Entry entry, long requestId, int bytes) {
-        if (entry.request() instanceof RoutedRequest<?> routed && routed.spareNs() > 0) {
-            long allowanceNs = Math.min(routed.spareNs(), Timings.transferAllowanceNs(bytes));
-            table.take(FORWARDED, requestId);
-            table.add(FORWARDED, requestId, new Entry(routed, entry.host(), null, allowanceNs));
-            largeTransfers.put(requestId, new LargeTransfer(timers.nowNs(), true));
         }
     }
 
@@ -764,12 +680,7 @@ public final class RequestRouter {
         }
         table.takeIf(State.IN_STATE_MACHINE, entry -> entry.request().future().isDone());
         stalled.shed(timers.nowNs());
-        if (!results.isEmpty()) {
-            results.retain(this::isForwarded);
-        }
-        if (!largeTransfers.isEmpty()) {
-            watchLargeTransfers();
-        }
+        large.poll();
         rerouteUnsent();
         retryWaiting();
         pollLookups();
