@@ -204,7 +204,7 @@ public final class ReplicaHandle {
         exports--;
     }
 
-    boolean isExporting() {
+    public boolean isExporting() {
         return exports > 0;
     }
 

@@ -222,16 +222,18 @@ public final class Snapshots implements RetainedLog.Owner {
         }
     }
 
-    /**
-     * Whether a member, an export or a recovery needs the file of an on-disk replica's newest snapshot. A recovery does
-     * unless the state was restored from it, or the durable state reaches that snapshot or the start of the log.
-     */
+    /** Whether a member, an export or a recovery needs the file of an on-disk replica's newest snapshot. */
     public boolean needsFile(SnapshotRecord newest) {
         return (inProgress != null && (!saving || inProgress.existing != null))
                 || handle.isExporting()
                 || (transfers != null && transfers.needsFile())
-                || (newest.index() != handle.machine().restoredIndex()
-                        && feed.syncedIndex() < Math.min(newest.commandIndex(), raft.firstIndex() - 1));
+                || recoveryNeedsFile(newest);
+    }
+
+    /** False if the state was restored from that snapshot, or the durable state reaches it or the start of the log. */
+    public boolean recoveryNeedsFile(SnapshotRecord newest) {
+        return newest.index() != handle.machine().restoredIndex()
+                && feed.syncedIndex() < Math.min(newest.commandIndex(), raft.firstIndex() - 1);
     }
 
     // ---- taking snapshots -------------------------------------------------------------------------------------------

@@ -58,7 +58,7 @@ public final class TransferWatch {
     private boolean check(Replica replica) {
         if (!groups.contains(replica) || replica.failure() != null) {
             onGone(replica);
-            return false;
+            return deleteFileOfGoneReplica(replica);
         }
         boolean hasTransfers = replica.snapshots().updateTransfers();
         SnapshotRecord record = replica.handle().snapshot();
@@ -77,7 +77,23 @@ public final class TransferWatch {
         return hasTransfers;
     }
 
-    /** The next start of the replica deletes or keeps a file, but no start needs a checkpoint. */
+    /** Returns whether an export still reads the file. A start corrects the record, which may belong to a successor by now. */
+    private boolean deleteFileOfGoneReplica(Replica replica) {
+        SnapshotRecord record = replica.handle().snapshot();
+        if (record == null
+                || !record.isDisposable()
+                || record.isDirectory()
+                || replica.snapshots().recoveryNeedsFile(record)) {
+            return false;
+        }
+        if (replica.handle().isExporting()) {
+            return true;
+        }
+        transfers.delete(record.name());
+        return false;
+    }
+
+    /** No start needs a checkpoint. */
     private void onGone(Replica replica) {
         replica.snapshots().endTransfers();
         SnapshotRecord record = replica.handle().snapshot();

@@ -154,6 +154,22 @@ class SnapshotFailureTest {
     }
 
     @Test
+    void exportLeavesNoCopyIfTheReplicaStopsRightAfterIt(@TempDir Path directory) {
+        Fleet fleet = written(ON_DISK, 1);
+        fleet.until(() -> fleet.host(1).info(1).firstIndex() > 2);
+        fleet.host(1).exportSnapshot(1, directory.resolve("backup"));
+        fleet.await(fleet.host(1).stopReplica(1));
+        assertThat(files(fleet, 1)).hasSize(1);
+
+        fleet.stage.runFor(2_000);
+
+        assertThat(files(fleet, 1)).isEmpty();
+        fleet.host(1).groups().startReplica(1, fleet.factory("h1", 1));
+        assertThat(fleet.count(1)).isEqualTo(1L);
+        assertThat(fleet.host(1).status()).doesNotContain("snapshot");
+    }
+
+    @Test
     void snapshotThatTheApplicationAskedForStays() {
         Fleet fleet = written(ON_DISK, 1);
         fleet.await(fleet.host(1).snapshot(1, TIMEOUT));
