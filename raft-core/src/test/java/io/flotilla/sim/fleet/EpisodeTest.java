@@ -33,6 +33,12 @@ class EpisodeTest {
         forEachSeed((SEEDS + 2) / 3, seed -> SnapshotFaults.run(seed, kind));
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void incompleteBatchGivesNoWrongAnswer(IncompleteBatches.Kind kind) {
+        forEachSeed(seed -> IncompleteBatches.run(seed, kind));
+    }
+
     @Tag("long")
     @Test
     void directoriesStayWhole() {

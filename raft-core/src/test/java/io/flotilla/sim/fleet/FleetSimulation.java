@@ -136,6 +136,12 @@ public final class FleetSimulation {
             cluster.log("episode with directories");
             cluster.reach("episode with directories");
             DirectoryFaults.run(seed);
+        } else if (Math.floorMod(turn, 8) == 5) {
+            List<IncompleteBatches.Kind> kinds = List.of(IncompleteBatches.Kind.values());
+            IncompleteBatches.Kind kind = kinds.get(Math.floorMod(turn / 8, kinds.size()));
+            cluster.log("episode " + kind);
+            cluster.reach("episode " + kind);
+            IncompleteBatches.run(seed, kind);
         }
     }
 
