@@ -102,6 +102,10 @@ public interface Groups {
      * Starts every recorded replica that is stopped or was {@linkplain #resume resumed}, with its recorded settings, and continues unfinished {@linkplain #rebuild rebuilds}. Blocks while the state machines
      * open. A replica that fails to start does not keep the others from starting.
      *
+     * <p>The replicas start one after another on the calling thread. If the restore of a snapshot hangs or is slow for
+     * {@code stuckAfterMs}, the host's threads start the remaining ones meanwhile. So do not hold a lock that {@code factories}
+     * or a state machine needs.
+     *
      * @param factories returns the factory of a group, or null to leave it stopped
      * @return the failures by group id, including replicas that are quarantined; empty if all went well
      */

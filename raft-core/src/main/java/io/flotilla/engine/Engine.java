@@ -22,6 +22,7 @@ import io.flotilla.engine.runtime.BackgroundThreads;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.MemoryShares;
 import io.flotilla.engine.runtime.SnapshotThreads;
+import io.flotilla.engine.runtime.StartWatch;
 import io.flotilla.engine.runtime.ThreadRunner;
 import io.flotilla.engine.snapshot.SnapshotTransfers;
 import io.flotilla.engine.worker.ActiveReplicas;
@@ -34,6 +35,7 @@ import io.flotilla.request.Measurements;
 import io.flotilla.request.MessageLimits;
 import io.flotilla.snapshot.FileSnapshotStorage;
 import io.flotilla.snapshot.HostSnapshots;
+import io.flotilla.snapshot.MeteredWork;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.EngineAgent;
@@ -153,6 +155,7 @@ public final class Engine {
         this.transfers = new SnapshotTransfers(
                 config.snapshotLimits(),
                 MemoryShares.snapshotChunks(engine),
+                InternalLimits.of(config.agentRunner()).smallFileBytes(),
                 snapshots,
                 config.directory().resolve("saving"),
                 clock);
@@ -190,6 +193,7 @@ public final class Engine {
                 snapshotThreads,
                 BackgroundThreads.forHashes(clock),
                 BackgroundThreads.forCleanup(clock),
+                new StartWatch(TimeUnit.MILLISECONDS.toNanos(engine.stuckAfterMs())),
                 transfers,
                 new Completions(config.completionExecutor()),
                 new StoreStall(engine.stepWorkers()),
@@ -344,6 +348,15 @@ public final class Engine {
         return transfers.submitOpening(work);
     }
 
+    /** Queues a start that may restore a snapshot; false if the queue is full or the host is closing. */
+    public boolean runRestore(MeteredWork start) {
+        return transfers.submitRecovery(start);
+    }
+
+    public StartWatch starts() {
+        return context.starts();
+    }
+
     /** Queues the hash of a consistency check; false if the queue is full or the host is closing. */
     public boolean runHash(Runnable hash) {
         return context.hashThreads().offer(hash);
@@ -452,6 +465,7 @@ public final class Engine {
         long stalledNs = TimeUnit.MILLISECONDS.toNanos(context.config().stuckAfterMs());
         text.addAll(snapshotThreads.pool().describeStalledTasks(stalledNs));
         text.addAll(transfers.describeStuckTasks(stalledNs));
+        text.addAll(context.starts().describeStalledStarts());
         return text;
     }
 

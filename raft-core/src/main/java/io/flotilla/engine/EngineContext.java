@@ -16,6 +16,7 @@ import io.flotilla.engine.runtime.BackgroundThreads;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.MemoryShares;
 import io.flotilla.engine.runtime.SnapshotThreads;
+import io.flotilla.engine.runtime.StartWatch;
 import io.flotilla.engine.snapshot.SnapshotTransfers;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.Outbound;
@@ -53,6 +54,7 @@ record EngineContext(
         SnapshotThreads snapshotThreads,
         BackgroundThreads hashThreads,
         BackgroundThreads cleanupThreads,
+        StartWatch starts,
 
         SnapshotTransfers transfers,
         Completions completions,

@@ -119,6 +119,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
         parts.context.readPool().replaceBlockedThreads(parts.timers.nowNs());
         parts.context.cleanupThreads().replaceBlockedThreads(parts.timers.nowNs());
         parts.context.transfers().replaceBlockedThreads(parts.timers.nowNs());
+        parts.context.starts().sample(parts.timers.nowNs());
         parts.snapshotScheduler.replaceSlowSaves(parts.timers.nowNs());
         parts.hibernation.onHeartbeatInterval(storeStalled);
         parts.hibernation.retryUnstartedMembers(parts.context.transport());

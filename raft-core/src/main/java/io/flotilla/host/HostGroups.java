@@ -149,16 +149,7 @@ public final class HostGroups implements Groups {
     public SortedMap<Long, FlotillaException> startAll(LongFunction<@Nullable StateMachineFactory> factories) {
         EngineThreads.requireNonEngineThread("Groups.startAll");
         lifecycle.requireOpen();
-        SortedMap<Long, FlotillaException> failures = new TreeMap<>();
-        for (ReplicaCatalog.Entry entry : catalog.all()) {
-            long groupId = entry.group.groupId();
-            try {
-                lifecycle.restarts.startRecorded(entry, factories);
-            } catch (RuntimeException e) {
-                failures.put(groupId, Futures.toFlotillaException(e));
-                lifecycle.onStartFailed(groupId, e);
-            }
-        }
+        SortedMap<Long, FlotillaException> failures = lifecycle.restarts.startAll(factories);
         for (long groupId : rebuilds.unfinishedGroups()) {
             try {
                 StateMachineFactory factory = factories.apply(groupId);

@@ -1,5 +1,6 @@
 package io.flotilla.snapshot;
 
+import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.SnapshotStorage.StoredFile;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -39,6 +40,11 @@ public final class SnapshotMeter {
         } finally {
             inStorage = false;
         }
+    }
+
+    /** Opens a file whose reads count as progress. */
+    public StoredFile open(SnapshotStorage storage, String name) throws IOException {
+        return measure(inStorage(() -> storage.open(name)));
     }
 
     /** Returns a view of {@code file} whose reads count as progress. Closing the view closes the file. */

@@ -11,8 +11,6 @@ import java.util.TreeMap;
  * threads limit them, and one that hangs must not block others. Thread safe.
  */
 public final class TransferFileQuota {
-    /** Any number of files may wait while they are smaller than this together. */
-    private static final long SMALL_BYTES = 16 << 20;
     /** A group that was refused keeps its turn for this long. It asks again after each heartbeat. */
     private static final long TURN_NS = 5_000_000_000L;
 
@@ -26,11 +24,16 @@ public final class TransferFileQuota {
     }
 
     private final int count;
+    private final long smallBytes;
     private final Map<String, Peer> peers = new TreeMap<>();
 
-    /** @param count the files for one peer at which further saves wait */
-    public TransferFileQuota(int count) {
+    /**
+     * @param count the files for one peer at which further saves wait
+     * @param smallBytes any number of files may wait while they are smaller than this together
+     */
+    public TransferFileQuota(int count, long smallBytes) {
         this.count = count;
+        this.smallBytes = smallBytes;
     }
 
     /** Whether a group may begin to save a snapshot for a peer. If not, it waits for a turn. */
@@ -40,7 +43,7 @@ public final class TransferFileQuota {
             return true;
         }
         boolean full =
-                peer.files.size() - (peer.files.containsKey(groupId) ? 1 : 0) >= count && peer.bytes >= SMALL_BYTES;
+                peer.files.size() - (peer.files.containsKey(groupId) ? 1 : 0) >= count && peer.bytes >= smallBytes;
         if (!full && groupsAheadOf(groupId, peer, nowNs) < count) {
             return true;
         }

@@ -14,6 +14,7 @@ import io.flotilla.engine.runtime.ApplyPool;
 import io.flotilla.engine.runtime.BackgroundThreads;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.SnapshotThreads;
+import io.flotilla.engine.runtime.StartWatch;
 import io.flotilla.engine.snapshot.SnapshotTransfers;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.replica.Completions;
@@ -67,9 +68,11 @@ final class StillWorker {
                 new SnapshotThreads(1, clock),
                 BackgroundThreads.forHashes(clock),
                 BackgroundThreads.forCleanup(clock),
+                new StartWatch(Long.MAX_VALUE),
                 new SnapshotTransfers(
                         SnapshotLimits.DEFAULT,
                         1 << 20,
+                        16 << 20,
                         new HostSnapshots(new SnapshotDisk().open()),
                         Path.of("in-memory"),
                         clock),

@@ -31,7 +31,7 @@ final class FakeSnapshotServices implements SnapshotServices {
 
     @Override
     public TransferFileQuota transferFiles() {
-        return new TransferFileQuota(1);
+        return new TransferFileQuota(1, 16 << 20);
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.flotilla.replica.GroupWork;
 import io.flotilla.replica.LookupTask;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.EngineThreads;
+import io.flotilla.snapshot.MeteredWork;
 import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
@@ -85,7 +86,7 @@ public final class ApplyPool {
         this(role, count, stuckNs, clock, taskName, Limits.MAX_REPLACED_THREADS);
     }
 
-    /** A pool for tasks with a {@link GroupWork#meter}. {@code taskName} says what they do, as in "saving a snapshot". */
+    /** A pool for tasks with a {@link MeteredWork#meter}. {@code taskName} says what they do, as in "saving a snapshot". */
     public static ApplyPool forSnapshots(String role, int count, Clock clock, String taskName) {
         return new ApplyPool(role, count, SNAPSHOT_STUCK_NS, clock, taskName, MAX_REPLACED_SNAPSHOT_THREADS);
     }
@@ -179,12 +180,12 @@ public final class ApplyPool {
         }
     }
 
-    /** Fails the requests of a task that will not run. A task that only completes futures runs instead. */
+    /** Fails the requests of a task that will not run. A task that only completes futures runs instead, and a restore is dropped. */
     static void abandon(Runnable work, FlotillaException cause) {
         try {
             if (work instanceof GroupWork ofGroup) {
                 ofGroup.abandon(cause);
-            } else {
+            } else if (!(work instanceof MeteredWork)) {
                 work.run();
             }
         } catch (RuntimeException e) { // the callers of the remaining tasks must still be answered
@@ -248,7 +249,7 @@ public final class ApplyPool {
                     && !worker.retired
                     && pace != null
                     && pace.slowNs() >= delayNs
-                    && worker.current instanceof GroupWork work) {
+                    && worker.current instanceof MeteredWork work) {
                 worker.retire();
                 if (worker.retired) {
                     work.releaseThread();
@@ -495,7 +496,7 @@ public final class ApplyPool {
         }
 
         private void samplePace(long nowNs) {
-            SnapshotMeter meter = current instanceof GroupWork work ? work.meter() : null;
+            SnapshotMeter meter = current instanceof MeteredWork work ? work.meter() : null;
             if (meter == null) {
                 pace = null;
             } else if (pace == null || pace.meter != meter) {
@@ -508,7 +509,7 @@ public final class ApplyPool {
         /** Returns the running task if it has made no progress since the last check; otherwise null. */
         private @Nullable Runnable observe(long nowNs) {
             Runnable now = current;
-            SnapshotMeter meter = now instanceof GroupWork work ? work.meter() : null;
+            SnapshotMeter meter = now instanceof MeteredWork work ? work.meter() : null;
             long progress = meter == null ? 0 : meter.bytes();
             if (now == null || now != seen || progress != seenProgress) {
                 seen = now;

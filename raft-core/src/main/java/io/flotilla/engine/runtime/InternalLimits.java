@@ -101,6 +101,11 @@ public record InternalLimits(
                 maxPartBytes);
     }
 
+    /** The size up to which waiting snapshot files cost too little to be limited. */
+    public long smallFileBytes() {
+        return laggingLogBytes / 2;
+    }
+
     /** Implemented by the simulator's {@link AgentRunner}. */
     public interface Source {
         InternalLimits internalLimits();

@@ -5,6 +5,7 @@ import io.flotilla.config.SnapshotLimits;
 import io.flotilla.engine.runtime.ApplyPool;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.snapshot.HostSnapshots;
+import io.flotilla.snapshot.MeteredWork;
 import io.flotilla.snapshot.OutgoingSnapshot;
 import io.flotilla.snapshot.SnapshotSaver;
 import io.flotilla.snapshot.SnapshotSlots;
@@ -39,9 +40,17 @@ public final class SnapshotTransfers {
     private final ApplyPool openings;
     private final ObsoleteFiles obsolete;
 
-    /** @param scratch a directory for the files that state machines add to snapshots; what it holds is deleted */
+    /**
+     * @param smallFileBytes see {@link TransferFileQuota}
+     * @param scratch a directory for the files that state machines add to snapshots; what it holds is deleted
+     */
     public SnapshotTransfers(
-            SnapshotLimits limits, long maxChunkBytes, HostSnapshots storage, Path scratch, Clock clock) {
+            SnapshotLimits limits,
+            long maxChunkBytes,
+            long smallFileBytes,
+            HostSnapshots storage,
+            Path scratch,
+            Clock clock) {
         this.scratch = scratch;
         this.fileNumbers = new AtomicLong(clock.nanoTime());
         IoUtil.delete(scratch.toFile(), true);
@@ -49,7 +58,7 @@ public final class SnapshotTransfers {
         this.maxChunkBytes = maxChunkBytes;
         this.outgoing = new SnapshotSlots(limits.sent());
         this.incoming = new SnapshotSlots(limits.taken());
-        this.quota = new TransferFileQuota(limits.sent());
+        this.quota = new TransferFileQuota(limits.sent(), smallFileBytes);
         this.rate = new SendRate(limits.bytesPerSecond());
         // One thread per incoming transfer, plus one so that chunks are still sent while the others verify received
         // files.
@@ -116,7 +125,7 @@ public final class SnapshotTransfers {
     }
 
     /** Queues the restore of a state machine; false if the queue is full or the host is closing. */
-    boolean submitRecovery(Runnable recovery) {
+    public boolean submitRecovery(MeteredWork recovery) {
         return recoveries.offer(recovery);
     }
 

@@ -119,7 +119,7 @@ public final class FailedReplicas {
             ReplicaCatalog.Entry entry = host.lifecycle().recorded(groupId);
             ReplicaHandle handle = host.replicas().member(groupId);
             if (handle != null && handle.isOpenable() && !handle.status().hasFailed()) {
-                if (host.engine().runBlocking(() -> host.lifecycle().restarts.reopen(groupId))) {
+                if (host.lifecycle().restarts.reopen(groupId)) {
                     watches.remove(groupId);
                 }
             } else if (entry == null

@@ -68,15 +68,10 @@ public final class MachineOpener {
      * Creates and restores a state machine. Blocks, and runs user code.
      *
      * @param snapshot the newest recorded snapshot; null for none
+     * @param meter receives the progress of a restore
      * @param stop lets the state machine see that the start was cancelled
      * @throws FlotillaException.Unavailable if the state machine cannot be opened or restored
      */
-    ReplicaMachine open(
-            ReplicaKey key, StateMachineFactory factory, @Nullable SnapshotRecord snapshot, StopSignal stop) {
-        return open(key, factory, snapshot, new SnapshotMeter(), stop);
-    }
-
-    /** As the other {@code open}, and reports the progress of a restore to {@code meter}. */
     ReplicaMachine open(
             ReplicaKey key,
             StateMachineFactory factory,
@@ -118,12 +113,17 @@ public final class MachineOpener {
         return snapshot != null && opened >= snapshot.commandIndex() ? Math.max(opened, snapshot.index()) : opened;
     }
 
+    /** Creates the state machine of a new replica that has no snapshot. */
+    ReplicaMachine openEmpty(ReplicaKey key, StateMachineFactory factory, StopSignal stop) {
+        return open(key, factory, null, new SnapshotMeter(), stop);
+    }
+
     /** Whether the snapshot file exists and its checksums match. Blocks. */
-    boolean isIntact(SnapshotRecord snapshot) {
+    boolean isIntact(SnapshotRecord snapshot, SnapshotMeter meter) {
         if (!snapshot.hasFile()) {
             return false;
         }
-        try (StoredFile file = snapshots.open(snapshot.name())) {
+        try (StoredFile file = meter.open(snapshots, snapshot.name())) {
             new SnapshotReader(file).verify();
             return true;
         } catch (IOException e) {
@@ -186,7 +186,7 @@ public final class MachineOpener {
     private SnapshotHeader restoreFile(
             ReplicaKey key, ManagedStateMachine machine, SnapshotRecord record, SnapshotMeter meter, StopSignal stop)
             throws IOException {
-        try (StoredFile file = meter.measure(snapshots.open(record.name()))) {
+        try (StoredFile file = meter.open(snapshots, record.name())) {
             SnapshotReader reader;
             try {
                 reader = new SnapshotReader(file);

@@ -8,6 +8,7 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.engine.runtime.StartWatch;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.host.replicas.ReplicaSlot.State;
 import io.flotilla.model.Membership;
@@ -79,7 +80,7 @@ public final class ReplicaLifecycle {
         this.directories = new StateDirectories(config.directory(), engine, catalog);
         this.starter = new ReplicaStarter(config, engine, catalog, directories);
         this.replicas = replicas;
-        this.restarts = new ReplicaRestarts(this, catalog, replicas);
+        this.restarts = new ReplicaRestarts(this, engine, catalog, replicas);
         this.resolver = resolver;
         this.completions = new Completions(config.completionExecutor());
         this.failures = new StartFailures(engine.clock());
@@ -163,6 +164,15 @@ public final class ReplicaLifecycle {
     /** As the other start methods; a new group starts from {@code imported} if a file is given. */
     public void start(
             GroupConfig group, StateMachineFactory factory, @Nullable Path imported, @Nullable Membership registered) {
+        start(group, factory, imported, registered, StartWatch.Start.alone());
+    }
+
+    void start(
+            GroupConfig group,
+            StateMachineFactory factory,
+            @Nullable Path imported,
+            @Nullable Membership registered,
+            StartWatch.Start progress) {
         long groupId = group.groupId();
         requireOpen();
         starter.validate(group);
@@ -197,13 +207,14 @@ public final class ReplicaLifecycle {
             slots.put(groupId, slot);
             opened = slot.beginOpening();
         }
+        engine.starts().begin(groupId, progress, engine.clock().nanoTime());
         try {
             StopSignal stop = () -> isCancelled(slot);
             activate(
                     slot,
                     registered == null
-                            ? starter.prepare(group, factory, imported, stop)
-                            : starter.prepareRegistered(group, registered, factory, imported, stop));
+                            ? starter.prepare(group, factory, imported, progress.meter(), stop)
+                            : starter.prepareRegistered(group, registered, factory, imported, progress.meter(), stop));
         } catch (RuntimeException | Error e) {
             synchronized (lock) {
                 if (slot.state() != State.STOPPING) {
@@ -216,6 +227,7 @@ public final class ReplicaLifecycle {
             }
             throw e;
         } finally {
+            engine.starts().end(groupId, progress);
             endOpening(slot, opened);
         }
     }

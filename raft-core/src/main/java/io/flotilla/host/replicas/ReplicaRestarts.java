@@ -3,9 +3,16 @@ package io.flotilla.host.replicas;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.engine.Engine;
+import io.flotilla.engine.runtime.StartWatch;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.Futures;
 import io.flotilla.rsm.WitnessMachine;
 import io.flotilla.statemachine.StateMachineFactory;
+import java.time.Duration;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -15,11 +22,16 @@ import org.slf4j.LoggerFactory;
 public final class ReplicaRestarts {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaRestarts.class);
 
+    /** A start has no timeout, because a large state can take hours to open. */
+    private static final Duration UNLIMITED = Duration.ofDays(365);
+
     private final ReplicaLifecycle lifecycle;
+    private final Engine engine;
     private final ReplicaCatalog catalog;
     private final ReplicaRegistry replicas;
 
-    ReplicaRestarts(ReplicaLifecycle lifecycle, ReplicaCatalog catalog, ReplicaRegistry replicas) {
+    ReplicaRestarts(ReplicaLifecycle lifecycle, Engine engine, ReplicaCatalog catalog, ReplicaRegistry replicas) {
+        this.engine = engine;
         this.lifecycle = lifecycle;
         this.catalog = catalog;
         this.replicas = replicas;
@@ -51,12 +63,42 @@ public final class ReplicaRestarts {
         return true;
     }
 
+    /** Starts the recorded replicas for {@link io.flotilla.Groups#startAll}, and returns the failures. Blocks. */
+    public SortedMap<Long, FlotillaException> startAll(LongFunction<@Nullable StateMachineFactory> factories) {
+        StartQueue queue = new StartQueue(engine);
+        SortedMap<Long, CompletableFuture<?>> starts = new TreeMap<>();
+        for (ReplicaCatalog.Entry entry : catalog.all()) {
+            long groupId = entry.group.groupId();
+            starts.put(groupId, queue.add(progress -> {
+                try {
+                    startRecorded(entry, factories, progress);
+                } catch (RuntimeException e) {
+                    lifecycle.onStartFailed(groupId, e);
+                    throw e;
+                }
+            }));
+        }
+        queue.runOnCaller();
+        SortedMap<Long, FlotillaException> failures = new TreeMap<>();
+        starts.forEach((groupId, start) -> {
+            try {
+                engine.await(start, UNLIMITED);
+            } catch (RuntimeException e) {
+                failures.put(groupId, Futures.toFlotillaException(e));
+            }
+        });
+        return failures;
+    }
+
     /**
      * Starts a recorded replica that is stopped or was resumed, unless {@code factories} returns null for it. Blocks.
      *
      * @throws FlotillaException if the replica cannot be started, or is quarantined
      */
-    public void startRecorded(ReplicaCatalog.Entry entry, LongFunction<@Nullable StateMachineFactory> factories) {
+    private void startRecorded(
+            ReplicaCatalog.Entry entry,
+            LongFunction<@Nullable StateMachineFactory> factories,
+            StartWatch.Start progress) {
         long groupId = entry.group.groupId();
         boolean startable;
         String quarantine;
@@ -71,7 +113,7 @@ public final class ReplicaRestarts {
             return;
         }
         if (startable) {
-            lifecycle.start(entry.settings, factory);
+            lifecycle.start(entry.settings, factory, null, null, progress);
             quarantine = entry.quarantine == null ? null : "quarantined: " + entry.quarantine;
         }
         if (quarantine != null) {
@@ -83,8 +125,14 @@ public final class ReplicaRestarts {
         }
     }
 
-    /** Restarts a replica that was started without its state machine, and can now open it. Blocks. */
-    public void reopen(long groupId) {
+    /** Queues the restart of a replica that was started without its state machine, and can now open it; false if the queue is full. */
+    public boolean reopen(long groupId) {
+        StartQueue queue = new StartQueue(engine);
+        var unused = queue.add(progress -> reopen(groupId, progress));
+        return queue.runInBackground();
+    }
+
+    private void reopen(long groupId, StartWatch.Start progress) {
         ReplicaSlot slot;
         ReplicaHandle handle;
         synchronized (lifecycle.lock) {
@@ -96,7 +144,7 @@ public final class ReplicaRestarts {
             slot.resumed = true;
         }
         try {
-            lifecycle.start(handle.config(), slot.factory);
+            lifecycle.start(handle.config(), slot.factory, null, null, progress);
         } catch (FlotillaException e) {
             LOG.error("{} cannot be restarted: {}", handle.key(), e.getMessage());
             lifecycle.onStartFailed(groupId, e);

@@ -117,7 +117,12 @@ public final class ReplicaStarter {
     }
 
     /** Prepares a recorded replica, or an initial member of a new group that starts empty or from {@code imported}. */
-    Prepared prepare(GroupConfig group, StateMachineFactory factory, @Nullable Path imported, StopSignal stop) {
+    Prepared prepare(
+            GroupConfig group,
+            StateMachineFactory factory,
+            @Nullable Path imported,
+            SnapshotMeter meter,
+            StopSignal stop) {
         ReplicaCatalog.Entry entry = catalog.get(group.groupId());
         Prepared prepared;
         if (entry == null) {
@@ -129,9 +134,9 @@ public final class ReplicaStarter {
                             GroupUid.of(config.deployment(), group.groupId(), group.foundingMembership()),
                             factory,
                             stop)
-                    : bootstrapFrom(imported, group, group.foundingMembership(), factory, stop);
+                    : bootstrapFrom(imported, group, group.foundingMembership(), factory, meter, stop);
         } else {
-            prepared = restart(entry, group, entry.isWitness() ? WitnessMachine.FACTORY : factory, stop);
+            prepared = restart(entry, group, entry.isWitness() ? WitnessMachine.FACTORY : factory, meter, stop);
         }
         GroupRecord record = prepared.entry.group;
         engine.addresses().onMembership(record.initialMembership());
@@ -147,12 +152,13 @@ public final class ReplicaStarter {
             Membership members,
             StateMachineFactory factory,
             @Nullable Path imported,
+            SnapshotMeter meter,
             StopSignal stop) {
 
         requireInitialMember(group);
         engine.onJoined();
         return imported != null
-                ? bootstrapFrom(imported, group, members, factory, stop)
+                ? bootstrapFrom(imported, group, members, factory, meter, stop)
                 : bootstrap(group, members, GroupUid.of(config.deployment(), group.groupId(), members), factory, stop);
     }
 
@@ -162,7 +168,12 @@ public final class ReplicaStarter {
     }
 
     private Prepared bootstrapFrom(
-            Path file, GroupConfig group, Membership members, StateMachineFactory factory, StopSignal stop) {
+            Path file,
+            GroupConfig group,
+            Membership members,
+            StateMachineFactory factory,
+            SnapshotMeter meter,
+            StopSignal stop) {
         SnapshotImport imported =
                 SnapshotImport.copy(file, engine.snapshots(), config.deployment(), group, members, true);
         SnapshotRecord snapshot = imported.snapshot();
@@ -172,7 +183,7 @@ public final class ReplicaStarter {
         try {
             SnapshotImport.requireKind(file, entry.group.kindCode(), factory.kind());
             SnapshotImport.requireVersion(file, imported.applicationVersion(), config.applicationVersion());
-            machine = machines.open(entry.key(), factory, snapshot, stop);
+            machine = machines.open(entry.key(), factory, snapshot, meter, stop);
         } catch (FlotillaException e) {
             try {
                 engine.snapshots().delete(snapshot.name());
@@ -199,7 +210,7 @@ public final class ReplicaStarter {
         Membership members = initial.get(0).membership();
         ReplicaCatalog.Entry entry = new ReplicaCatalog.Entry(new GroupRecord(
                 group.groupId(), group.replicaId(), groupUid, factory.kind().code(), members));
-        ReplicaMachine machine = machines.open(entry.key(), factory, null, stop);
+        ReplicaMachine machine = machines.openEmpty(entry.key(), factory, stop);
         MachineOpener.requireReplayableLog(entry.key(), machine, null);
 
         EntryBlock block =
@@ -253,7 +264,11 @@ public final class ReplicaStarter {
     }
 
     private Prepared restart(
-            ReplicaCatalog.Entry entry, GroupConfig group, StateMachineFactory factory, StopSignal stop) {
+            ReplicaCatalog.Entry entry,
+            GroupConfig group,
+            StateMachineFactory factory,
+            SnapshotMeter meter,
+            StopSignal stop) {
         requireMatchesRecord(entry.group, group, factory.kind());
         if (entry.failed) {
             catalog.reload(entry);
@@ -283,7 +298,7 @@ public final class ReplicaStarter {
         if (required > config.applicationVersion() && !entry.isWitness()) {
             return withoutStateMachine(entry, group, state, required);
         }
-        ReplicaMachine machine = open(entry, state.terms(), factory, stop);
+        ReplicaMachine machine = open(entry, state.terms(), factory, meter, stop);
         MachineOpener.requireReplayableLog(entry.key(), machine, state.terms());
         boolean fromSnapshot = entry.snapshot != null && entry.snapshot.installing();
         if (!fromSnapshot) {
@@ -333,12 +348,16 @@ public final class ReplicaStarter {
      * snapshot.
      */
     private ReplicaMachine open(
-            ReplicaCatalog.Entry entry, TermRuns log, StateMachineFactory factory, StopSignal stop) {
+            ReplicaCatalog.Entry entry,
+            TermRuns log,
+            StateMachineFactory factory,
+            SnapshotMeter meter,
+            StopSignal stop) {
         if (entry.snapshot != null && entry.snapshot.isDirectory() && !entry.snapshot.installing()) {
             entry.snapshot = entry.snapshot.withoutFile(); // a checkpoint ends with the run of its replica
         }
         SnapshotRecord snapshot = entry.snapshot;
-        ReplicaMachine machine = machines.open(entry.key(), factory, snapshot, stop);
+        ReplicaMachine machine = machines.open(entry.key(), factory, snapshot, meter, stop);
         long compacted = log.firstIndex() - 1;
         boolean behind = machine.appliedIndex() < compacted || SessionRecovery.isBehind(machine, entry.sessions);
         if (!behind
@@ -346,7 +365,7 @@ public final class ReplicaStarter {
                 || snapshot.installing()
                 || snapshot.index() < compacted
                 || UnreadCommands.areCovered(entry.unreadIndex, snapshot.commandIndex())
-                || !machines.isIntact(snapshot)) {
+                || !machines.isIntact(snapshot, meter)) {
             return machine;
         }
         LOG.warn(
@@ -360,7 +379,7 @@ public final class ReplicaStarter {
         SnapshotRecord installing = snapshot.withInstalling(true);
         engine.await(engine.workers().saveRecord(snapshot.groupId(), snapshotRecordWrite(installing)), RECORD_TIMEOUT);
         entry.snapshot = installing;
-        return machines.open(entry.key(), factory, installing, stop);
+        return machines.open(entry.key(), factory, installing, meter, stop);
     }
 
     void requireMatchesRecord(GroupRecord record, GroupConfig group, StateMachineKind kind) {
@@ -437,7 +456,7 @@ public final class ReplicaStarter {
                 factory.kind().code(),
                 known));
         ReplicaKey key = entry.key();
-        ReplicaMachine machine = machines.open(key, factory, null, stop);
+        ReplicaMachine machine = machines.openEmpty(key, factory, stop);
         if (machine.appliedIndex() > 0) {
             throw MachineOpener.closeAndCreateError(
                     key,

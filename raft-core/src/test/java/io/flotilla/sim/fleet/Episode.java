@@ -62,6 +62,10 @@ final class Episode implements AutoCloseable {
 
     /** @param logBudgetBytes 0 for the default */
     Episode(long seed, Invariant invariant, boolean registry, long logBudgetBytes) {
+        this(seed, invariant, registry, logBudgetBytes, InternalLimits.PRODUCTION);
+    }
+
+    Episode(long seed, Invariant invariant, boolean registry, long logBudgetBytes, InternalLimits limits) {
         this.invariant = invariant;
         numbers = new SeededNumbers(seed ^ 0xE915_0DE0L);
         engine = EngineConfig.DEFAULT
@@ -76,7 +80,7 @@ final class Episode implements AutoCloseable {
                 .with(Setting.DISK_US, numbers.pick(50, 1000, 5000))
                 .with(Setting.NET_US, numbers.pick(50, 500, 2000))
                 .with(Setting.UPDATE_US, 1);
-        stage = new Stage(shape, seed, engine, InternalLimits.PRODUCTION);
+        stage = new Stage(shape, seed, engine, limits);
         stage.configure(
                 (hostId, config) -> config.resolver(new Resolver(hostId)).placement(registry));
     }

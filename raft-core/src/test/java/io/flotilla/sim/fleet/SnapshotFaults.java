@@ -3,6 +3,8 @@ package io.flotilla.sim.fleet;
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.ReplicaRole;
+import io.flotilla.engine.runtime.InternalLimits;
+import io.flotilla.sim.SeededNumbers;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.sim.fleet.FragileMachine.Fault;
 import io.flotilla.statemachine.StateMachineKind;
@@ -81,7 +83,10 @@ final class SnapshotFaults {
     }
 
     static void run(long seed, Kind kind) {
-        try (Episode episode = new Episode(seed, Invariant.SNAPSHOTS_CONTAINED, false, LOG_BUDGET_BYTES)) {
+        // With the lower limit, the files that wait for a host count against its quota.
+        InternalLimits limits = InternalLimits.PRODUCTION.withLaggingLogBytes(
+                new SeededNumbers(seed).pick(LOG_BUDGET_BYTES, InternalLimits.PRODUCTION.laggingLogBytes()));
+        try (Episode episode = new Episode(seed, Invariant.SNAPSHOTS_CONTAINED, false, LOG_BUDGET_BYTES, limits)) {
             new SnapshotFaults(episode, kind).run();
         }
     }
@@ -110,6 +115,9 @@ final class SnapshotFaults {
             requireQuorumThroughASnapshot();
         }
 
+        if (kind.host.isEmpty() && (kind.fault == Fault.RESTORE_HANGS || kind.fault == Fault.RESTORE_TRICKLES)) {
+            requireStartBesideSlowRestores();
+        }
         setFault(false);
         requireRecovery();
     }
@@ -240,7 +248,31 @@ final class SnapshotFaults {
         reopen("h2");
     }
 
-    /** A start restores on the calling thread, which must not hang here. */
+    /** Host h3 restarts. Its {@code startAll} returns only when the fault ends, which happens once the healthy groups run. */
+    private void requireStartBesideSlowRestores() {
+        episode.stage.crash("h3");
+        machines.onCrash("h3");
+        long deadlineMs = episode.stage.nowMs() + STEP_MS;
+        episode.after(0, () -> endFaultOnceHealthyGroupsRun(deadlineMs));
+        episode.open("h3");
+        within(STEP_MS, () -> !lasts, "the healthy groups do not start");
+    }
+
+    private void endFaultOnceHealthyGroupsRun(long deadlineMs) {
+        long running = host("h3").info().groups().stream()
+                .filter(info -> HEALTHY.contains(info.groupId())
+                        && host("h3").leader(info.groupId()).isKnown())
+                .count();
+        if (running == HEALTHY.size()) {
+            lasts = false;
+        } else {
+            episode.require(
+                    episode.stage.nowMs() < deadlineMs, () -> "the healthy groups do not start" + describeHosts());
+            episode.after(250, () -> endFaultOnceHealthyGroupsRun(deadlineMs));
+        }
+    }
+
+    /** The fault pauses, so that {@code startAll} returns. */
     private void reopen(String hostId) {
         lasts = false;
         episode.open(hostId);

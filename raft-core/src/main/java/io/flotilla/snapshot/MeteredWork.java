@@ -1,0 +1,14 @@
+package io.flotilla.snapshot;
+
+import org.jspecify.annotations.Nullable;
+
+/** A task that may save or restore a snapshot. Its pool judges it by its progress, because it may take long. */
+public interface MeteredWork extends Runnable {
+    /** The progress of the save or restore; null for a task that does neither. Thread safe. */
+    default @Nullable SnapshotMeter meter() {
+        return null;
+    }
+
+    /** Called when the task is slow or stuck, and another thread has replaced the one that runs it. */
+    default void releaseThread() {}
+}

@@ -1,0 +1,78 @@
+package io.flotilla.fleet.snapshots;
+
+import static io.flotilla.fleet.SoloHost.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.flotilla.config.EngineConfig;
+import io.flotilla.fleet.Fleet;
+import io.flotilla.fleet.HostCounter;
+import io.flotilla.fleet.SoloHost;
+import io.flotilla.statemachine.StateMachineKind;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A restore that hangs in {@code startAll} delays only its own group. The host has real threads. */
+class SlowStartTest {
+    private static final long GROUPS = 6;
+
+    private final Map<Long, HostCounter> counters = new TreeMap<>();
+    private final SoloHost solo = new SoloHost(EngineConfig.DEFAULT.withStuckAfterMs(500), null);
+
+    SlowStartTest() {
+        for (long group = 1; group <= GROUPS; group++) {
+            HostCounter counter = new HostCounter(StateMachineKind.IN_MEMORY, 0);
+            counters.put(group, counter);
+            solo.start(group, counter.factory());
+            solo.host.propose(group, Fleet.COMMAND, TIMEOUT).join();
+            solo.host.snapshot(group, TIMEOUT).join();
+            solo.host.stopReplica(group).join();
+        }
+    }
+
+    @AfterEach
+    void close() {
+        solo.close();
+    }
+
+    @Test
+    void laterGroupsStartWhileMoreRestoresHangThanThePoolHasThreads() {
+        CountDownLatch released = new CountDownLatch(1);
+        counters.forEach((group, counter) -> counter.beforeRecovery = group < GROUPS ? released::await : () -> {});
+
+        var failures = CompletableFuture.supplyAsync(
+                () -> solo.host.groups().startAll(group -> counters.get(group).factory()));
+        try {
+            await().atMost(TIMEOUT)
+                    .until(() -> solo.host.info().groups().stream().anyMatch(info -> info.groupId() == GROUPS));
+            assertThat(solo.host.propose(GROUPS, Fleet.COMMAND, TIMEOUT).join().value())
+                    .isEqualTo(2);
+            solo.awaitStatus("group 1 has made no progress in restoring a snapshot");
+            solo.awaitStatus("group 2 has made no progress in restoring a snapshot");
+            assertThat(failures).isNotDone();
+        } finally {
+            released.countDown();
+        }
+
+        assertThat(failures).succeedsWithin(TIMEOUT).isEqualTo(Map.of());
+        assertThat(solo.host.info().groups()).hasSize((int) GROUPS);
+        assertThat(solo.host.status()).doesNotContain("no progress");
+    }
+
+    @Test
+    void ordinaryStartsStayOnTheCallingThread() {
+        Set<Thread> threads = ConcurrentHashMap.newKeySet();
+        counters.values().forEach(counter -> counter.beforeRecovery = () -> threads.add(Thread.currentThread()));
+
+        assertThat(solo.host.groups().startAll(group -> counters.get(group).factory()))
+                .isEmpty();
+
+        assertThat(threads).containsExactly(Thread.currentThread());
+    }
+}
