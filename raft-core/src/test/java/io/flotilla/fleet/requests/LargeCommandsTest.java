@@ -4,7 +4,10 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.Codec;
 import io.flotilla.FlotillaException;
+import io.flotilla.GroupClient;
+import io.flotilla.GroupCodec;
 import io.flotilla.LogEntry;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
@@ -88,6 +91,20 @@ class LargeCommandsTest {
                 .isEqualTo(LARGE);
 
         assertApplied(3, 1, 2, 3);
+    }
+
+    @Test
+    void typedClientOnAHostWithoutAReplicaCarriesLargeValues() {
+        Codec<byte[]> bytes = Codec.of((value, out) -> out.write(value), in -> {
+            byte[] value = new byte[LIMIT];
+            in.readFully(value);
+            return value;
+        });
+        var client = GroupClient.of(fleet.host(4), 1, new GroupCodec<>(bytes, bytes, bytes));
+
+        assertThat(fleet.await(client.propose(LARGE, TIMEOUT)).result()).isEqualTo(LARGE);
+        assertThat(fleet.await(client.read(LARGE, TIMEOUT))).isEqualTo(LARGE);
+        assertApplied(1, 1, 2, 3);
     }
 
     @Test

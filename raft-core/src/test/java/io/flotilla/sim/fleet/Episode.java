@@ -4,6 +4,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.ReplicaResolver;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.placement.Placement;
 import io.flotilla.sim.SeededNumbers;
@@ -30,6 +31,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
@@ -50,6 +52,9 @@ final class Episode implements AutoCloseable {
     /** By host: the factory of its state machines. Replace it before the first host opens. */
     Function<String, StateMachineFactory> machines =
             hostId -> StateMachineFactory.concurrent((group, replica) -> new Counter(hostId, group));
+
+    /** Adjusts the settings of each host that opens. */
+    Consumer<NodeHostConfig.Builder> settings = config -> {};
 
     long cleanupMs;
     int cleanups;
@@ -81,8 +86,8 @@ final class Episode implements AutoCloseable {
                 .with(Setting.NET_US, numbers.pick(50, 500, 2000))
                 .with(Setting.UPDATE_US, 1);
         stage = new Stage(shape, seed, engine, limits);
-        stage.configure(
-                (hostId, config) -> config.resolver(new Resolver(hostId)).placement(registry));
+        stage.configure((hostId, config) ->
+                settings.accept(config.resolver(new Resolver(hostId)).placement(registry)));
     }
 
     NodeHost open(String hostId) {

@@ -39,6 +39,11 @@ class EpisodeTest {
         forEachSeed(seed -> IncompleteBatches.run(seed, kind));
     }
 
+    @Test
+    void largeMessagesStayWhole() {
+        forEachSeed(LargeMessages::run);
+    }
+
     @Tag("long")
     @Test
     void directoriesStayWhole() {

@@ -71,6 +71,7 @@ public final class FleetCoverage {
             "time recorded",
             "timer fired",
             "episode with directories",
+            "episode with large messages",
             "writes lost in a repair"));
 
     public FleetCoverage() {

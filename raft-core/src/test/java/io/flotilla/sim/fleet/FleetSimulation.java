@@ -142,6 +142,10 @@ public final class FleetSimulation {
             cluster.log("episode " + kind);
             cluster.reach("episode " + kind);
             IncompleteBatches.run(seed, kind);
+        } else if (Math.floorMod(turn, 8) == 3) {
+            cluster.log("episode with large messages");
+            cluster.reach("episode with large messages");
+            LargeMessages.run(seed);
         }
     }
 
