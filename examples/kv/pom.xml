@@ -12,6 +12,8 @@
     <dependency><groupId>org.lmdbjava</groupId><artifactId>lmdbjava</artifactId></dependency>
     <!-- The HTTP front end. -->
     <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId></dependency>
+    <!-- Faster TLS between nodes. -->
+    <dependency><groupId>io.netty</groupId><artifactId>netty-tcnative-boringssl-static</artifactId><scope>runtime</scope></dependency>
     <!-- The generated Thrift types. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-kv-client</artifactId><version>${project.version}</version></dependency>
     <!-- /metrics. -->

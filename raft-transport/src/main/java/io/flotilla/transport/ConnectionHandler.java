@@ -12,9 +12,9 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -143,15 +143,14 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
             if (done.isSuccess()) {
                 runGuarded(() -> onTlsEstablished(active));
             } else {
-                close(CloseReason.TLS, "TLS: " + messageOf(done.cause()));
+                close(CloseReason.TLS, describeTlsFailure(done.cause()));
             }
         }
     }
 
     private void onTlsEstablished(ChannelHandlerContext active) {
         try {
-            SslHandler handler = active.pipeline().get(SslHandler.class);
-            certifiedHostId = PeerCertificate.hostId(handler.engine().getSession(), context.deployment);
+            certifiedHostId = PeerCertificate.hostId(active.channel());
         } catch (SSLPeerUnverifiedException e) {
             refuse(Reason.CERTIFICATE, messageOf(e));
             return;
@@ -245,7 +244,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     @Override
     public final void exceptionCaught(ChannelHandlerContext active, Throwable cause) {
         if (cause instanceof SSLException || cause.getCause() instanceof SSLException) {
-            close(CloseReason.TLS, "TLS: " + messageOf(cause));
+            close(CloseReason.TLS, describeTlsFailure(cause));
         } else if (cause instanceof IOException) {
             close(CloseReason.IO, messageOf(cause));
         } else {
@@ -286,6 +285,20 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
             context.internalError(describe(), e);
         }
         return true;
+    }
+
+    /** BoringSSL names the reason, such as a rejected certificate, only in the exception's cause. */
+    private static String describeTlsFailure(Throwable failure) {
+        if (failure instanceof ClosedChannelException) {
+            return "TLS: the other side closed the connection during the handshake; its log gives the reason";
+        }
+        StringBuilder text = new StringBuilder("TLS: " + messageOf(failure));
+        for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
+            if (text.indexOf(messageOf(cause)) < 0) {
+                text.append(": ").append(messageOf(cause));
+            }
+        }
+        return text.toString();
     }
 
     static String messageOf(@Nullable Throwable cause) {

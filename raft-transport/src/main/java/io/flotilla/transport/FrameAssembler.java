@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Splits a connection's byte stream into frames. Complete frames are delivered in place from the read buffer. A frame
- * that spans several reads is accumulated in a buffer that grows as data arrives, up to the frame's length. Owned by
+ * that spans several reads is accumulated in a buffer. That buffer starts at the size of the largest frame that the peer has completed, and beyond it grows only as data arrives. Owned by
  * the event loop.
  */
 final class FrameAssembler {
@@ -35,6 +35,7 @@ final class FrameAssembler {
     private final UnsafeBuffer view = new UnsafeBuffer(0, 0);
     private @Nullable ByteBuf partial;
     private int partialLength;
+    private int largestFrameLength = FIRST_PARTIAL_BYTES;
     private boolean handshakeDone;
 
     FrameAssembler(ByteBufAllocator allocator, Sink sink) {
@@ -93,7 +94,7 @@ final class FrameAssembler {
 
     private void bufferPartialFrame(ByteBuf in, int index, int size) {
         partialLength = size >= FrameCodec.HEADER_LENGTH ? in.getIntLE(index + FrameCodec.LENGTH_OFFSET) : 0;
-        int wanted = Math.max(FIRST_PARTIAL_BYTES, 2 * size);
+        int wanted = Math.max(partialLength == 0 ? FIRST_PARTIAL_BYTES : largestFrameLength, 2 * size);
         ByteBuf kept = allocator.directBuffer(partialLength == 0 ? wanted : Math.min(partialLength, wanted));
         kept.writeBytes(in, index, size);
         partial = kept;
@@ -104,7 +105,7 @@ final class FrameAssembler {
         int taken = Math.min(target - gathered.readableBytes(), in.readableBytes());
         if (taken > gathered.writableBytes()) {
             int needed = gathered.readableBytes() + taken;
-            gathered.capacity(Math.min(Math.max(2 * gathered.capacity(), needed), target));
+            gathered.capacity(Math.min(Math.max(Math.max(2 * gathered.capacity(), largestFrameLength), needed), target));
         }
         gathered.writeBytes(in, taken);
         if (gathered.readableBytes() < target) {
@@ -137,6 +138,7 @@ final class FrameAssembler {
 
     private void deliver(int at, int length) throws BadFrameException {
         FrameCodec.checkChecksum(view, at, length, checksum);
+largestFrameLength = Math.max(largestFrameLength, length);
         FrameType type = FrameCodec.type(view, at);
         if (type == null) {
             sink.onUnknownFrame(view, at, length);

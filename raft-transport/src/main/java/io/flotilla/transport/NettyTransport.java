@@ -125,13 +125,10 @@ public final class NettyTransport implements Transport {
         } catch (IllegalArgumentException e) {
             throw new TransportException("listening address: " + e.getMessage(), e);
         }
-        NettyTransportConfig.TlsFiles files = config.tls();
-        if (files == null && !config.insecure() && !address.isLoopback()) {
+        if (config.tls() == null && config.tlsManagers() == null && !config.insecure() && !address.isLoopback()) {
             throw new TransportException(plaintextRefusal("listening address " + address), null);
         }
-        TlsContexts tls = files == null
-                ? null
-                : new TlsContexts(files, context.deployment, context.hostId, context.limits.handshakeTimeoutMs());
+        TlsContexts tls = TlsContexts.of(config, context);
         return new NettyTransport(context, config, address, tls, resolver);
     }
 

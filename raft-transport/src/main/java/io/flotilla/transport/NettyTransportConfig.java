@@ -2,19 +2,31 @@ package io.flotilla.transport;
 
 import io.flotilla.config.EngineConfig;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.util.Objects;
+import java.util.function.Function;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509ExtendedKeyManager;
+import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Settings of a {@link NettyTransport}. Without TLS, only loopback addresses are allowed unless {@code insecure} is
  * set.
  *
- * @param tls PEM files for mutual TLS 1.3; null for plaintext
- * @param insecure allows plaintext on any address; cannot be combined with {@code tls}
+ * @param tls PEM files for mutual TLS 1.3; null for plaintext, or with {@code tlsManagers}
+ * @param insecure allows plaintext on any address; cannot be combined with TLS
  * @param eventLoopThreads number of threads, 1..64; the first handles all connections, and agents are spread over all
  * @param limits size limits and timeouts
+ * @param tlsManagers the application's own credentials for mutual TLS 1.3, in place of {@code tls}; null for none
  */
 public record NettyTransportConfig(
-        @Nullable TlsFiles tls, boolean insecure, int eventLoopThreads, TransportLimits limits) {
+        @Nullable TlsFiles tls,
+        boolean insecure,
+        int eventLoopThreads,
+        TransportLimits limits,
+        @Nullable TlsManagers tlsManagers) {
     private static final int MAX_THREADS = 64;
 
     /**
@@ -27,8 +39,39 @@ public record NettyTransportConfig(
      */
     public record TlsFiles(Path ca, Path certificate, Path key) {}
 
+    /**
+     * An application's own credentials. The managers are asked at each handshake, on a thread for handshakes, so they can renew
+     * certificates by themselves. The transport gives no warning before they expire.
+     *
+     * @param keyManager supplies this host's key and certificate chain, for both directions
+     * @param trustManager validates the chains of peers. The dialled address is not compared with the certificate, because the host
+     *     id is
+     * @param hostIdOf returns the host id of a trusted certificate. Return null for every certificate that is not one of this
+     *     deployment's hosts; null or an exception refuses the peer. Runs on the event loop, and must not block
+     * @since 0.6
+     */
+    public record TlsManagers(
+            X509ExtendedKeyManager keyManager,
+            X509TrustManager trustManager,
+            Function<X509Certificate, @Nullable String> hostIdOf) {
+        public TlsManagers {
+            Objects.requireNonNull(keyManager, "keyManager");
+            Objects.requireNonNull(trustManager, "trustManager");
+            Objects.requireNonNull(hostIdOf, "hostIdOf");
+        }
+    }
+
+    /** Settings without {@link TlsManagers}. */
+    public NettyTransportConfig(
+            @Nullable TlsFiles tls, boolean insecure, int eventLoopThreads, TransportLimits limits) {
+        this(tls, insecure, eventLoopThreads, limits, null);
+    }
+
     public NettyTransportConfig {
-        if (tls != null && insecure) {
+        if (tls != null && tlsManagers != null) {
+            throw new IllegalArgumentException("tls and tlsManagers are mutually exclusive: choose one");
+        }
+        if ((tls != null || tlsManagers != null) && insecure) {
             throw new IllegalArgumentException("tls and insecure are mutually exclusive: choose one");
         }
         if (eventLoopThreads < 1 || eventLoopThreads > MAX_THREADS) {
@@ -47,20 +90,39 @@ public record NettyTransportConfig(
         return new NettyTransportConfig(null, true, defaultThreads(), TransportLimits.DEFAULT);
     }
 
-    /** Mutual TLS. */
+    /** Mutual TLS with PEM files; see {@link TlsFiles}. */
     public static NettyTransportConfig mutualTls(Path ca, Path certificate, Path key) {
         return new NettyTransportConfig(
                 new TlsFiles(ca, certificate, key), false, defaultThreads(), TransportLimits.DEFAULT);
     }
 
+    /**
+     * Mutual TLS with the application's own managers, for example from a key store; see {@link TlsManagers}.
+     *
+     * @throws IllegalArgumentException unless the managers are an {@link X509ExtendedKeyManager} and an {@link X509TrustManager},
+     *     as those of the JDK's factories are
+     * @since 0.6
+     */
+    public static NettyTransportConfig mutualTls(
+            KeyManager keyManager, TrustManager trustManager, Function<X509Certificate, @Nullable String> hostIdOf) {
+        if (!(keyManager instanceof X509ExtendedKeyManager keys) || !(trustManager instanceof X509TrustManager trust)) {
+            throw new IllegalArgumentException(
+                    "mutual TLS needs an X509ExtendedKeyManager and an X509TrustManager, not "
+                            + keyManager.getClass().getName() + " and "
+                            + trustManager.getClass().getName());
+        }
+        return new NettyTransportConfig(
+                null, false, defaultThreads(), TransportLimits.DEFAULT, new TlsManagers(keys, trust, hostIdOf));
+    }
+
     /** Returns a copy with the given number of event loop threads, 1..64. */
     public NettyTransportConfig withEventLoopThreads(int threads) {
-        return new NettyTransportConfig(tls, insecure, threads, limits);
+        return new NettyTransportConfig(tls, insecure, threads, limits, tlsManagers);
     }
 
     /** Returns a copy with the given limits. */
     public NettyTransportConfig withLimits(TransportLimits newLimits) {
-        return new NettyTransportConfig(tls, insecure, eventLoopThreads, newLimits);
+        return new NettyTransportConfig(tls, insecure, eventLoopThreads, newLimits, tlsManagers);
     }
 
     /** One event loop for each step worker of the default engine settings. */

@@ -3,54 +3,149 @@ package io.flotilla.transport;
 import io.flotilla.spi.TransportException;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
+import java.io.IOException;
 import java.net.InetAddress;
+import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.List;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.X509ExtendedKeyManager;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Creates a host's client and server TLS handlers from its current credentials, and owns the handshake thread. */
+/** Creates a host's client and server TLS handlers from its current credentials, and owns the handshake thread. Thread safe. */
 final class TlsContexts implements AutoCloseable {
-    private final TlsCredentials credentials;
-    private final HandshakeSteps steps;
+    private static final Logger LOG = LoggerFactory.getLogger(TlsContexts.class);
+    private static final List<String> KEY_TYPES = List.of("EC", "RSA", "EdDSA", "RSASSA-PSS");
+
+    private final String hostId;
+    private final PeerCertificate.HostIds hostIds;
     private final int handshakeTimeoutMs;
+
+    /** Null if the application supplies its own managers. */
+    private final @Nullable TlsCredentials credentials;
+
+    private final HandshakeSteps steps;
+
+    /** Null once closed. Guarded by {@code this}, so that no handler is made from released contexts. */
+    private @Nullable TlsEndpoints endpoints;
+
+    private boolean closed;
 
     /** Reads the files and checks that the certificate is this host's own. */
     TlsContexts(NettyTransportConfig.TlsFiles files, String deployment, String hostId, int handshakeTimeoutMs)
             throws TransportException {
+        this.hostId = hostId;
+        this.hostIds = certificate -> PeerCertificate.hostId(certificate, deployment);
         this.handshakeTimeoutMs = handshakeTimeoutMs;
-        this.credentials = new TlsCredentials(
-                files, read -> requireOwnCertificate(files, read, deployment, hostId), InstantSource.system());
+        this.credentials = new TlsCredentials(files, read -> use(files, read), InstantSource.system());
         this.steps = new HandshakeSteps(hostId);
     }
 
-    private static void requireOwnCertificate(
-            NettyTransportConfig.TlsFiles files, CertificateFiles read, String deployment, String hostId)
+    /** Checks that the key manager has this host's own certificate. */
+    TlsContexts(NettyTransportConfig.TlsManagers managers, String hostId, int handshakeTimeoutMs)
             throws TransportException {
+        this.hostId = hostId;
+        this.hostIds = PeerCertificate.hostIdsFrom(managers.hostIdOf());
+        this.handshakeTimeoutMs = handshakeTimeoutMs;
+        this.credentials = null;
         try {
-            String certified = PeerCertificate.hostId(read.chain()[0], deployment);
-            if (!certified.equals(hostId)) {
-                throw new TransportException(
-                        "tls.cert " + files.certificate() + " belongs to host " + certified + ", this host is "
-                                + hostId,
-                        null);
-            }
-        } catch (SSLPeerUnverifiedException e) {
-            throw new TransportException("tls.cert " + files.certificate() + ": " + e.getMessage(), e);
+            replaceEndpoints(TlsEndpoints.of(managers, chooseProvider(managers.keyManager())));
+        } catch (SSLException | RuntimeException e) {
+            throw new TransportException("the key manager or the trust manager cannot be used: " + e, e);
+        }
+        this.steps = new HandshakeSteps(hostId);
+    }
+
+    /** Returns null if the configuration has no TLS. */
+    static @Nullable TlsContexts of(NettyTransportConfig config, TransportContext context) throws TransportException {
+        NettyTransportConfig.TlsFiles files = config.tls();
+        NettyTransportConfig.TlsManagers managers = config.tlsManagers();
+        int timeoutMs = context.limits.handshakeTimeoutMs();
+        if (files != null) {
+            return new TlsContexts(files, context.deployment, context.hostId, timeoutMs);
+        }
+        return managers == null ? null : new TlsContexts(managers, context.hostId, timeoutMs);
+    }
+
+    private void use(NettyTransportConfig.TlsFiles files, CertificateFiles read) throws TransportException {
+        requireOwnCertificate("tls.cert " + files.certificate(), read.chain()[0]);
+        try {
+            replaceEndpoints(TlsEndpoints.of(read));
+        } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
+            throw CertificateFiles.unusable(files, e);
         }
     }
 
-    /** Creates the TLS handler for an inbound connection from {@code remote}. */
-    SslHandler serverHandler(Channel channel, InetAddress remote) {
-        return withHandshakeTimeout(credentials.serverHandler(channel.alloc(), steps.executorFor(channel, remote)));
+    private TlsProvider chooseProvider(X509ExtendedKeyManager keys) throws TransportException {
+        for (String type : KEY_TYPES) {
+            String alias = keys.chooseEngineServerAlias(type, null, null);
+            X509Certificate[] chain = alias == null ? null : keys.getCertificateChain(alias);
+            PrivateKey key = alias == null ? null : keys.getPrivateKey(alias);
+            if (chain != null && chain.length > 0 && key != null) {
+                requireOwnCertificate("the key manager's certificate \"" + alias + "\"", chain[0]);
+                return TlsProvider.choose(key, chain[0]);
+            }
+        }
+        throw new TransportException(
+                "the key manager of host " + hostId + " has no server key of the types " + KEY_TYPES
+                        + "; give it a private key with its certificate chain",
+                null);
     }
 
-    /**
-     * Creates the TLS handler for an outbound connection. The peer's certificate must be valid for the name or address
-     * that was dialled.
-     */
-    SslHandler clientHandler(Channel channel, HostAddress dialled) {
-        return withHandshakeTimeout(credentials.clientHandler(
-                channel.alloc(), dialled.hostWithoutScope(), dialled.port(), steps.executorFor(channel, null)));
+    private void requireOwnCertificate(String source, X509Certificate certificate) throws TransportException {
+        try {
+            String certified = hostIds.of(certificate);
+            if (!certified.equals(hostId)) {
+                throw new TransportException(
+                        source + " belongs to host " + certified + ", this host is " + hostId, null);
+            }
+        } catch (SSLPeerUnverifiedException e) {
+            throw new TransportException(source + ": " + e.getMessage(), e);
+        }
+    }
+
+    private synchronized void replaceEndpoints(TlsEndpoints next) {
+        if (closed) {
+            next.release();
+            return;
+        }
+        TlsEndpoints previous = endpoints;
+        endpoints = next;
+        if (previous == null || !previous.provider().equals(next.provider())) {
+            LOG.info("host {} runs TLS with {}", hostId, next.provider().description());
+        }
+        if (previous != null) {
+            previous.release();
+        }
+    }
+
+    /** The contexts for new connections. */
+    synchronized TlsEndpoints endpoints() {
+        if (endpoints == null) {
+            throw new IllegalStateException("the transport is closed");
+        }
+        return endpoints;
+    }
+
+    /** Creates the TLS handler for an inbound connection from {@code remote}. */
+    synchronized SslHandler serverHandler(Channel channel, InetAddress remote) {
+        return prepare(channel, endpoints().serverHandler(channel.alloc(), steps.executorFor(channel, remote)));
+    }
+
+    /** Creates the TLS handler for an outbound connection. */
+    synchronized SslHandler clientHandler(Channel channel, HostAddress dialled) {
+        return prepare(channel, endpoints().clientHandler(channel.alloc(), dialled, steps.executorFor(channel, null)));
+    }
+
+    private SslHandler prepare(Channel channel, SslHandler handler) {
+        channel.attr(PeerCertificate.HOST_IDS).set(hostIds);
+        handler.setHandshakeTimeoutMillis(handshakeTimeoutMs);
+        return handler;
     }
 
     /** The number of connections with a queued handshake step. */
@@ -60,21 +155,23 @@ final class TlsContexts implements AutoCloseable {
 
     /** Checks for renewed files on the handshake thread. */
     void scheduleReload() {
-        steps.run(credentials::look);
+        if (credentials != null) {
+            steps.run(credentials::look);
+        }
     }
 
     /** As {@link TlsCredentials#warnings}. */
     List<String> warnings() {
-        return credentials.warnings();
+        return credentials == null ? List.of() : credentials.warnings();
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
         steps.close();
-    }
-
-    private SslHandler withHandshakeTimeout(SslHandler handler) {
-        handler.setHandshakeTimeoutMillis(handshakeTimeoutMs);
-        return handler;
+        closed = true;
+        if (endpoints != null) {
+            endpoints.release();
+            endpoints = null;
+        }
     }
 }

@@ -1,23 +1,18 @@
 package io.flotilla.transport;
 
 import io.flotilla.spi.TransportException;
-import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.JdkSslContext;
-import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.security.GeneralSecurityException;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executor;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -29,19 +24,18 @@ import org.slf4j.LoggerFactory;
  */
 public final class TlsCredentials {
     private static final Logger LOG = LoggerFactory.getLogger(TlsCredentials.class);
-    private static final String PROTOCOL = "TLSv1.3";
 
-    /** An additional validation of the files. */
+    /** Validates the files further, and puts them to use. Files for which it throws are not loaded. */
     @FunctionalInterface
-    interface Check {
+    interface Listener {
         void accept(CertificateFiles files) throws TransportException;
     }
 
-    /** The contexts built from the files, and the files' attributes. A change to any file reloads all of them. */
-    private record Loaded(JdkSslContext server, SslContext client, List<Expiry> expiries, List<Object> state) {}
+    /** The context built from the files, and the files' attributes. A change to any file reloads all of them. */
+    private record Loaded(JdkSslContext server, List<Expiry> expiries, List<Object> state) {}
 
     private final NettyTransportConfig.TlsFiles files;
-    private final Check check;
+    private final Listener listener;
     private final InstantSource time;
     private volatile Loaded loaded;
     /** Why the last reload failed; null while the newest files are in use. */
@@ -50,9 +44,10 @@ public final class TlsCredentials {
     /** The attributes of the files that caused {@link #problem}. */
     private @Nullable List<Object> refusedState;
 
-    TlsCredentials(NettyTransportConfig.TlsFiles files, Check check, InstantSource time) throws TransportException {
+    TlsCredentials(NettyTransportConfig.TlsFiles files, Listener listener, InstantSource time)
+            throws TransportException {
         this.files = files;
-        this.check = check;
+        this.listener = listener;
         this.time = time;
         this.loaded = load();
         logExpiries();
@@ -73,21 +68,6 @@ public final class TlsCredentials {
      */
     public SSLContext context() {
         return loaded.server.context();
-    }
-
-    /** The TLS handler of an inbound connection. It requires a client certificate from a trusted CA. */
-    SslHandler serverHandler(ByteBufAllocator allocator, Executor steps) {
-        return loaded.server.newHandler(allocator, steps);
-    }
-
-    /**
-     * The TLS handler of an outbound connection. The peer's certificate must be valid for {@code host}, a name or an
-     * address.
-     */
-    SslHandler clientHandler(ByteBufAllocator allocator, String host, int port, Executor steps) {
-        SslHandler handler = loaded.client.newHandler(allocator, host, port, steps);
-        HostNameTrust.prepare(handler.engine());
-        return handler;
     }
 
     /** Reloads changed files and logs expiry warnings. Call it about once a minute. Blocks on disk I/O. */
@@ -128,25 +108,18 @@ public final class TlsCredentials {
     private Loaded load() throws TransportException {
         List<Object> state = fileAttributes();
         CertificateFiles read = CertificateFiles.read(files, time.instant());
-        check.accept(read);
         try {
             JdkSslContext server = (JdkSslContext) SslContextBuilder.forServer(read.key(), read.chain())
                     .sslProvider(SslProvider.JDK)
-                    .protocols(PROTOCOL)
+                    .protocols(TlsEndpoints.PROTOCOL)
                     .trustManager(read.authorities())
                     .clientAuth(ClientAuth.REQUIRE)
                     .build();
-            SslContext client = SslContextBuilder.forClient()
-                    .sslProvider(SslProvider.JDK)
-                    .protocols(PROTOCOL)
-                    .trustManager(new HostNameTrust(read.trustManager()))
-                    .keyManager(read.key(), read.chain())
-                    .endpointIdentificationAlgorithm("HTTPS")
-                    .build();
             List<Expiry> expiries = new ArrayList<>(List.of(Expiry.ofCertificate(files, read.end())));
             read.caExpiry().ifPresent(end -> expiries.add(Expiry.ofAuthority(files, end)));
-            return new Loaded(server, client, expiries, state);
-        } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
+            listener.accept(read);
+            return new Loaded(server, expiries, state);
+        } catch (IOException | IllegalArgumentException e) {
             throw CertificateFiles.unusable(files, e);
         }
     }

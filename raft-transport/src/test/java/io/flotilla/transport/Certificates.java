@@ -11,6 +11,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.function.UnaryOperator;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /** A certificate authority for tests, and what it issues. */
@@ -55,7 +56,9 @@ final class Certificates {
                 .notAfter(Instant.now().plus(90, ChronoUnit.DAYS));
     }
 
-    X509Bundle issue(CertificateBuilder builder) throws Exception {
+    TrustManager trustManager() throws Exception { return authority.toTrustManagerFactory().getTrustManagers()[0]; }
+
+X509Bundle issue(CertificateBuilder builder) throws Exception {
         return builder.buildIssuedBy(authority);
     }
 

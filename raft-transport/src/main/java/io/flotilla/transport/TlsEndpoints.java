@@ -1,0 +1,84 @@
+package io.flotilla.transport;
+
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.ReferenceCountUtil;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.util.concurrent.Executor;
+import javax.net.ssl.SSLException;
+
+/**
+ * The server and client contexts for one set of credentials. They may own native memory, which is freed once this object is
+ * {@linkplain #release released} and its last connection has closed.
+ *
+ * @param checksAddress whether a server's certificate must be valid for the dialled address
+ */
+record TlsEndpoints(SslContext server, SslContext client, TlsProvider provider, boolean checksAddress) {
+    static final String PROTOCOL = "TLSv1.3";
+
+    /** A resumed session skips the validation of certificates, and connections last too long to gain from it. */
+    private static final long SESSION_TIMEOUT_SECONDS = 1;
+
+    static TlsEndpoints of(CertificateFiles files) throws GeneralSecurityException, IOException {
+        return build(
+                SslContextBuilder.forServer(files.key(), files.chain()).trustManager(files.trustManager()),
+                SslContextBuilder.forClient()
+                        .keyManager(files.key(), files.chain())
+                        .trustManager(new HostNameTrust(files.trustManager())),
+                TlsProvider.choose(files.key(), files.chain()[0]),
+                true);
+    }
+
+    static TlsEndpoints of(NettyTransportConfig.TlsManagers managers, TlsProvider provider) throws SSLException {
+        return build(
+                SslContextBuilder.forServer(managers.keyManager()).trustManager(managers.trustManager()),
+                SslContextBuilder.forClient().keyManager(managers.keyManager()).trustManager(managers.trustManager()),
+                provider,
+                false);
+    }
+
+    private static TlsEndpoints build(
+            SslContextBuilder server, SslContextBuilder client, TlsProvider provider, boolean checksAddress)
+            throws SSLException {
+        SslContext accepting = build(server.clientAuth(ClientAuth.REQUIRE), provider);
+        try {
+            SslContext dialling =
+                    build(client.endpointIdentificationAlgorithm(checksAddress ? "HTTPS" : null), provider);
+            return new TlsEndpoints(accepting, dialling, provider, checksAddress);
+        } catch (SSLException | RuntimeException e) {
+            ReferenceCountUtil.release(accepting);
+            throw e;
+        }
+    }
+
+    private static SslContext build(SslContextBuilder builder, TlsProvider provider) throws SSLException {
+        return builder.sslProvider(provider.netty())
+                .protocols(PROTOCOL)
+                .sessionTimeout(SESSION_TIMEOUT_SECONDS)
+                .build();
+    }
+
+    /** The handler of an inbound connection. It requires a trusted client certificate. */
+    SslHandler serverHandler(ByteBufAllocator allocator, Executor steps) {
+        return server.newHandler(allocator, steps);
+    }
+
+    /** The handler of an outbound connection. */
+    SslHandler clientHandler(ByteBufAllocator allocator, HostAddress dialled, Executor steps) {
+        SslHandler handler = client.newHandler(allocator, dialled.hostWithoutScope(), dialled.port(), steps);
+        if (checksAddress) {
+            HostNameTrust.prepare(handler.engine());
+        }
+        return handler;
+    }
+
+    /** Call once. No handler may be created afterwards. */
+    void release() {
+        ReferenceCountUtil.release(server);
+        ReferenceCountUtil.release(client);
+    }
+}

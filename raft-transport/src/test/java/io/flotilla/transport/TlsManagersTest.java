@@ -1,0 +1,154 @@
+package io.flotilla.transport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.spi.Transport;
+import io.flotilla.spi.TransportException;
+import io.flotilla.testkit.RecordingListener;
+import io.flotilla.testkit.TestFrames;
+import io.netty.pkitesting.X509Bundle;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.KeyManagerFactory;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** An application supplies its own key and trust managers. Its certificates have only a common name. */
+class TlsManagersTest {
+    private static final String DEPLOYMENT = "tls";
+    private static final Function<X509Certificate, @Nullable String> COMMON_NAME =
+            certificate -> certificate.getSubjectX500Principal().getName().substring("CN=".length());
+
+    private final Path directory;
+    private final Certificates certificates;
+    private final List<Transport> opened = new ArrayList<>();
+    private final RecordingListener bListener = new RecordingListener(DEPLOYMENT, "b");
+
+    TlsManagersTest(@TempDir Path directory) throws Exception {
+        this.directory = directory;
+        this.certificates = new Certificates(directory, "authority");
+    }
+
+    @AfterEach
+    void close() {
+        opened.forEach(Transport::close);
+    }
+
+    @Test
+    void hostsWithKeyStoresExchangeFramesAndLearnTheCertifiedIds() throws Exception {
+        NettyTransport b = open("b", config(certificates, "b", COMMON_NAME), bListener);
+        NettyTransport a = dial("a", config(certificates, "a", COMMON_NAME), "b", b);
+
+        Waiting.until("a connects", () -> info(a, "b").connected());
+        assertThat(a.send("b", TestFrames.parts(TestFrames.data(1, 100_000)))).isTrue();
+        a.flush();
+
+        Waiting.until("the frame arrives", () -> bListener.frameCount() == 1);
+        assertThat(bListener.lastCertifiedHostId()).isEqualTo("a");
+    }
+
+    @Test
+    void hostAtTheAddressOfAnotherIsRefused() throws Exception {
+        NettyTransport b = open("b", config(certificates, "b", COMMON_NAME), bListener);
+        NettyTransport a = dial("a", config(certificates, "a", COMMON_NAME), "c", b);
+
+        Waiting.until("a refuses it", () -> info(a, "c").lastProblem().contains("certificate"));
+        assertThat(info(a, "c").connected()).isFalse();
+    }
+
+    @Test
+    void peerThatClaimsAnotherHostIdIsRefused() throws Exception {
+        NettyTransport b = open("b", config(certificates, "b", COMMON_NAME), bListener);
+        NettyTransport x = open("x", config(certificates, "x", COMMON_NAME), new RecordingListener(DEPLOYMENT, "a"));
+        x.setAddresses(Map.of("b", b.localAddress()));
+
+        Waiting.until("x is refused", () -> info(x, "b").lastProblem().contains("certificate of x"));
+    }
+
+    @Test
+    void certificateThatTheTrustManagerRejectsIsRefused() throws Exception {
+        NettyTransport b = open("b", config(certificates, "b", COMMON_NAME), bListener);
+        X509Bundle foreign = new Certificates(directory, "others").issue(Certificates.subject("a"));
+        dial("a", NettyTransportConfig.mutualTls(keysOf(foreign), certificates.trustManager(), COMMON_NAME), "b", b);
+
+        Waiting.until("b refuses it", () -> b.closeCounts().getOrDefault(CloseReason.TLS, 0L) > 0);
+        assertThat(bListener.lastCertifiedHostId()).isNull();
+    }
+
+    @Test
+    void functionThatReturnsNullOrThrowsRefusesOnlyThatPeer() throws Exception {
+        NettyTransport b = open(
+                "b",
+                config(certificates, "b", certificate -> switch (String.valueOf(COMMON_NAME.apply(certificate))) {
+                    case "unknown" -> null;
+                    case "broken" -> throw new IllegalStateException("a bug");
+                    default -> COMMON_NAME.apply(certificate);
+                }),
+                bListener);
+        NettyTransport unknown = dial("unknown", config(certificates, "unknown", COMMON_NAME), "b", b);
+        NettyTransport broken = dial("broken", config(certificates, "broken", COMMON_NAME), "b", b);
+        NettyTransport a = dial("a", config(certificates, "a", COMMON_NAME), "b", b);
+
+        Waiting.until("no host", () -> info(unknown, "b").lastProblem().contains("finds no host"));
+        Waiting.until("a failure", () -> info(broken, "b").lastProblem().contains("a bug"));
+        Waiting.until("a connects", () -> info(a, "b").connected());
+        assertThat(b.closeCounts()).containsEntry(CloseReason.INTERNAL, 0L);
+    }
+
+    @Test
+    void keyManagerWithoutThisHostsKeyIsRefusedAtTheStart() throws Exception {
+        assertThatThrownBy(() -> open("b", config(certificates, "x", COMMON_NAME), bListener))
+                .isInstanceOf(TransportException.class)
+                .hasMessageContaining("belongs to host x, this host is b");
+
+        KeyStore empty = KeyStore.getInstance("PKCS12");
+        empty.load(null, null);
+        KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        keys.init(empty, new char[0]);
+        NettyTransportConfig config =
+                NettyTransportConfig.mutualTls(keys.getKeyManagers()[0], certificates.trustManager(), COMMON_NAME);
+        assertThatThrownBy(() -> open("b", config, bListener))
+                .isInstanceOf(TransportException.class)
+                .hasMessageContaining("has no server key");
+    }
+
+    private static NettyTransportConfig config(
+            Certificates authority, String name, Function<X509Certificate, @Nullable String> hostIdOf) throws Exception {
+        return NettyTransportConfig.mutualTls(
+                keysOf(authority.issue(Certificates.subject(name))), authority.trustManager(), hostIdOf);
+    }
+
+    private static KeyManager keysOf(X509Bundle bundle) throws Exception {
+        return bundle.toKeyManagerFactory().getKeyManagers()[0];
+    }
+
+    private NettyTransport dial(String hostId, NettyTransportConfig config, String peerId, NettyTransport peer)
+            throws TransportException {
+        NettyTransport transport = open(hostId, config, new RecordingListener(DEPLOYMENT, hostId));
+        transport.setAddresses(Map.of(peerId, peer.localAddress()));
+        return transport;
+    }
+
+    private NettyTransport open(String hostId, NettyTransportConfig config, RecordingListener listener)
+            throws TransportException {
+        NettyTransport transport = (NettyTransport)
+                NettyTransport.factory(config).create(DEPLOYMENT, hostId, "127.0.0.1:0", System::nanoTime);
+        opened.add(transport);
+        transport.start(listener);
+        return transport;
+    }
+
+    private static Transport.ConnectionInfo info(NettyTransport transport, String hostId) {
+        return Objects.requireNonNull(transport.connections().get(hostId));
+    }
+}
