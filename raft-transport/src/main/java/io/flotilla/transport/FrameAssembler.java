@@ -105,7 +105,8 @@ final class FrameAssembler {
         int taken = Math.min(target - gathered.readableBytes(), in.readableBytes());
         if (taken > gathered.writableBytes()) {
             int needed = gathered.readableBytes() + taken;
-            gathered.capacity(Math.min(Math.max(Math.max(2 * gathered.capacity(), largestFrameLength), needed), target));
+            gathered.capacity(Math.min(
+                    Math.max(Math.max(2 * gathered.capacity(), largestFrameLength), needed), target));
         }
         gathered.writeBytes(in, taken);
         if (gathered.readableBytes() < target) {
@@ -138,7 +139,7 @@ final class FrameAssembler {
 
     private void deliver(int at, int length) throws BadFrameException {
         FrameCodec.checkChecksum(view, at, length, checksum);
-largestFrameLength = Math.max(largestFrameLength, length);
+        largestFrameLength = Math.max(largestFrameLength, length);
         FrameType type = FrameCodec.type(view, at);
         if (type == null) {
             sink.onUnknownFrame(view, at, length);

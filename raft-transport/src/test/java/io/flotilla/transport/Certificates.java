@@ -56,9 +56,11 @@ final class Certificates {
                 .notAfter(Instant.now().plus(90, ChronoUnit.DAYS));
     }
 
-    TrustManager trustManager() throws Exception { return authority.toTrustManagerFactory().getTrustManagers()[0]; }
+    TrustManager trustManager() throws Exception {
+        return authority.toTrustManagerFactory().getTrustManagers()[0];
+    }
 
-X509Bundle issue(CertificateBuilder builder) throws Exception {
+    X509Bundle issue(CertificateBuilder builder) throws Exception {
         return builder.buildIssuedBy(authority);
     }
 

@@ -26,8 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** An application supplies its own key and trust managers. Its certificates have only a common name. */
 class TlsManagersTest {
     private static final String DEPLOYMENT = "tls";
-    private static final Function<X509Certificate, @Nullable String> COMMON_NAME =
-            certificate -> certificate.getSubjectX500Principal().getName().substring("CN=".length());
 
     private final Path directory;
     private final Certificates certificates;
@@ -46,8 +44,8 @@ class TlsManagersTest {
 
     @Test
     void hostsWithKeyStoresExchangeFramesAndLearnTheCertifiedIds() throws Exception {
-        NettyTransport b = open("b", config(certificates, "b", COMMON_NAME), bListener);
-        NettyTransport a = dial("a", config(certificates, "a", COMMON_NAME), "b", b);
+        NettyTransport b = open("b", config(certificates, "b", TlsManagersTest::commonName), bListener);
+        NettyTransport a = dial("a", config(certificates, "a", TlsManagersTest::commonName), "b", b);
 
         Waiting.until("a connects", () -> info(a, "b").connected());
         assertThat(a.send("b", TestFrames.parts(TestFrames.data(1, 100_000)))).isTrue();
@@ -59,8 +57,8 @@ class TlsManagersTest {
 
     @Test
     void hostAtTheAddressOfAnotherIsRefused() throws Exception {
-        NettyTransport b = open("b", config(certificates, "b", COMMON_NAME), bListener);
-        NettyTransport a = dial("a", config(certificates, "a", COMMON_NAME), "c", b);
+        NettyTransport b = open("b", config(certificates, "b", TlsManagersTest::commonName), bListener);
+        NettyTransport a = dial("a", config(certificates, "a", TlsManagersTest::commonName), "c", b);
 
         Waiting.until("a refuses it", () -> info(a, "c").lastProblem().contains("certificate"));
         assertThat(info(a, "c").connected()).isFalse();
@@ -68,8 +66,9 @@ class TlsManagersTest {
 
     @Test
     void peerThatClaimsAnotherHostIdIsRefused() throws Exception {
-        NettyTransport b = open("b", config(certificates, "b", COMMON_NAME), bListener);
-        NettyTransport x = open("x", config(certificates, "x", COMMON_NAME), new RecordingListener(DEPLOYMENT, "a"));
+        NettyTransport b = open("b", config(certificates, "b", TlsManagersTest::commonName), bListener);
+        NettyTransport x = open(
+                "x", config(certificates, "x", TlsManagersTest::commonName), new RecordingListener(DEPLOYMENT, "a"));
         x.setAddresses(Map.of("b", b.localAddress()));
 
         Waiting.until("x is refused", () -> info(x, "b").lastProblem().contains("certificate of x"));
@@ -77,9 +76,14 @@ class TlsManagersTest {
 
     @Test
     void certificateThatTheTrustManagerRejectsIsRefused() throws Exception {
-        NettyTransport b = open("b", config(certificates, "b", COMMON_NAME), bListener);
+        NettyTransport b = open("b", config(certificates, "b", TlsManagersTest::commonName), bListener);
         X509Bundle foreign = new Certificates(directory, "others").issue(Certificates.subject("a"));
-        dial("a", NettyTransportConfig.mutualTls(keysOf(foreign), certificates.trustManager(), COMMON_NAME), "b", b);
+        dial(
+                "a",
+                NettyTransportConfig.mutualTls(
+                        keysOf(foreign), certificates.trustManager(), TlsManagersTest::commonName),
+                "b",
+                b);
 
         Waiting.until("b refuses it", () -> b.closeCounts().getOrDefault(CloseReason.TLS, 0L) > 0);
         assertThat(bListener.lastCertifiedHostId()).isNull();
@@ -89,15 +93,15 @@ class TlsManagersTest {
     void functionThatReturnsNullOrThrowsRefusesOnlyThatPeer() throws Exception {
         NettyTransport b = open(
                 "b",
-                config(certificates, "b", certificate -> switch (String.valueOf(COMMON_NAME.apply(certificate))) {
+                config(certificates, "b", certificate -> switch (commonName(certificate)) {
                     case "unknown" -> null;
                     case "broken" -> throw new IllegalStateException("a bug");
-                    default -> COMMON_NAME.apply(certificate);
+                    default -> commonName(certificate);
                 }),
                 bListener);
-        NettyTransport unknown = dial("unknown", config(certificates, "unknown", COMMON_NAME), "b", b);
-        NettyTransport broken = dial("broken", config(certificates, "broken", COMMON_NAME), "b", b);
-        NettyTransport a = dial("a", config(certificates, "a", COMMON_NAME), "b", b);
+        NettyTransport unknown = dial("unknown", config(certificates, "unknown", TlsManagersTest::commonName), "b", b);
+        NettyTransport broken = dial("broken", config(certificates, "broken", TlsManagersTest::commonName), "b", b);
+        NettyTransport a = dial("a", config(certificates, "a", TlsManagersTest::commonName), "b", b);
 
         Waiting.until("no host", () -> info(unknown, "b").lastProblem().contains("finds no host"));
         Waiting.until("a failure", () -> info(broken, "b").lastProblem().contains("a bug"));
@@ -107,7 +111,7 @@ class TlsManagersTest {
 
     @Test
     void keyManagerWithoutThisHostsKeyIsRefusedAtTheStart() throws Exception {
-        assertThatThrownBy(() -> open("b", config(certificates, "x", COMMON_NAME), bListener))
+        assertThatThrownBy(() -> open("b", config(certificates, "x", TlsManagersTest::commonName), bListener))
                 .isInstanceOf(TransportException.class)
                 .hasMessageContaining("belongs to host x, this host is b");
 
@@ -115,17 +119,22 @@ class TlsManagersTest {
         empty.load(null, null);
         KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
         keys.init(empty, new char[0]);
-        NettyTransportConfig config =
-                NettyTransportConfig.mutualTls(keys.getKeyManagers()[0], certificates.trustManager(), COMMON_NAME);
+        NettyTransportConfig config = NettyTransportConfig.mutualTls(
+                keys.getKeyManagers()[0], certificates.trustManager(), TlsManagersTest::commonName);
         assertThatThrownBy(() -> open("b", config, bListener))
                 .isInstanceOf(TransportException.class)
                 .hasMessageContaining("has no server key");
     }
 
     private static NettyTransportConfig config(
-            Certificates authority, String name, Function<X509Certificate, @Nullable String> hostIdOf) throws Exception {
+            Certificates authority, String name, Function<X509Certificate, @Nullable String> hostIdOf)
+            throws Exception {
         return NettyTransportConfig.mutualTls(
                 keysOf(authority.issue(Certificates.subject(name))), authority.trustManager(), hostIdOf);
+    }
+
+    private static String commonName(X509Certificate certificate) {
+        return certificate.getSubjectX500Principal().getName().substring("CN=".length());
     }
 
     private static KeyManager keysOf(X509Bundle bundle) throws Exception {

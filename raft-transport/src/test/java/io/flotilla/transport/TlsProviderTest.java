@@ -33,8 +33,10 @@ class TlsProviderTest {
     @ParameterizedTest
     @CsvSource({"ecp256, true", "ecp384, true", "rsa2048, true", "ed25519, false"})
     void hostsConnectWithEachKindOfKey(CertificateBuilder.Algorithm algorithm, boolean supported) throws Exception {
-        NettyTransportConfig ofA = certificates.config("a", Certificates.proper(DEPLOYMENT, "a").algorithm(algorithm));
-        NettyTransportConfig ofB = certificates.config("b", Certificates.proper(DEPLOYMENT, "b").algorithm(algorithm));
+        NettyTransportConfig ofA =
+                certificates.config("a", Certificates.proper(DEPLOYMENT, "a").algorithm(algorithm));
+        NettyTransportConfig ofB =
+                certificates.config("b", Certificates.proper(DEPLOYMENT, "b").algorithm(algorithm));
         try (TlsContexts tls = contexts(ofA)) {
             assertThat(tls.endpoints().provider().netty())
                     .isEqualTo(IS_NATIVE && supported ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK);
@@ -43,7 +45,9 @@ class TlsProviderTest {
         try (Transport a = open("a", ofA);
                 Transport b = open("b", ofB)) {
             a.setAddresses(Map.of("b", b.localAddress()));
-            Waiting.until("a connects", () -> Objects.requireNonNull(a.connections().get("b")).connected());
+            Waiting.until(
+                    "a connects",
+                    () -> Objects.requireNonNull(a.connections().get("b")).connected());
         }
     }
 
@@ -78,7 +82,8 @@ class TlsProviderTest {
     }
 
     private static Transport open(String hostId, NettyTransportConfig config) throws Exception {
-        Transport transport = NettyTransport.factory(config).create(DEPLOYMENT, hostId, "127.0.0.1:0", System::nanoTime);
+        Transport transport =
+                NettyTransport.factory(config).create(DEPLOYMENT, hostId, "127.0.0.1:0", System::nanoTime);
         transport.start(new RecordingListener(DEPLOYMENT, hostId));
         return transport;
     }

@@ -8,8 +8,10 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
 import io.flotilla.fleet.SoloHost;
+import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -36,6 +38,10 @@ class SlowStartTest {
         }
     }
 
+    private StateMachineFactory factoryOf(long group) {
+        return Objects.requireNonNull(counters.get(group)).factory();
+    }
+
     @AfterEach
     void close() {
         solo.close();
@@ -46,8 +52,7 @@ class SlowStartTest {
         CountDownLatch released = new CountDownLatch(1);
         counters.forEach((group, counter) -> counter.beforeRecovery = group < GROUPS ? released::await : () -> {});
 
-        var failures = CompletableFuture.supplyAsync(
-                () -> solo.host.groups().startAll(group -> counters.get(group).factory()));
+        var failures = CompletableFuture.supplyAsync(() -> solo.host.groups().startAll(this::factoryOf));
         try {
             await().atMost(TIMEOUT)
                     .until(() -> solo.host.info().groups().stream().anyMatch(info -> info.groupId() == GROUPS));
@@ -70,8 +75,7 @@ class SlowStartTest {
         Set<Thread> threads = ConcurrentHashMap.newKeySet();
         counters.values().forEach(counter -> counter.beforeRecovery = () -> threads.add(Thread.currentThread()));
 
-        assertThat(solo.host.groups().startAll(group -> counters.get(group).factory()))
-                .isEmpty();
+        assertThat(solo.host.groups().startAll(this::factoryOf)).isEmpty();
 
         assertThat(threads).containsExactly(Thread.currentThread());
     }
