@@ -1,9 +1,11 @@
 package io.flotilla.config;
 
 import io.flotilla.FlotillaException;
+import java.util.function.Consumer;
 
 /**
- * The threads and limits of a host's engine.
+ * The threads and limits of a host's engine. Start from {@link #forThisMachine}, and change settings with the {@code with} methods.
+ * A value outside its range throws {@link FlotillaException.InvalidRequest}.
  *
  * @param stepWorkers threads that run the Raft protocol, 1 to 64; may change between restarts
  * @param applyWorkers threads that run state machines, 1 to 256
@@ -181,131 +183,141 @@ public record EngineConfig(
                 .withReadWorkers(pool);
     }
 
-    /** Returns a copy with hibernation on or off. */
-    public EngineConfig withHibernation(boolean value) {
-        return new EngineConfig(
-                stepWorkers,
-                applyWorkers,
-                readWorkers,
-                hostOnEventLoop,
-                applyWithStep,
-                heartbeatIntervalMs,
-                maxInflightBytes,
-                maxInflightMessages,
-                cachedBytesPerGroup,
-                stuckAfterMs,
-                maxBytesInMemory,
-                value,
-                maxElections,
-                logBudgetBytes);
+    /** Returns a copy with the given numbers of step workers and apply workers. */
+    public EngineConfig withWorkers(int step, int apply) {
+        return withStepWorkers(step).withApplyWorkers(apply);
     }
 
     /**
-     * Returns a copy with the given {@code maxElections}.
+     * Returns a copy with the given {@code stepWorkers}, 1 to 64.
      *
-     * @throws FlotillaException.InvalidRequest if {@code limit} is less than 1
+     * @since 0.6
      */
-    public EngineConfig withMaxElections(int limit) {
-        return new EngineConfig(
-                stepWorkers,
-                applyWorkers,
-                readWorkers,
-                hostOnEventLoop,
-                applyWithStep,
-                heartbeatIntervalMs,
-                maxInflightBytes,
-                maxInflightMessages,
-                cachedBytesPerGroup,
-                stuckAfterMs,
-                maxBytesInMemory,
-                hibernation,
-                limit,
-                logBudgetBytes);
+    public EngineConfig withStepWorkers(int value) {
+        return with(copy -> copy.stepWorkers = value);
     }
 
-    /** Returns a copy with the given {@code applyWithStep}. */
-    public EngineConfig withApplyWithStep(boolean value) {
-        return with(stepWorkers, applyWorkers, readWorkers, hostOnEventLoop, value, stuckAfterMs);
+    /**
+     * Returns a copy with the given {@code applyWorkers}, 1 to 256.
+     *
+     * @since 0.6
+     */
+    public EngineConfig withApplyWorkers(int value) {
+        return with(copy -> copy.applyWorkers = value);
     }
 
-    /** Returns a copy with the given numbers of step workers and apply workers. */
-    public EngineConfig withWorkers(int step, int apply) {
-        return with(step, apply, readWorkers, hostOnEventLoop, applyWithStep, stuckAfterMs);
-    }
-
-    /** Returns a copy with the given {@code readWorkers}. */
-    public EngineConfig withReadWorkers(int read) {
-        return with(stepWorkers, applyWorkers, read, hostOnEventLoop, applyWithStep, stuckAfterMs);
+    /** Returns a copy with the given {@code readWorkers}, 1 to 256. */
+    public EngineConfig withReadWorkers(int value) {
+        return with(copy -> copy.readWorkers = value);
     }
 
     /** Returns a copy with the given {@code hostOnEventLoop}. */
     public EngineConfig withHostOnEventLoop(boolean value) {
-        return with(stepWorkers, applyWorkers, readWorkers, value, applyWithStep, stuckAfterMs);
+        return with(copy -> copy.hostOnEventLoop = value);
     }
 
-    /** Returns a copy with the given {@code stuckAfterMs}. */
-    public EngineConfig withStuckAfterMs(int ms) {
-        return with(stepWorkers, applyWorkers, readWorkers, hostOnEventLoop, applyWithStep, ms);
-    }
-
-    private EngineConfig with(int step, int apply, int read, boolean onLoop, boolean withStep, int stuckMs) {
-        return new EngineConfig(
-                step,
-                apply,
-                read,
-                onLoop,
-                withStep,
-                heartbeatIntervalMs,
-                maxInflightBytes,
-                maxInflightMessages,
-                cachedBytesPerGroup,
-                stuckMs,
-                maxBytesInMemory,
-                hibernation,
-                maxElections,
-                logBudgetBytes);
-    }
-
-    /** Returns a copy with the given {@code maxBytesInMemory}. */
-    public EngineConfig withMaxBytesInMemory(long bytes) {
-        return new EngineConfig(
-                stepWorkers,
-                applyWorkers,
-                readWorkers,
-                hostOnEventLoop,
-                applyWithStep,
-                heartbeatIntervalMs,
-                maxInflightBytes,
-                maxInflightMessages,
-                cachedBytesPerGroup,
-                stuckAfterMs,
-                bytes,
-                hibernation,
-                maxElections,
-                logBudgetBytes);
+    /** Returns a copy with the given {@code applyWithStep}. */
+    public EngineConfig withApplyWithStep(boolean value) {
+        return with(copy -> copy.applyWithStep = value);
     }
 
     /**
-     * Returns a copy with the given {@code logBudgetBytes}; 0 selects the automatic budget.
+     * Returns a copy with the given {@code heartbeatIntervalMs}, at least 1.
      *
-     * @throws FlotillaException.InvalidRequest if {@code bytes} is negative
+     * @since 0.6
      */
-    public EngineConfig withLogBudgetBytes(long bytes) {
+    public EngineConfig withHeartbeatIntervalMs(int value) {
+        return with(copy -> copy.heartbeatIntervalMs = value);
+    }
+
+    /**
+     * Returns a copy with the given {@code maxInflightBytes}, at least 1 MiB.
+     *
+     * @since 0.6
+     */
+    public EngineConfig withMaxInflightBytes(int value) {
+        return with(copy -> copy.maxInflightBytes = value);
+    }
+
+    /**
+     * Returns a copy with the given {@code maxInflightMessages}, at least 1.
+     *
+     * @since 0.6
+     */
+    public EngineConfig withMaxInflightMessages(int value) {
+        return with(copy -> copy.maxInflightMessages = value);
+    }
+
+    /**
+     * Returns a copy with the given {@code cachedBytesPerGroup}, at least 0.
+     *
+     * @since 0.6
+     */
+    public EngineConfig withCachedBytesPerGroup(int value) {
+        return with(copy -> copy.cachedBytesPerGroup = value);
+    }
+
+    /** Returns a copy with the given {@code stuckAfterMs}, at least 1. */
+    public EngineConfig withStuckAfterMs(int value) {
+        return with(copy -> copy.stuckAfterMs = value);
+    }
+
+    /** Returns a copy with the given {@code maxBytesInMemory}, at least 2 MiB. */
+    public EngineConfig withMaxBytesInMemory(long value) {
+        return with(copy -> copy.maxBytesInMemory = value);
+    }
+
+    /** Returns a copy with the given {@code hibernation}. */
+    public EngineConfig withHibernation(boolean value) {
+        return with(copy -> copy.hibernation = value);
+    }
+
+    /** Returns a copy with the given {@code maxElections}, at least 1. */
+    public EngineConfig withMaxElections(int value) {
+        return with(copy -> copy.maxElections = value);
+    }
+
+    /** Returns a copy with the given {@code logBudgetBytes}; 0 selects the automatic budget. */
+    public EngineConfig withLogBudgetBytes(long value) {
+        return with(copy -> copy.logBudgetBytes = value);
+    }
+
+    /** A mutable copy of the settings, for the {@code with} methods. */
+    private final class Copy {
+        int stepWorkers = EngineConfig.this.stepWorkers;
+        int applyWorkers = EngineConfig.this.applyWorkers;
+        int readWorkers = EngineConfig.this.readWorkers;
+        boolean hostOnEventLoop = EngineConfig.this.hostOnEventLoop;
+        boolean applyWithStep = EngineConfig.this.applyWithStep;
+        int heartbeatIntervalMs = EngineConfig.this.heartbeatIntervalMs;
+        int maxInflightBytes = EngineConfig.this.maxInflightBytes;
+        int maxInflightMessages = EngineConfig.this.maxInflightMessages;
+        int cachedBytesPerGroup = EngineConfig.this.cachedBytesPerGroup;
+        int stuckAfterMs = EngineConfig.this.stuckAfterMs;
+        long maxBytesInMemory = EngineConfig.this.maxBytesInMemory;
+        boolean hibernation = EngineConfig.this.hibernation;
+        int maxElections = EngineConfig.this.maxElections;
+        long logBudgetBytes = EngineConfig.this.logBudgetBytes;
+    }
+
+    private EngineConfig with(Consumer<Copy> change) {
+        Copy copy = new Copy();
+        change.accept(copy);
         return new EngineConfig(
-                stepWorkers,
-                applyWorkers,
-                readWorkers,
-                hostOnEventLoop,
-                applyWithStep,
-                heartbeatIntervalMs,
-                maxInflightBytes,
-                maxInflightMessages,
-                cachedBytesPerGroup,
-                stuckAfterMs,
-                maxBytesInMemory,
-                hibernation,
-                maxElections,
-                bytes);
+                copy.stepWorkers,
+                copy.applyWorkers,
+                copy.readWorkers,
+                copy.hostOnEventLoop,
+                copy.applyWithStep,
+                copy.heartbeatIntervalMs,
+                copy.maxInflightBytes,
+                copy.maxInflightMessages,
+                copy.cachedBytesPerGroup,
+                copy.stuckAfterMs,
+                copy.maxBytesInMemory,
+                copy.hibernation,
+                copy.maxElections,
+                copy.logBudgetBytes);
     }
 
     private static void require(boolean holds, String message) {

@@ -5,6 +5,7 @@ import io.flotilla.model.Membership;
 import io.flotilla.model.SharedValues;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -153,67 +154,93 @@ public record GroupConfig(
         return new GroupConfig(groupId, JOINING, null, DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_MAX_UNCOMMITTED_BYTES);
     }
 
-    /** Returns a copy with the given {@code replicaId}. */
-    public GroupConfig withReplicaId(long id) {
-        return new GroupConfig(
-                groupId,
-                id,
-                founders,
-                electionTimeoutMs,
-                maxUncommittedBytes,
-                snapshotAfterEntries,
-                snapshotAfterBytes,
-                retainLogBytes);
-    }
-
     /** Returns default settings for a replica that has run on this host before. Its stored membership is used. */
     public static GroupConfig restart(long groupId, long replicaId) {
         return new GroupConfig(groupId, replicaId, null, DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_MAX_UNCOMMITTED_BYTES);
     }
 
+    /** Returns a copy with the given {@code replicaId}. */
+    public GroupConfig withReplicaId(long value) {
+        return with(copy -> copy.replicaId = value);
+    }
+
     /** Returns a copy with the given {@code electionTimeoutMs}. */
-    public GroupConfig withElectionTimeoutMs(int timeoutMs) {
-        return new GroupConfig(
-                groupId,
-                replicaId,
-                founders,
-                timeoutMs,
-                maxUncommittedBytes,
-                snapshotAfterEntries,
-                snapshotAfterBytes,
-                retainLogBytes);
+    public GroupConfig withElectionTimeoutMs(int value) {
+        return with(copy -> copy.electionTimeoutMs = value);
+    }
+
+    /**
+     * Returns a copy with the given {@code maxUncommittedBytes}, at least 1 MiB.
+     *
+     * @since 0.6
+     */
+    public GroupConfig withMaxUncommittedBytes(long value) {
+        return with(copy -> copy.maxUncommittedBytes = value);
     }
 
     /** Returns a copy with the given {@code snapshotAfterEntries} and {@code snapshotAfterBytes}. */
     public GroupConfig withSnapshotAfter(long entries, long bytes) {
-        return new GroupConfig(
-                groupId, replicaId, founders, electionTimeoutMs, maxUncommittedBytes, entries, bytes, retainLogBytes);
+        return with(copy -> {
+            copy.snapshotAfterEntries = entries;
+            copy.snapshotAfterBytes = bytes;
+        });
     }
 
-    /** Returns a copy with the given {@code retainLogBytes}. */
-    public GroupConfig withRetainLogBytes(long bytes) {
-        return new GroupConfig(
-                groupId,
-                replicaId,
-                founders,
-                electionTimeoutMs,
-                maxUncommittedBytes,
-                snapshotAfterEntries,
-                snapshotAfterBytes,
-                bytes);
+    /**
+     * Returns a copy with the given {@code snapshotAfterEntries}, at least 1.
+     *
+     * @since 0.6
+     */
+    public GroupConfig withSnapshotAfterEntries(long value) {
+        return with(copy -> copy.snapshotAfterEntries = value);
+    }
+
+    /**
+     * Returns a copy with the given {@code snapshotAfterBytes}, at least 1.
+     *
+     * @since 0.6
+     */
+    public GroupConfig withSnapshotAfterBytes(long value) {
+        return with(copy -> copy.snapshotAfterBytes = value);
+    }
+
+    /** Returns a copy with the given {@code retainLogBytes}, at least 0. */
+    public GroupConfig withRetainLogBytes(long value) {
+        return with(copy -> copy.retainLogBytes = value);
     }
 
     /** Returns a copy without the initial members, which a running replica does not need once they are stored. */
     public GroupConfig withoutFounders() {
+        return with(copy -> copy.founders = null);
+    }
+
+    /** A mutable copy of the settings, for the {@code with} methods. */
+    private final class Copy {
+        long groupId = GroupConfig.this.groupId;
+        long replicaId = GroupConfig.this.replicaId;
+
+        @Nullable
+        Map<Long, String> founders = GroupConfig.this.founders;
+
+        int electionTimeoutMs = GroupConfig.this.electionTimeoutMs;
+        long maxUncommittedBytes = GroupConfig.this.maxUncommittedBytes;
+        long snapshotAfterEntries = GroupConfig.this.snapshotAfterEntries;
+        long snapshotAfterBytes = GroupConfig.this.snapshotAfterBytes;
+        long retainLogBytes = GroupConfig.this.retainLogBytes;
+    }
+
+    private GroupConfig with(Consumer<Copy> change) {
+        Copy copy = new Copy();
+        change.accept(copy);
         return new GroupConfig(
-                groupId,
-                replicaId,
-                null,
-                electionTimeoutMs,
-                maxUncommittedBytes,
-                snapshotAfterEntries,
-                snapshotAfterBytes,
-                retainLogBytes);
+                copy.groupId,
+                copy.replicaId,
+                copy.founders,
+                copy.electionTimeoutMs,
+                copy.maxUncommittedBytes,
+                copy.snapshotAfterEntries,
+                copy.snapshotAfterBytes,
+                copy.retainLogBytes);
     }
 
     /** Returns the initial membership. Requires {@link #founders} to be non-null. */

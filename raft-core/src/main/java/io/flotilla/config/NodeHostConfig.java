@@ -253,6 +253,7 @@ public final class NodeHostConfig {
             this.transport = Objects.requireNonNull(transport, "transport");
         }
 
+        /** Sets the {@code host:port} on which the transport accepts peers. Port 0 picks a free one. The default is {@code 127.0.0.1:0}. */
         public Builder listenAddress(String address) {
             listenAddress = Objects.requireNonNull(address, "address");
             return this;
@@ -268,31 +269,37 @@ public final class NodeHostConfig {
             return this;
         }
 
+        /** Sets the {@code host:port} of each peer, by host id. The map is copied, and may include this host. Empty by default. */
         public Builder addresses(Map<String, String> hostIdToAddress) {
             addresses = copyOf(hostIdToAddress);
             return this;
         }
 
+        /** Sets the threads and limits of the engine. The default is {@link EngineConfig#forThisMachine}. */
         public Builder engine(EngineConfig config) {
             engine = Objects.requireNonNull(config, "config");
             return this;
         }
 
+        /** Replaces the system clock, for tests. Its {@code nanoTime} must be monotonic. */
         public Builder clock(Clock source) {
             clock = source;
             return this;
         }
 
+        /** Replaces the source of random numbers, for tests. Two processes of a host must not get the same numbers. */
         public Builder random(RandomSource source) {
             random = source;
             return this;
         }
 
+        /** Runs the engine's agents on {@code runner} in place of the host's own threads, as the simulator does. */
         public Builder agentRunner(AgentRunner runner) {
             agentRunner = runner;
             return this;
         }
 
+        /** Replaces the file lock that keeps a second process out of the data directory. */
         public Builder directoryGuard(DirectoryGuard guard) {
             directoryGuard = guard;
             return this;
