@@ -1,5 +1,5 @@
 /**
- * Encodes and decodes frames, messages, handshakes, forwarded requests, memberships and metadata records, using Agrona
+ * Internal: encodes and decodes frames, messages, handshakes, forwarded requests, memberships and metadata records, using Agrona
  * buffers. Uses no I/O, threads or clocks. All formats are little endian and versioned. Each codec documents its
  * layout, the tests hold golden bytes, and {@code raft-transport/WIRE.md} specifies the protocol between hosts.
  *

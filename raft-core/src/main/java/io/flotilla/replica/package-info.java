@@ -1,5 +1,5 @@
 /**
- * A running replica: passes inputs to the protocol ({@code io.flotilla.raft.RaftNode}) and turns each {@code Update}
+ * Internal: a running replica: passes inputs to the protocol ({@code io.flotilla.raft.RaftNode}) and turns each {@code Update}
  * into messages, log writes, apply tasks and responses.
  */
 @NullMarked

@@ -1,5 +1,5 @@
 /**
- * Client requests. Each is a single object that is also its future, completed once by the first of apply, timeout,
+ * Internal: client requests. Each is a single object that is also its future, completed once by the first of apply, timeout,
  * leadership loss or shutdown.
  */
 @NullMarked

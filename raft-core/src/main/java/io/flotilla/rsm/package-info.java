@@ -1,4 +1,4 @@
-/** Applies committed entry blocks to the user's state machine and collects the results for callers. */
+/** Internal: applies committed entry blocks to the user's state machine and collects the results for callers. */
 @NullMarked
 package io.flotilla.rsm;
 

@@ -1,4 +1,4 @@
-/** The identity of this host, and the stores, features and addresses of its peers. */
+/** Internal: the identity of this host, and the stores, features and addresses of its peers. */
 @NullMarked
 package io.flotilla.engine.identity;
 

@@ -1,4 +1,4 @@
-/** Access to the log store: group commit, reads of old entries, and compaction. */
+/** Internal: access to the log store: group commit, reads of old entries, and compaction. */
 @NullMarked
 package io.flotilla.engine.log;
 

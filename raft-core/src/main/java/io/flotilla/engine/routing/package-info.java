@@ -1,4 +1,4 @@
-/** Forwarding requests to a group's leader, with or without a local replica. */
+/** Internal: forwarding requests to a group's leader, with or without a local replica. */
 @NullMarked
 package io.flotilla.engine.routing;
 

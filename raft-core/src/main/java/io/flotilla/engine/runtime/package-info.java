@@ -1,4 +1,4 @@
-/** Threads, pools, and the default clock, random source and directory lock. */
+/** Internal: threads, pools, and the default clock, random source and directory lock. */
 @NullMarked
 package io.flotilla.engine.runtime;
 

@@ -1,4 +1,4 @@
-/** Taking, sending, fetching and installing snapshots. */
+/** Internal: taking, sending, fetching and installing snapshots. */
 @NullMarked
 package io.flotilla.engine.snapshot;
 

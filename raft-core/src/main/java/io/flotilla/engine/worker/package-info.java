@@ -1,4 +1,4 @@
-/** The basic parts of a step worker: its replicas, timers, queues and events. */
+/** Internal: the basic parts of a step worker: its replicas, timers, queues and events. */
 @NullMarked
 package io.flotilla.engine.worker;
 

@@ -1,4 +1,4 @@
-/** Builds a host from the engine, the host services and placement. */
+/** Internal: builds a host from the engine, the host services and placement. */
 @NullMarked
 package io.flotilla.host.assembly;
 

@@ -1,4 +1,4 @@
-/** Balances leaders over hosts, without a metadata group. */
+/** Internal: balances leaders over hosts, without a metadata group. */
 @NullMarked
 package io.flotilla.host.balance;
 

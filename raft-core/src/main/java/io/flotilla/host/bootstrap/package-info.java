@@ -1,4 +1,4 @@
-/** Creates groups, and keeps an id from being bootstrapped twice. */
+/** Internal: creates groups, and keeps an id from being bootstrapped twice. */
 @NullMarked
 package io.flotilla.host.bootstrap;
 

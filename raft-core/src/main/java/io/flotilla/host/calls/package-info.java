@@ -1,4 +1,4 @@
-/** Accepts and retries a host's requests: proposals, sessions, group calls and host calls. */
+/** Internal: accepts and retries a host's requests: proposals, sessions, group calls and host calls. */
 @NullMarked
 package io.flotilla.host.calls;
 

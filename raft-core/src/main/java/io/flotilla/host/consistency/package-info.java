@@ -1,4 +1,4 @@
-/** Compares the states of a group's replicas. */
+/** Internal: compares the states of a group's replicas. */
 @NullMarked
 package io.flotilla.host.consistency;
 

@@ -1,4 +1,4 @@
-/** Reports a host's health, to its log, its callers and its peers. */
+/** Internal: reports a host's health, to its log, its callers and its peers. */
 @NullMarked
 package io.flotilla.host.monitor;
 

@@ -1,4 +1,4 @@
-/** Reads and changes the stored records and logs of a host. */
+/** Internal: reads and changes the stored records and logs of a host. */
 @NullMarked
 package io.flotilla.host.offline;
 

@@ -1,4 +1,4 @@
-/** Runs {@link io.flotilla.placement.Placement} on a host. Internal. */
+/** Internal: runs {@link io.flotilla.placement.Placement} on a host. */
 @NullMarked
 package io.flotilla.host.placement;
 

@@ -1,4 +1,4 @@
-/** Starts, records, stops and deletes a host's replicas. */
+/** Internal: starts, records, stops and deletes a host's replicas. */
 @NullMarked
 package io.flotilla.host.replicas;
 

@@ -1,5 +1,5 @@
 /**
- * Implements {@link io.flotilla.Reads#subscribe}. Internal.
+ * Internal: implements {@link io.flotilla.Reads#subscribe}.
  *
  * <pre>
  * LogSubscription ──▶ LogFetcher ── directly, or by a host call ──▶ LogServer ──▶ CommandReader
