@@ -12,6 +12,7 @@ import io.flotilla.config.Limits;
 import io.flotilla.model.Membership;
 import io.flotilla.spi.BadFrameException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.agrona.DirectBuffer;
@@ -28,7 +29,8 @@ import org.agrona.DirectBuffer;
  * kind 17 {@link HostMessage.Support} {@code u8 step (0 offer, 1 accept, 2 withdraw), i64 groupId, i64 groupUid, i64 replicaId,
  * i64 term, u8 worker, i64 epoch},
  * kind 18 {@link HostMessage.Condition} {@code i64 flushNs, i64 commitNs, u8 slow, u8 lagging, u8 blocked},
- * kind 19 {@link HostMessage.Leaving} {@code i64 processIncarnation}. Written by {@link FrameWriter}.
+ * kind 19 {@link HostMessage.Leaving} {@code i64 processIncarnation},
+ * kind 20 {@link HostMessage.BadLinks} {@code u8 count, name hostId × count}. Written by {@link FrameWriter}.
  */
 public final class HostCodec {
     private static final int PINNED = 1;
@@ -49,6 +51,7 @@ public final class HostCodec {
     private static final int SUPPORT = 17;
     private static final int CONDITION = 18;
     private static final int LEAVING = 19;
+    private static final int BAD_LINKS = 20;
     private static final int CONDITION_LENGTH = 2 * Long.BYTES + 3 * Byte.BYTES;
     private static final List<Support.Step> SUPPORT_STEPS =
             List.of(Support.Step.OFFER, Support.Step.ACCEPT, Support.Step.WITHDRAW);
@@ -116,6 +119,7 @@ public final class HostCodec {
                 case LEAVING ->
                     sink.accept(
                             new HostMessage.Leaving(readAll(body, Long.BYTES).readLong()));
+                case BAD_LINKS -> sink.accept(readBadLinks(body));
                 default -> skipped++;
             }
         }
@@ -125,6 +129,15 @@ public final class HostCodec {
     private static HostMessage readCondition(PayloadReader body) throws BadFrameException {
         return new HostMessage.Condition(
                 body.readLong(), body.readLong(), body.readBoolean(), body.readBoolean(), body.readBoolean());
+    }
+
+    private static HostMessage readBadLinks(PayloadReader body) throws BadFrameException {
+        List<String> hostIds = new ArrayList<>();
+        for (int left = body.readByte(); left > 0; left--) {
+            hostIds.add(body.readName(Limits.MAX_NAME_BYTES));
+        }
+        body.requireEnd();
+        return new HostMessage.BadLinks(hostIds);
     }
 
     private static Support readSupport(PayloadReader body) throws BadFrameException {
@@ -206,6 +219,13 @@ public final class HostCodec {
         }
         if (message instanceof HostMessage.Condition) {
             return RecordWalker.HEADER_LENGTH + CONDITION_LENGTH;
+        }
+        if (message instanceof HostMessage.BadLinks links) {
+            return RecordWalker.HEADER_LENGTH
+                    + Byte.BYTES
+                    + links.hostIds().stream()
+                            .mapToInt(id -> Short.BYTES + id.getBytes(StandardCharsets.UTF_8).length)
+                            .sum();
         }
         if (message instanceof Support) {
             return RecordWalker.HEADER_LENGTH + SUPPORT_LENGTH;
@@ -313,6 +333,10 @@ public final class HostCodec {
         } else if (message instanceof HostMessage.Leaving leaving) {
             frame.appendLong(leaving.processIncarnation());
             return LEAVING;
+        } else if (message instanceof HostMessage.BadLinks links) {
+            frame.appendByte(links.hostIds().size());
+            links.hostIds().forEach(id -> frame.appendString(id, Limits.MAX_NAME_BYTES));
+            return BAD_LINKS;
         }
         throw new AssertionError("no encoding for message type " + message.getClass());
     }

@@ -2,6 +2,7 @@ package io.flotilla.codec;
 
 import io.flotilla.model.Membership;
 import io.flotilla.model.StorePoint;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A host-level message, which is not addressed to a replica. */
@@ -79,6 +80,19 @@ public sealed interface HostMessage {
      */
     record Condition(long flushNs, long commitNs, boolean slow, boolean lagging, boolean blocked)
             implements HostMessage {}
+
+    /**
+     * The peers that the sender cannot reach, or that have been unreachable repeatedly. Sent once a second while the sender
+     * or one of its peers has any.
+     */
+    record BadLinks(List<String> hostIds) implements HostMessage {
+        /** The limit on the size of the list. */
+        public static final int MAX_HOSTS = 255;
+
+        public BadLinks {
+            hostIds = List.copyOf(hostIds);
+        }
+    }
 
     /**
      * A heartbeat for one step worker of the sender and all its replicas. A notice is a pulse that names a group, and

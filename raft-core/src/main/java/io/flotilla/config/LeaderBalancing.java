@@ -14,7 +14,7 @@ import java.util.function.Predicate;
  * {@code preferredHosts}. Placement skips groups with witnesses or permanent learners.
  *
  * @param interval the time between rounds; 1 second to 1 day
- * @param maxTransfers the most leaderships that a host gives away in one round; at least 1
+ * @param maxTransfers the most leaderships that a host gives away in one round, unless it is slow or has a bad link; at least 1
  * @param preferredHosts returns the hosts that should lead a group while one of them can; empty for any. It is called
  *     in every round, on the thread of the balancer or of placement, and must return the same on every host
  */

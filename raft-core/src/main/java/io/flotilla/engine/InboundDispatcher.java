@@ -117,6 +117,7 @@ final class InboundDispatcher implements TransportListener {
         engine.rollbackDetector().validateHandshake(remote, expectedHostId != null);
         engine.refusedHosts().onAccepted(hostId, remote.storeIncarnation());
         records.onHandshake(remote);
+        engine.links().silences(hostId).onProcess(remote.processIncarnation());
         engine.links().onHandshake(hostId, (remote.features() & engine.recentFeatures() & Handshake.FLOW_CONTROL) != 0);
         if (expectedHostId == null) {
             workers.postToAll(new WorkerEvent.ResponsesLost(hostId));
@@ -279,7 +280,13 @@ final class InboundDispatcher implements TransportListener {
             engine.incarnations()
                     .loads()
                     .onCondition(from, condition, engine.clock().nanoTime());
+        } else if (message instanceof HostMessage.BadLinks links) {
+            engine.incarnations()
+                    .loads()
+                    .badLinks()
+                    .onAnnounced(from, links.hostIds(), engine.clock().nanoTime());
         } else if (message instanceof HostMessage.Pulse pulse) {
+            engine.links().silences(from).onPulse(pulse.timeoutMs());
             workers.postToAll(new WorkerEvent.Pulsed(pulse, from));
         } else if (message instanceof HostMessage.Support support) {
             workers.of(support.groupId()).post(new WorkerEvent.Supported(support, from));

@@ -89,11 +89,16 @@ public final class StepWorkers {
         return draining;
     }
 
+    /** Sends a message to a host, and dials it if there is no connection. */
+    public void send(String hostId, HostMessage message) {
+        get(0).post(new WorkerEvent.SendHostMessage(hostId, message));
+    }
+
     /** Sends a message to every connected host. */
     public void broadcast(HostMessage message) {
         new TreeMap<>(transport.connections()).forEach((host, connection) -> {
             if (connection.connected()) {
-                get(0).post(new WorkerEvent.SendHostMessage(host, message));
+                send(host, message);
             }
         });
     }

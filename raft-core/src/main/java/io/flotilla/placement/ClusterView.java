@@ -31,6 +31,7 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
      * @param stoppedGroups the groups whose replica it stores but does not run, in ascending order; at most the first
      *     {@value #MAX_STOPPED_GROUPS}
      * @param slow whether its commits are persistently much slower than its peers'
+     * @param badLinks the hosts that it cannot reach, or could not reach a short while ago, in ascending order
      */
     public record Host(
             boolean up,
@@ -38,7 +39,8 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
             Duration downFor,
             boolean acceptsReplicas,
             List<Long> stoppedGroups,
-            boolean slow) {
+            boolean slow,
+            List<String> badLinks) {
         /** The limit on {@link #stoppedGroups}. */
         public static final int MAX_STOPPED_GROUPS = 4096;
 
@@ -47,6 +49,18 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
 
         public Host {
             stoppedGroups = List.copyOf(stoppedGroups);
+            badLinks = List.copyOf(badLinks);
+        }
+
+        /** Creates a host without bad links. */
+        public Host(
+                boolean up,
+                boolean acceptsLeaders,
+                Duration downFor,
+                boolean acceptsReplicas,
+                List<Long> stoppedGroups,
+                boolean slow) {
+            this(up, acceptsLeaders, downFor, acceptsReplicas, stoppedGroups, slow, List.of());
         }
 
         /** Creates a host that is not slow. */

@@ -51,6 +51,16 @@ final class PlannedGroup {
         return host.state.up();
     }
 
+    /** The number of the group's members to which that host has a bad link. */
+    long badLinkCount(PlannedHost host) {
+        List<String> bad = host.state.badLinks();
+        return bad.isEmpty()
+                ? 0
+                : observed.replicas().stream()
+                        .filter(replica -> bad.contains(replica.hostId()))
+                        .count();
+    }
+
     void markChanged(Move.Reason why) {
         reason = reason == null ? why : reason;
     }

@@ -319,12 +319,14 @@ public final class Planner {
 
     /**
      * Keeps only the hosts that may lead the group. Returns true if the leadership has to move to one of those hosts.
+     * A leader that reaches fewer members than another voter hands over by itself, because a plan may not reach it.
      */
     private boolean restrictToCandidates(PlannedGroup group) {
         PlannedHost leader = host(group.leader);
         List<String> usable = Stream.concat(
                         Stream.of(leader),
                         group.hosts.stream().filter(host -> host.isAvailable() && host.state.acceptsLeaders()))
+                .filter(host -> group.badLinkCount(host) <= group.badLinkCount(leader))
                 .map(host -> host.id)
                 .toList();
         List<String> candidates = leaders.candidates(

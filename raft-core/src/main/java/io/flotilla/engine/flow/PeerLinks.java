@@ -30,6 +30,7 @@ public final class PeerLinks {
 
     private static final class Peer {
         final PeerLink link;
+        final Silences silences = new Silences();
         /** The data that has arrived since the peer last asked for a receipt. */
         final AtomicLong unconfirmedBytes = new AtomicLong();
 
@@ -99,6 +100,7 @@ public final class PeerLinks {
         Peer peer = peer(hostId);
         peer.link.setSendsReceipts(sendsReceipts);
         peer.unconfirmedBytes.set(0);
+        peer.silences.onHeard(peer.wasHeard ? nowNs() - peer.heardNs : 0);
         peer.heardNs = nowNs();
         peer.wasHeard = true;
     }
@@ -125,6 +127,7 @@ public final class PeerLinks {
             throws BadFrameException {
         Peer peer = peer(hostId);
         long nowNs = nowNs();
+        peer.silences.onHeard(nowNs - peer.heardNs);
         peer.heardNs = nowNs;
         if (!peer.link.sendsReceipts()) {
             return;
@@ -162,6 +165,10 @@ public final class PeerLinks {
     public boolean isSilent(String hostId, long timeoutNs, long nowNs) {
         Peer peer = peers.get(hostId);
         return peer == null || !peer.wasHeard || nowNs - peer.heardNs >= timeoutNs;
+    }
+
+    public Silences silences(String hostId) {
+        return peer(hostId).silences;
     }
 
     /** Measures the round trip to these hosts, and repeats every request for a receipt that may have been lost. */

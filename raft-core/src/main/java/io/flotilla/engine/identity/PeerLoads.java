@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** What the hosts have recently announced about their leaderships and their condition. Thread safe. */
 public final class PeerLoads {
     /** How long an announcement stays valid. Hosts repeat their announcements at least once a second. */
-    private static final long EXPIRES_NS = 3_000_000_000L;
+    static final long EXPIRES_NS = 3_000_000_000L;
 
     /** Longer than the maintenance interval of a replica on a busy host. */
     private static final long LOCAL_LAG_NS = 6_000_000_000L;
@@ -23,6 +23,12 @@ public final class PeerLoads {
 
     private final Map<String, Long> drainingAtNs = new TreeMap<>();
     private final Map<String, Count> counts = new TreeMap<>();
+
+    private final BadLinks badLinks = new BadLinks();
+
+    public BadLinks badLinks() {
+        return badLinks;
+    }
 
     public synchronized void onDraining(String hostId, boolean draining, long nowNs) {
         if (draining) {

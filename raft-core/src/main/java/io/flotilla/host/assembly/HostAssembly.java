@@ -208,9 +208,9 @@ public final class HostAssembly {
         }
         agents.add(engine.startAgent(condition));
         LeaderBalancing balancing = config.leaderBalancing();
-        if (balancing != null) {
+        if (balancing != null || placement != null) {
             agents.add(engine.startAgent(new LeaderBalancer(
-                    balancing, engine, replicas, requests, () -> placement != null && placement.cached() != null)));
+                    balancing, engine, replicas, requests, () -> placement == null ? null : placement.cached())));
         }
         if (placement != null) {
             agents.add(engine.startAgent(placement.start()));

@@ -8,24 +8,27 @@ import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.host.replicas.ReplicaRegistry;
 import io.flotilla.model.Membership;
+import io.flotilla.placement.Placement;
+import io.flotilla.placement.PlacementConfig;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.Backoff;
 import io.flotilla.request.TransferRequest;
 import io.flotilla.spi.EngineAgent;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Evens out leaderships. Each host announces how many groups it leads, and transfers a leadership only to a preferred
- * host or to a host that leads at least two groups fewer. A slow host
- * gives its leaderships away. A balanced cluster therefore moves nothing. Runs on its own
- * thread.
+ * host or to a host that leads at least two groups fewer. A balanced cluster therefore moves nothing. Under
+ * placement, only the {@link LeaderEviction} runs. Runs on its own thread.
  */
 public final class LeaderBalancer implements EngineAgent {
     /**
@@ -44,7 +47,9 @@ public final class LeaderBalancer implements EngineAgent {
     private final ReplicaRegistry replicas;
     private final RequestIntake requests;
     private final String self;
-    private final BooleanSupplier suspended;
+    private final boolean balancesAlone;
+    private final Supplier<@Nullable PlacementConfig> placement;
+    private final LeaderEviction eviction;
     private final List<Transfer> transfers = new ArrayList<>();
     private final Backoff failedTargets = new Backoff(Duration.ofSeconds(2), Duration.ofSeconds(60));
     private long announceAtNs;
@@ -55,14 +60,22 @@ public final class LeaderBalancer implements EngineAgent {
      */
     private int offset;
 
+    /**
+     * Creates a balancer.
+     *
+     * @param configured null if only placement balances leaders
+     * @param placement the configuration of placement, if it has one
+     */
     public LeaderBalancer(
-            LeaderBalancing settings,
+            @Nullable LeaderBalancing configured,
             Engine engine,
             ReplicaRegistry replicas,
             RequestIntake requests,
-            BooleanSupplier suspended) {
-        this.suspended = suspended;
-        this.settings = PreferredHosts.guard(settings);
+            Supplier<@Nullable PlacementConfig> placement) {
+        this.placement = placement;
+        this.balancesAlone = configured != null;
+        this.settings = PreferredHosts.guard(Objects.requireNonNullElse(configured, LeaderBalancing.DEFAULT));
+        this.eviction = new LeaderEviction(settings, engine, requests);
         this.engine = engine;
         this.replicas = replicas;
         this.requests = requests;
@@ -88,14 +101,38 @@ public final class LeaderBalancer implements EngineAgent {
             return 0;
         }
         announceAtNs = nowNs + ANNOUNCE_NS;
-        if (suspended.getAsBoolean() || !engine.acceptsLeaders()) {
+        if (!engine.acceptsLeaders()) {
             return 0;
         }
-        List<ReplicaHandle> led = replicas.all().stream()
-                .filter(handle -> handle.leader().replicaId() == handle.config().replicaId())
-                .toList();
+        PlacementConfig config = placement.get();
+        if (config == null && balancesAlone) {
+            runAlone(nowNs);
+        } else if (config != null && config.balancing().maxTransfers() > 0 && eviction.isDue(nowNs)) {
+            eviction.run(
+                    List.copyOf(replicas.all()),
+                    group -> config.manages(group) || group == Placement.METADATA_GROUP,
+                    host -> config.hosts().containsKey(host),
+                    nowNs);
+        }
+        return 0;
+    }
+
+    static boolean leads(ReplicaHandle handle) {
+        return handle.leader().replicaId() == handle.config().replicaId();
+    }
+
+    private void runAlone(long nowNs) {
+        Collection<ReplicaHandle> all = replicas.all();
+        List<ReplicaHandle> led = all.stream().filter(LeaderBalancer::leads).toList();
         if (engine.describeStuckCalls().isEmpty()) { // a host that sends no count is given no leaderships
             engine.workers().broadcast(new HostMessage.LeaderCount(led.size()));
+        }
+        if (eviction.isDue(nowNs)) {
+            eviction.run(
+                    List.copyOf(all),
+                    group -> true,
+                    engine.incarnations().loads().leaderCounts(nowNs)::containsKey,
+                    nowNs);
         }
         removeFinished(nowNs);
         if (nowNs - roundAtNs >= 0 && transfers.isEmpty()) {
@@ -104,7 +141,6 @@ public final class LeaderBalancer implements EngineAgent {
             counts.keySet().removeIf(host -> failedTargets.isPaused(host, nowNs));
             balance(led, counts);
         }
-        return 0;
     }
 
     private void removeFinished(long nowNs) {
@@ -141,7 +177,9 @@ public final class LeaderBalancer implements EngineAgent {
         List<String> candidates = settings.candidates(
                 groupId,
                 membership.voters().values().stream()
-                        .filter(host -> host.equals(self) || counts.containsKey(host))
+                        .filter(host -> host.equals(self)
+                                || (counts.containsKey(host)
+                                        && eviction.reachesAsMany(host, membership, requests.nowNs())))
                         .toList(),
                 host -> engine.incarnations().loads().isSlow(host, requests.nowNs()));
         return candidates.stream()

@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /**
  * Estimates how long this host's commits would take, compares that with its peers, and announces its
  * {@link HostMessage.Condition}. The estimate uses flush times and round trips, so it does not depend on which groups the
- * host leads. An idle, healthy host sends nothing. Runs on its own thread.
+ * host leads. It also announces the bad links. An idle, healthy host sends nothing. Runs on its own thread.
  */
 public final class ConditionReporter implements EngineAgent {
     private static final long PERIOD_NS = 1_000_000_000L;
@@ -38,6 +38,7 @@ public final class ConditionReporter implements EngineAgent {
     private final PeerLoads loads;
     private final String self;
     private final Slowness slowness = new Slowness();
+    private final LinkReporter linkReporter;
     private final AtomicBoolean probing = new AtomicBoolean();
     private volatile List<String> problems = List.of();
     private long dueNs;
@@ -47,6 +48,7 @@ public final class ConditionReporter implements EngineAgent {
     public ConditionReporter(Engine engine, ReplicaRegistry replicas) {
         this.engine = engine;
         this.replicas = replicas;
+        this.linkReporter = new LinkReporter(engine, replicas);
         this.loads = engine.incarnations().loads();
         this.self = engine.identity().hostId();
         this.dueNs = engine.clock().nanoTime() + PERIOD_NS;
@@ -91,6 +93,7 @@ public final class ConditionReporter implements EngineAgent {
             groups.forEach(members -> peers.addAll(otherVoters(members, nowNs)));
             announce(medianEstimate(groups, nowNs), nowNs);
         }
+        linkReporter.report(peers, nowNs);
         engine.links().probe(peers);
         return 0;
     }

@@ -6,23 +6,40 @@ final class Slowness {
     private static final long FLOOR_NS = 20_000_000L;
 
     private static final int SLOW_FACTOR = 3;
-    private static final int SECONDS_TO_BECOME_SLOW = 4;
+    static final int SECONDS_TO_BECOME_SLOW = 4;
 
     /** Recovery needs a better result for a longer time, so that leaders do not oscillate. */
     private static final int RECOVERED_FACTOR = 2;
 
-    private static final int SECONDS_TO_RECOVER = 20;
+    static final int SECONDS_TO_RECOVER = 20;
+    /**
+     * A thin link may look fast until its host leads again. So a host that becomes slow within this time of its recovery needs
+     * twice as long for the next one.
+     */
+    private static final int RELAPSE_SECONDS = 60;
+
+    private static final int MAX_SECONDS_TO_RECOVER = 16 * SECONDS_TO_RECOVER;
 
     private boolean slow;
 
     /** The number of consecutive comparisons that contradict {@link #slow}. */
     private int contradictions;
 
+    private int secondsToRecover = SECONDS_TO_RECOVER;
+    /** The number of comparisons since the last recovery, up to {@link #RELAPSE_SECONDS}. */
+    private int recoveredSeconds = RELAPSE_SECONDS;
+
     void compare(long ownNs, long peersNs) {
         boolean looksSlow =
                 slow ? (ownNs - FLOOR_NS / 2) / RECOVERED_FACTOR > peersNs : (ownNs - FLOOR_NS) / SLOW_FACTOR > peersNs;
         contradictions = looksSlow == slow ? 0 : contradictions + 1;
-        if (contradictions >= (slow ? SECONDS_TO_RECOVER : SECONDS_TO_BECOME_SLOW)) {
+        recoveredSeconds = slow ? 0 : Math.min(RELAPSE_SECONDS, recoveredSeconds + 1);
+        if (contradictions >= (slow ? secondsToRecover : SECONDS_TO_BECOME_SLOW)) {
+            if (looksSlow) {
+                secondsToRecover = recoveredSeconds < RELAPSE_SECONDS
+                        ? Math.min(MAX_SECONDS_TO_RECOVER, 2 * secondsToRecover)
+                        : SECONDS_TO_RECOVER;
+            }
             slow = looksSlow;
             contradictions = 0;
         }

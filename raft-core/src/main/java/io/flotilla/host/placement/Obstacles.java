@@ -68,7 +68,8 @@ final class Obstacles {
                         Duration.ZERO,
                         state.acceptsReplicas() && !replicas.isPaused(id, nowNs),
                         state.stoppedGroups(),
-                        state.slow())
+                        state.slow(),
+                        state.badLinks())
                 : ClusterView.Host.down(Duration.ofNanos(nowNs - downSinceNs.computeIfAbsent(id, key -> nowNs))));
         return new ClusterView(hosts, groups);
     }

@@ -2,6 +2,8 @@ package io.flotilla.host.placement;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.ReplicaRole;
+import io.flotilla.engine.Engine;
+import io.flotilla.engine.identity.PeerLoads;
 import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.HostService;
 import io.flotilla.host.calls.ServiceCodec;
@@ -22,7 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executor;
 import java.util.function.BinaryOperator;
-import java.util.function.Predicate;
 
 /** One poll of all hosts, merged into a {@link ClusterView}. Its stages run one after another. */
 final class Survey {
@@ -70,7 +71,7 @@ final class Survey {
 
     private final HostCallRouter calls;
     private final Executor executor;
-    private final Predicate<String> isSlow;
+    private final Engine engine;
     private final long version;
     private final Duration timeout;
     private final SortedMap<String, CompletableFuture<HostReport>> asked = new TreeMap<>();
@@ -89,11 +90,11 @@ final class Survey {
     private final Set<ReplicaKey> failed = new ConcurrentSkipListSet<>(
             Comparator.comparingLong(ReplicaKey::groupId).thenComparingLong(ReplicaKey::replicaId));
 
-    /** Decoding and merging run on {@code executor}, because they take long with many groups. */
-    Survey(HostCallRouter calls, Executor executor, Predicate<String> isSlow, long version, Duration timeout) {
-        this.isSlow = isSlow;
+    /** Decoding and merging run on the engine's pool, because they take long with many groups. */
+    Survey(HostCallRouter calls, Engine engine, long version, Duration timeout) {
+        this.engine = engine;
         this.calls = calls;
-        this.executor = executor;
+        this.executor = engine::runOnPool;
         this.version = version;
         this.timeout = timeout;
     }
@@ -189,6 +190,8 @@ final class Survey {
                 .mapToInt(report -> report.requiredVersion)
                 .max()
                 .orElse(0);
+        PeerLoads loads = engine.incarnations().loads();
+        long nowNs = engine.clock().nanoTime();
         reports.forEach((host, report) -> hosts.put(
                 host,
                 new ClusterView.Host(
@@ -197,7 +200,8 @@ final class Survey {
                         Duration.ZERO,
                         report.storeProblem.isEmpty() && report.applicationVersion >= requiredVersion,
                         report.stoppedGroups,
-                        isSlow.test(host))));
+                        loads.isSlow(host, nowNs),
+                        loads.badLinks().peersOf(host, nowNs))));
         return new ClusterView(
                 hosts,
                 groups.entrySet().stream()

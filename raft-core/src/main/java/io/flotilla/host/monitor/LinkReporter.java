@@ -1,0 +1,114 @@
+package io.flotilla.host.monitor;
+
+import io.flotilla.codec.HostMessage;
+import io.flotilla.engine.Engine;
+import io.flotilla.engine.flow.PeerLinks;
+import io.flotilla.engine.flow.Silences;
+import io.flotilla.engine.identity.PeerLoads;
+import io.flotilla.host.replicas.ReplicaRegistry;
+import io.flotilla.model.Member;
+import io.flotilla.replica.ReplicaHandle;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Watches the {@link Outages} of each peer, and announces the bad links. Owned by the {@link ConditionReporter}. */
+final class LinkReporter {
+    private static final Logger LOG = LoggerFactory.getLogger(LinkReporter.class);
+    /** Most peers send something every second. The others are probed after this time, and answer before they count as down. */
+    private static final long PROBE_AFTER_NS = Outages.DOWN_NS / 3;
+
+    /** While all links are good, the memberships are searched for unknown hosts once in this many reports. */
+    private static final int REPORTS_PER_SEARCH = 10;
+
+    private final Engine engine;
+    private final ReplicaRegistry replicas;
+    private final PeerLinks links;
+    private final PeerLoads loads;
+    private final Map<String, Outages> peers = new TreeMap<>();
+    /** The peers that answer, but whose link still counts as bad. */
+    private final Set<String> recovering = new TreeSet<>();
+
+    private long reports;
+
+    LinkReporter(Engine engine, ReplicaRegistry replicas) {
+        this.replicas = replicas;
+        this.engine = engine;
+        this.links = engine.links();
+        this.loads = engine.incarnations().loads();
+    }
+
+    /** Call once a second. Adds the peers that have to be probed to {@code quiet}. */
+    void report(Set<String> quiet, long nowNs) {
+        Set<String> hosts = new TreeSet<>(links.transport().connections().keySet());
+        Set<String> unheard = new TreeSet<>(hosts);
+        unheard.removeIf(host -> links.silences(host).process() != 0);
+        hosts.removeAll(unheard);
+        peers.keySet().retainAll(hosts);
+        recovering.retainAll(hosts);
+        List<String> bad = new ArrayList<>();
+        for (String host : hosts) {
+            if (isBad(host, nowNs)) {
+                bad.add(host);
+            }
+            if (links.isSilent(host, PROBE_AFTER_NS, nowNs)) {
+                quiet.add(host);
+            }
+        }
+        // An empty list tells a peer with a bad link that this host has none.
+        boolean due = !bad.isEmpty() || loads.badLinks().isAnyBad(nowNs);
+        Set<String> unheardMembers = due || ++reports % REPORTS_PER_SEARCH == 0 ? membersAmong(unheard) : Set.of();
+        bad.addAll(unheardMembers);
+        // A host that has yet to start its replicas does not know which links it needs.
+        if ((due || !bad.isEmpty()) && !replicas.sample(1).isEmpty()) {
+            HostMessage.BadLinks message =
+                    new HostMessage.BadLinks(bad.subList(0, Math.min(bad.size(), HostMessage.BadLinks.MAX_HOSTS)));
+            loads.badLinks().onAnnounced(engine.identity().hostId(), message.hostIds(), nowNs);
+            engine.workers().broadcast(message);
+            // Two followers may never have dialled each other.
+            unheardMembers.forEach(host -> engine.workers().send(host, message));
+        }
+    }
+
+    /** Those of the hosts that have a member of a local group. The others need no link. */
+    private Set<String> membersAmong(Set<String> hosts) {
+        Set<String> members = new TreeSet<>();
+        if (!hosts.isEmpty()) {
+            for (ReplicaHandle handle : replicas.all()) {
+                for (Member member : handle.membership().members().values()) {
+                    if (hosts.contains(member.hostId()) && !handle.isRemoved()) {
+                        members.add(member.hostId());
+                    }
+                }
+            }
+        }
+        return members;
+    }
+
+    private boolean isBad(String host, long nowNs) {
+        Silences silences = links.silences(host);
+        long longestNs = silences.takeLongestNs();
+        long limitNs = silences.pulseTimeoutNs() > 0
+                ? Math.max(silences.pulseTimeoutNs(), links.timings().responseTimeoutNs())
+                : links.timings().probeTimeoutNs();
+        Outages.Observation peer = new Outages.Observation(
+                links.isSilent(host, Outages.DOWN_NS, nowNs),
+                links.isSilent(host, limitNs, nowNs),
+                longestNs >= limitNs ? longestNs : 0,
+                silences.process(),
+                loads.isDraining(host, nowNs));
+        boolean bad = peers.computeIfAbsent(host, id -> new Outages(nowNs)).observe(peer, nowNs);
+        if (bad && !peer.down() && !peer.silent() && recovering.add(host)) {
+            LOG.info(
+                    "the link to host {} works again, but leaders avoid it until it has been stable for a while", host);
+        } else if (!bad && recovering.remove(host)) {
+            LOG.info("the link to host {} is stable again", host);
+        }
+        return bad;
+    }
+}
