@@ -347,6 +347,21 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
+    public boolean isHeard(String hostId) {
+        return !context.links().isSilent(hostId, context.links().timings().electionTimeoutNs(), timers.nowNs());
+    }
+
+    @Override
+    public boolean isSlow(String hostId) {
+        return context.incarnations().loads().isSlow(hostId, timers.nowNs());
+    }
+
+    @Override
+    public boolean isLinkBad(String oneHost, String otherHost) {
+        return context.incarnations().loads().badLinks().isBad(oneHost, otherHost, timers.nowNs());
+    }
+
+    @Override
     public boolean exchangesLagWith(String hostId) {
         return context.limits().support() && !lacksFeature(hostId, Handshake.LAG_REPORTS);
     }

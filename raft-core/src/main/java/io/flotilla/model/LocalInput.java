@@ -58,6 +58,9 @@ public sealed interface LocalInput {
      */
     record StepDown() implements LocalInput {}
 
+    /** Steps down so that another voter wins the next election, and starts none itself for several election timeouts. */
+    record StepDownAndWait() implements LocalInput {}
+
     /**
      * Starts a membership change. The replica must be the leader. A refusal is reported in {@link
      * Update#changeRefused}, and progress in the memberships that follow.

@@ -63,7 +63,9 @@ class Follower extends Role {
         if (reliesOnPulses || !raft().hasNextTerm() || !raft().timer().isExpired(raft().nowNs())) {
             return;
         }
-        if (raft().canCampaign() && !raft().tryDeferElection()) {
+        if (raft().withholdsCandidacy()) {
+            raft().timer().restart(raft().nowNs());
+        } else if (raft().canCampaign() && !raft().tryDeferElection()) {
             raft().election().campaign(false);
         } else {
             raft().election().sendPreVote();

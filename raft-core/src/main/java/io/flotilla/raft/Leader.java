@@ -127,6 +127,11 @@ final class Leader extends Role {
         replication.reportGauges(gauges);
     }
 
+    /** See {@link Serving#awaitsSuccessor}. */
+    boolean awaitsSuccessor() {
+        return changing && change.awaitsSuccessor();
+    }
+
     Replication replication() {
         return replication;
     }
@@ -210,6 +215,11 @@ final class Leader extends Role {
             beginTransfer(transfer.target());
         } else if (input instanceof LocalInput.StepDown) {
             raft().becomeFollower(raft().term(), 0);
+        } else if (input instanceof LocalInput.StepDownAndWait) {
+            raft().becomeFollower(raft().term(), 0);
+            raft().withheld =
+                    WithheldCandidacy.from(raft().nowNs(), raft().config().electionTimeoutNs());
+            raft().election().sendPreVoteToVoters(); // the followers need not wait for their timeout
         } else if (input instanceof LocalInput.Reconfigure reconfigure) {
             append(change.begin(reconfigure));
         } else if (input instanceof LocalInput.StoresKnown known) {

@@ -27,12 +27,6 @@ import org.jspecify.annotations.Nullable;
  * one.
  */
 final class MembershipChange {
-    /**
-     * The number of election timeouts between leadership transfers. Each attempt blocks proposals for up to one
-     * timeout before TimeoutNow is sent, and one after.
-     */
-    private static final int HANDOVER_PERIOD_TIMEOUTS = 5;
-
     /** The lowest value of {@link #ageLimitNs}. A host considers its own disk stalled after this time. */
     private static final long MIN_AGE_LIMIT_NS = 5_000_000_000L;
 
@@ -40,8 +34,6 @@ final class MembershipChange {
     private final Replication replication;
     /** Whether this departing leader has tried a leadership transfer. If that failed, it finishes the change itself. */
     private boolean handedOver;
-
-    private long handedOverNs;
 
     /**
      * The entry that the new voters must store before the joint entry, to show that their disks work. It does not follow
@@ -195,10 +187,17 @@ final class MembershipChange {
                 && now.voters().keySet().stream().anyMatch(id -> new Serving(raft).isLagging(id, raft.nowNs()))) {
             return null; // the old voters serve until a new one can
         }
-        boolean mustHandOver = now.voters().keySet().stream().anyMatch(this::awaitsSnapshot);
-        long periodNs = HANDOVER_PERIOD_TIMEOUTS * raft.config().electionTimeoutNs();
-        boolean due = !handedOver || (mustHandOver && raft.nowNs() - handedOverNs >= periodNs);
-        return (due && handOver(successors)) || mustHandOver ? null : Reconfiguration.finish(now);
+        return (!handedOver && handOver(successors)) || awaitsSuccessor() ? null : Reconfiguration.finish(now);
+    }
+
+    /** Whether this departing leader may not append the last entry. The engine then repeats the transfer. */
+    boolean awaitsSuccessor() {
+        Membership now = raft.membership();
+        return handedOver
+                && now.isJoint()
+                && canAdvance(now)
+                && !now.voters().containsKey(raft.selfId())
+                && now.voters().keySet().stream().anyMatch(this::awaitsSnapshot);
     }
 
     private boolean awaitsSnapshot(long id) {
@@ -209,7 +208,7 @@ final class MembershipChange {
     /** Starts a leadership transfer to a new voter. Returns false if none can take over now. */
     private boolean handOver(List<Long> successors) {
         handedOver = true;
-        handedOverNs = raft.nowNs();
+
         if (!successors.isEmpty()) {
             // Even a draining host is better than waiting for an election.
             raft.beginTransfer(successors.stream()

@@ -49,6 +49,9 @@ final class Raft {
 
     /** Whether an election was deferred since the last message of a leader. */
     private boolean hasDeferredElection;
+    /** Null unless this replica has stepped down for the other voters, and has followed no leader since. */
+    @Nullable
+    WithheldCandidacy withheld;
 
     private final Durability durability;
     private final RaftLog log;
@@ -308,6 +311,7 @@ final class Raft {
         }
         leaderHeardNs = nowNs;
         hasDeferredElection = false;
+        withheld = null;
         timer.restart(nowNs);
         leaseClock.onLeaderHeard();
     }
@@ -475,6 +479,10 @@ final class Raft {
         boolean defers = defersElections && !hasDeferredElection;
         hasDeferredElection = defers || hasDeferredElection;
         return defers;
+    }
+
+    boolean withholdsCandidacy() {
+        return withheld != null && withheld.lasts(nowNs);
     }
 
     boolean hasNextTerm() {

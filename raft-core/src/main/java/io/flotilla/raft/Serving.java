@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * no vote and no commit, so a wrong or outdated lag can cost time, but nothing else.
  */
 public final class Serving {
+    /** A congested link delays responses by up to this many election timeouts, before the leader gives up on a member. */
+    private static final int LATE_RESPONSE_TIMEOUTS = 4;
+
     private final Raft raft;
 
     Serving(Raft raft) {
@@ -55,6 +58,37 @@ public final class Serving {
     /** Whether another eligible voter responds to this leader and has a state machine, even if it cannot serve yet. */
     public boolean hasResponsiveVoter(LongPredicate eligible, long nowNs) {
         return responsiveVoters(nowNs).anyMatch(voter -> !voter.isRestoring() && eligible.test(voter.id()));
+    }
+
+    /**
+     * Whether {@code candidate} can serve, and the other voters would elect it if this leader stepped down. The leader's
+     * own vote does not count, because its log is longer. False if it has stepped down for them before, and they elected nobody.
+     *
+     * @param reachesCandidate whether the host of a voter is up, and can reach that of the candidate
+     */
+    public boolean canOthersElect(long candidate, LongPredicate reachesCandidate, long nowNs) {
+        Progress winner = progress(candidate);
+        if (winner == null || winner.state() == Progress.State.SNAPSHOT || !keepsUp(winner) || raft.withheld != null) {
+            return false;
+        }
+        Replicas replicas = raft.replicas();
+        long sinceNs = nowNs - LATE_RESPONSE_TIMEOUTS * raft.config().electionTimeoutNs();
+        boolean[] votes = new boolean[replicas.size()];
+        for (int i = 0; i < votes.length; i++) {
+            Progress voter = progress(replicas.idAt(i));
+            votes[i] = voter != null
+                    && voter.hasAnswered()
+                    && voter.wasHeardSince(sinceNs, raft.log().lastIndex())
+                    && voter.match() <= winner.match()
+                    && reachesCandidate.test(voter.id());
+        }
+        return votes[replicas.positionOf(candidate)]
+                && Quorum.isQuorumActive(votes, replicas.incoming(), replicas.outgoing());
+    }
+
+    /** Whether this leader is leaving the group, and the change cannot finish until a new voter leads. */
+    public boolean awaitsSuccessor() {
+        return raft.role() instanceof Leader leader && leader.awaitsSuccessor();
     }
 
     /** Whether a member responds to this leader, and needs no snapshot itself. */

@@ -105,6 +105,7 @@ public final class Suspension {
         return raft.leaderId() == 0
                 && raft.canCampaign()
                 && !raft.defersElections
+                && !raft.withholdsCandidacy()
                 && !raft.election().isEligible(other);
     }
 }

@@ -5,7 +5,6 @@ import io.flotilla.model.Message.LagReport;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.raft.Serving;
-import io.flotilla.request.TransferRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,9 +17,6 @@ import org.jspecify.annotations.Nullable;
 final class LagMonitor {
     /** A leader hands over once its entries have waited for two election timeouts, but not for a shorter time than this. */
     private static final long MIN_HAND_OVER_NS = 2_000_000_000L;
-
-    /** The election timeouts between two attempts, because a transfer that fails blocks writes for one. */
-    private static final int HAND_OVER_PAUSE_TIMEOUTS = 5;
 
     /** A lag of this duration is {@link ServingState#BEHIND}. */
     private static final long LASTING_NS = 10_000_000_000L;
@@ -45,7 +41,6 @@ final class LagMonitor {
 
     private long leaderLagNs;
     private long askAtNs;
-    private long handOverAtNs;
 
     /** A copy of {@link ReplicaHandle#isStuck}, refreshed in maintenance and while the replica lags. */
     private boolean stuck;
@@ -60,7 +55,6 @@ final class LagMonitor {
         this.lag = new ApplyLag(Serving.lagLimitNs(replica.electionTimeoutNs()));
         this.witness = replica.handle().isWitness();
         this.askAtNs = services.nowNs();
-        this.handOverAtNs = askAtNs;
     }
 
     /** Called before the protocol gets a message. */
@@ -106,10 +100,8 @@ final class LagMonitor {
         long nowNs = services.nowNs();
         long electionNs = replica.electionTimeoutNs();
         if ((stuck || replica.isInstalling() || lag.roundAgeNs(nowNs) >= Math.max(MIN_HAND_OVER_NS, 2 * electionNs))
-                && nowNs - handOverAtNs >= 0
                 && replica.successors(protocolNowNs).contains(member)) {
-            handOverAtNs = nowNs + HAND_OVER_PAUSE_TIMEOUTS * electionNs;
-            services.submit(TransferRequest.optional(replica.key().groupId(), member, handOverAtNs - nowNs));
+            replica.handOver().request(member);
         }
     }
 

@@ -27,6 +27,15 @@ public interface PeerStatus {
     /** False if that host is draining, or has announced that its log store is full or stalled. */
     boolean acceptsLeaders(String hostId);
 
+    /** Whether a frame of that host has arrived within an election timeout. */
+    boolean isHeard(String hostId);
+
+    /** Whether that host, which may be this one, has announced that it is slow. */
+    boolean isSlow(String hostId);
+
+    /** Whether one of two hosts has announced that it cannot rely on its link to the other. */
+    boolean isLinkBad(String oneHost, String otherHost);
+
     /** Whether that host sends and answers lag reports. */
     boolean exchangesLagWith(String hostId);
 

@@ -2,7 +2,6 @@ package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
-import io.flotilla.model.LocalInput;
 import io.flotilla.model.Update;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
@@ -10,8 +9,8 @@ import io.flotilla.request.TransferRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A caller's leadership transfer at a leader. It starts once its target can serve, and the group keeps writing until
- * then. Owned by the step worker.
+ * A caller's leadership transfer at a leader. It goes to {@link HandOver} once its target can serve, and the group
+ * keeps writing until then. Owned by the step worker.
  */
 final class PendingTransfer {
     private final Replica replica;
@@ -45,7 +44,9 @@ final class PendingTransfer {
             return new FlotillaException.Busy(
                     "host " + replica.hostOf(target) + " is draining and takes no leaderships; choose another voter");
         }
-        return request.isOptional() && !replica.successors(nowNs).contains(target)
+        return request.isOptional()
+                        && (!replica.successors(nowNs).contains(target)
+                                || replica.handOver().isPaused(target))
                 ? new FlotillaException.Busy(replica.key() + " replica " + target + " cannot serve now")
                 : null;
     }
@@ -61,8 +62,11 @@ final class PendingTransfer {
         }
         if (replica.successors(nowNs).contains(request.target())) {
             started = true;
-            replica.recordTime(nowNs);
-            raft.step(new LocalInput.Transfer(request.target()), nowNs);
+            replica.handOver()
+                    .transferTo(
+                            request.target(),
+                            request.isOptional() ? HandOver.Cause.BETTER_VOTER : HandOver.Cause.REQUEST,
+                            nowNs);
         } else if (nowNs - startByNs >= 0) {
             failWith("timed out, because that replica does not respond or is behind; try again when its host is ready");
             return false;

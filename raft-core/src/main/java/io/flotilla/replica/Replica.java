@@ -51,6 +51,9 @@ public final class Replica extends Scheduled {
     private @Nullable SnapshotOffers offers;
     private final StatusPublisher status;
     private final LagMonitor lag;
+    /** Null until the replica first hands over its leadership. */
+    private @Nullable HandOver handOver;
+
     private final SleepState sleep = new SleepState();
     private RoleKind lastRole = RoleKind.FOLLOWER;
     private @Nullable String failure;
@@ -284,6 +287,18 @@ public final class Replica extends Scheduled {
                 .toList();
     }
 
+    public HandOver handOver() {
+        if (handOver == null) {
+            handOver = new HandOver(this, services);
+        }
+        return handOver;
+    }
+
+    /** Forgets all attempts to hand over, because their cause has ended. */
+    public void resetHandOver() {
+        handOver = null;
+    }
+
     /** Whether a leadership transfer is in progress, or waits for its target. */
     public boolean hasTransfer() {
         return raft.isTransferring() || (requests != null && requests.hasTransfer());
@@ -364,6 +379,11 @@ public final class Replica extends Scheduled {
         }
         // Apply committed entries first, so that follow-up proposals from their callers are sent in this iteration.
         drainUpdates();
+        if (failure == null
+                && (handOver != null || raft.serving().awaitsSuccessor())
+                && handOver().process(nowNs)) {
+            drainUpdates();
+        }
         if (clock != null && !clock.isRunning()) {
             clock.tryStart(!requests().proposals().isEmpty(), nowNs);
             drainUpdates();
@@ -477,6 +497,9 @@ public final class Replica extends Scheduled {
         }
         for (int i = 0; i < update.ranges.size(); i++) {
             services.readRange(this, update.ranges.get(i));
+        }
+        if (update.transfer != null) {
+            handOver().onEnded(update.transfer);
         }
         if (requests != null) {
             requests.onUpdate(update);

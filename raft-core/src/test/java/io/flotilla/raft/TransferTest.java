@@ -65,6 +65,18 @@ class TransferTest {
     }
 
     @Test
+    void leaderThatStepsDownForTheOthersStartsAnElectionOnlyAfterFiveTimeouts() {
+        ProtocolNode leader = Solo.leader(3, 1);
+        leader.step(new LocalInput.StepDownAndWait());
+        leader.advanceTo(5 * TIMEOUT - 1);
+        leader.step(new LocalInput.ElectionDue());
+        assertThat(leader.raft().role()).isEqualTo(RoleKind.FOLLOWER);
+        leader.advanceTo(5 * TIMEOUT);
+        leader.step(new LocalInput.ElectionDue());
+        assertThat(leader.raft().role()).isIn(RoleKind.PRE_CANDIDATE, RoleKind.CANDIDATE);
+    }
+
+    @Test
     void aTargetThatIsDeadCostsAnElectionTimeoutAndNoMore() {
         ProtocolNode leader = Solo.leader(3, 1);
         leader.step(Solo.ack(3, 1, 1));

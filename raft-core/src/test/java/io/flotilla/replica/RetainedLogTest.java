@@ -194,6 +194,21 @@ class RetainedLogTest {
         }
 
         @Override
+        public boolean isHeard(String hostId) {
+            return true;
+        }
+
+        @Override
+        public boolean isSlow(String hostId) {
+            return false;
+        }
+
+        @Override
+        public boolean isLinkBad(String oneHost, String otherHost) {
+            return false;
+        }
+
+        @Override
         public boolean acceptsLeaders(String hostId) {
             throw new UnsupportedOperationException();
         }

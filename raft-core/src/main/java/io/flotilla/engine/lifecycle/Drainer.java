@@ -8,8 +8,8 @@ import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.LeaderCounts;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
-import io.flotilla.model.LocalInput;
 import io.flotilla.raft.RoleKind;
+import io.flotilla.replica.HandOver;
 import io.flotilla.replica.Replica;
 import io.flotilla.spi.Transport.ConnectionInfo;
 import java.util.ArrayDeque;
@@ -19,7 +19,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongPredicate;
-import java.util.function.ToIntFunction;
 
 /** Moves the leaderships of one step worker to other hosts, and keeps them away until the drain ends. */
 public final class Drainer {
@@ -27,26 +26,6 @@ public final class Drainer {
     private static final long QUIET_NS = 60_000_000L;
 
     private static final int MAX_TRANSFERS = 512;
-
-    /**
-     * The longest pause between transfers of a group to the same host. Each failed transfer blocks the group's writes.
-     */
-    private static final long MAX_PAUSE_NS = 60_000_000_000L;
-
-    /**
-     * The latest transfer of a group. {@code hosts} are the targets so far, the latest last. After {@code pauseNs}, the
-     * next transfer may go to one of them again.
-     */
-    private record Attempt(List<String> hosts, long term, long startedNs, long pauseNs) {
-        /** The hosts to avoid. In a later term, the earlier failures no longer count. */
-        List<String> triedHosts(long currentTerm) {
-            return currentTerm == term ? hosts : hosts.subList(hosts.size() - 1, hosts.size());
-        }
-
-        Attempt withoutPause() {
-            return new Attempt(hosts, term, startedNs, 0);
-        }
-    }
 
     private record Waiter(long deadlineNs, CompletableFuture<List<Long>> done) {}
 
@@ -56,8 +35,6 @@ public final class Drainer {
     private final Peers peers;
     private final PeerRequestServer server;
     private final List<Waiter> waiters = new ArrayList<>(0);
-    /** The latest transfer of each group. If it fails, its target hosts are avoided. */
-    private final Map<Long, Attempt> attempts = new TreeMap<>();
 
     private LeaderCounts counts = new LeaderCounts(Map.of());
 
@@ -81,12 +58,12 @@ public final class Drainer {
             busyAtNs = timers.nowNs() - QUIET_NS;
         }
         draining = true;
-        attempts.replaceAll((group, last) -> last.withoutPause()); // a pause could outlast the caller's timeout
         counts = drain.counts();
         queued.clear();
         for (Replica replica : groups.all()) {
 
             if (leads(replica)) {
+                replica.handOver().endPause(); // a pause could outlast the caller's timeout
                 queued.add(replica);
             }
         }
@@ -98,7 +75,7 @@ public final class Drainer {
     /** Ends the drain. Callers that still wait get the groups that are led here. */
     public void cancel() {
         draining = false;
-        attempts.clear();
+        groups.all().forEach(Replica::resetHandOver);
         queued.clear();
         announceDraining();
         answerWaiters(true);
@@ -213,58 +190,24 @@ public final class Drainer {
         return false;
     }
 
-    private static long voterOn(Replica leader, String host) {
-        return leader.raft().membership().voters().entrySet().stream()
-                .filter(voter -> voter.getValue().equals(host))
-                .findFirst()
-                .orElseThrow()
-                .getKey();
-    }
-
     private static boolean leads(Replica replica) {
         return replica.failure() == null && replica.raft().role() == RoleKind.LEADER;
     }
 
+    /** Returns whether the drain has to wait for this leader. */
     private boolean transfer(Replica leader) {
-        long electionNs = leader.electionTimeoutNs();
-        Attempt last = attempts.get(leader.key().groupId());
-        long term = leader.raft().term();
-        List<String> tried = last == null ? List.of() : last.triedHosts(term);
-        List<String> targets = targets(leader, tried);
-        if (targets.isEmpty()) {
-            // A new leader has yet to hear from its voters, and a voter that is behind or blocked may recover.
-            LongPredicate notDraining =
-                    voter -> !peers.incarnations().loads().isDraining(leader.hostOf(voter), timers.nowNs());
-            return !leader.raft().hasCommittedInTerm()
-                    || leader.raft().serving().hasResponsiveVoter(notDraining, timers.protocolNowNs());
+        groups.runGuarded(
+                leader, (replica, nowNs) -> replica.handOver().start(HandOver.Cause.DRAIN, counts::assign, nowNs));
+        if (leader.raft().isTransferring()) {
+            groups.touch(leader);
+            return true;
         }
-        long pauseNs = 0;
-        if (last != null && tried.containsAll(targets)) {
-            if (timers.nowNs() - last.startedNs < last.pauseNs) {
-                return true; // counts as in flight, so that the drain waits for the next attempt
-            }
-            pauseNs = Math.min(MAX_PAUSE_NS, Math.max(4 * electionNs, 2 * last.pauseNs));
-        }
-        String bestHost = counts.assign(targets);
-        List<String> hosts = new ArrayList<>(tried);
-        hosts.remove(bestHost);
-        hosts.add(bestHost);
-        attempts.put(leader.key().groupId(), new Attempt(hosts, term, timers.nowNs(), pauseNs));
-        groups.runGuarded(leader, Replica::recordTime);
-        groups.input(leader, new LocalInput.Transfer(voterOn(leader, bestHost)));
-        return true;
-    }
-
-    /** The hosts of the best successors: those that were not tried, or else the one that was tried longest ago. Slow hosts come last. */
-    private List<String> targets(Replica leader, List<String> tried) {
-        List<String> hosts = leader.successors(timers.protocolNowNs()).stream()
-                .map(leader::hostOf)
-                .toList();
-        ToIntFunction<String> cost = host -> tried.contains(host)
-                ? 2 + tried.indexOf(host)
-                : peers.incarnations().loads().isSlow(host, timers.nowNs()) ? 1 : 0;
-        int lowest = hosts.stream().mapToInt(cost).min().orElse(0);
-        return hosts.stream().filter(host -> cost.applyAsInt(host) <= lowest).toList();
+        // A pause ends, a new leader has yet to hear from its voters, and a voter that is behind or blocked may
+        // recover.
+        LongPredicate notDraining =
+                voter -> !peers.incarnations().loads().isDraining(leader.hostOf(voter), timers.nowNs());
+        return !leader.raft().hasCommittedInTerm()
+                || leader.raft().serving().hasResponsiveVoter(notDraining, timers.protocolNowNs());
     }
 
     /** Called when the worker has stopped, so nothing is led here any more. */

@@ -5,6 +5,7 @@ import io.flotilla.model.LocalInput;
 import io.flotilla.model.Membership;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.raft.Support.Heartbeats;
+import io.flotilla.replica.HandOver;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.Scheduled.WorkList;
 import io.flotilla.replica.SleepState;
@@ -23,10 +24,6 @@ import org.slf4j.LoggerFactory;
 public final class Leaders {
     private static final Logger LOG = LoggerFactory.getLogger(Leaders.class);
     private static final LocalInput HEARTBEAT_DUE = new LocalInput.HeartbeatDue();
-    private static final LocalInput STEP_DOWN = new LocalInput.StepDown();
-    /** After a store stall of this length plus two election timeouts, the remaining leaders step down. */
-    private static final long STEP_DOWN_NS = 7_000_000_000L;
-
     /** While the log store is stalled, {@code HANDOVER_FACTOR * pacedRounds} leaders start a transfer each second. */
     private static final int HANDOVER_FACTOR = 4;
     /**
@@ -192,40 +189,26 @@ public final class Leaders {
 
     /**
      * Gives up the leaderships of a host whose log store has stalled for {@code stallNs}. Its leaders cannot finish
-     * writes, but their heartbeats would prevent elections. A leader whose transfer cannot finish, because only this
-     * store has some entries, steps down instead.
+     * writes, but their heartbeats would prevent elections.
      */
-    void stepDownOnStoreStall(long stallNs, long now, Predicate<String> awaitsStore) {
-        if (transferLeaderships(now)) {
+    void handOverOnStoreStall(long stallNs, Predicate<String> awaitsStore) {
+        int remaining = HANDOVER_FACTOR * pacedRounds;
+        boolean transferring = false;
+        for (Replica leader : all()) {
+            if (remaining > 0 && !leader.raft().isTransferring()) {
+                groups.runGuarded(
+                        leader, (replica, nowNs) -> replica.handOver().start(HandOver.Cause.STORE_STALL, nowNs));
+                remaining -= leader.raft().isTransferring() ? 1 : 0;
+            }
+            transferring |= leader.raft().isTransferring();
+            groups.runGuarded(
+                    leader, (replica, nowNs) -> replica.handOver().stepDownIfStalled(stallNs, awaitsStore, nowNs));
+            groups.touch(leader);
+        }
+        if (transferring) {
             LOG.warn(
                     "the log store has stalled for {} ms; transferring leadership to other hosts",
                     TimeUnit.NANOSECONDS.toMillis(stallNs));
         }
-        for (Replica leader : all()) {
-            // A restarted voter also counts as a successor, even though its messages are dropped until the stalled
-            // store records the restart.
-            if (stallNs > STEP_DOWN_NS + 2 * leader.electionTimeoutNs()
-                    && (leader.raft().serving().hasResponsiveVoter(voter -> true, now)
-                            || leader.raft().membership().voters().values().stream()
-                                    .anyMatch(awaitsStore))) {
-                groups.input(leader, STEP_DOWN);
-            }
-        }
-    }
-
-    /** Starts transfers for the leaders that have a successor. Returns whether there is any such leader. */
-    private boolean transferLeaderships(long now) {
-        boolean inProgress = false;
-        int remaining = HANDOVER_FACTOR * pacedRounds;
-        for (Replica leader : all()) {
-            List<Long> successors = leader.successors(now);
-            if (!successors.isEmpty()) {
-                inProgress = true;
-                if (!leader.raft().isTransferring() && remaining-- > 0) {
-                    groups.input(leader, new LocalInput.Transfer(successors.get(0)));
-                }
-            }
-        }
-        return inProgress;
     }
 }

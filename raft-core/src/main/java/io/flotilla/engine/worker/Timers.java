@@ -186,7 +186,7 @@ public final class Timers {
             worker.runHousekeeping();
             long stallNs = worker.storeStallNs();
             if (stallNs > Timings.STORE_STALL_NS) {
-                groups.leaders().stepDownOnStoreStall(stallNs, protocolNowNs, worker::awaitsStore);
+                groups.leaders().handOverOnStoreStall(stallNs, worker::awaitsStore);
             }
         }
         if (savedBytes >= COMPACTION_BYTES && nowNs - compactedAtNs >= COMPACTION_PAUSE_NS) {

@@ -1,0 +1,254 @@
+package io.flotilla.replica;
+
+import io.flotilla.model.LocalInput;
+import io.flotilla.model.Update;
+import io.flotilla.raft.RaftNode;
+import io.flotilla.raft.RoleKind;
+import io.flotilla.request.TransferRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.LongPredicate;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Hands over the leadership of one replica: chooses the target, starts the transfer, and decides what follows a failure.
+ * Its callers only say why, and repeat the call for as long as their reason lasts. Owned by the step worker.
+ *
+ * <p>A transfer stops proposals until its target has the whole log, for at most an election timeout (thesis §3.10). If it
+ * fails, the next one goes to another successor, or to the same one after a growing pause, because each blocks writes.
+ *
+ * <p>A slow or draining host cannot wait for that, because its link may never deliver the log in time. Its leader steps
+ * down if the others can elect a successor, which needs no message from this host. Otherwise it keeps transferring, so that
+ * the backlog only shrinks. So does a leader with a lease, whose voters would have to wait for the lease to expire. The
+ * safety argument is in {@code io.flotilla.raft.WithheldCandidacy}.
+ */
+public final class HandOver {
+    /** Why the leadership should move. */
+    public enum Cause {
+        /** A caller has named the target. */
+        REQUEST,
+        /** A balancer has chosen the target, or the target's state machine is far ahead of this one. */
+        BETTER_VOTER,
+        /** The host is draining. */
+        DRAIN,
+        /** A membership change removes this replica. */
+        REMOVAL,
+        /** The host's log store has stalled. */
+        STORE_STALL
+    }
+
+    /** The shortest pause, in election timeouts from the start of a transfer. A failed one blocks writes for one of them. */
+    private static final int PAUSE_TIMEOUTS = 5;
+
+    private static final long MAX_PAUSE_NS = 60_000_000_000L;
+    /** After a store stall of this length plus two election timeouts, a leader steps down. */
+    private static final long STALL_STEP_DOWN_NS = 7_000_000_000L;
+
+    private static final LocalInput STEP_DOWN = new LocalInput.StepDown();
+    private static final LocalInput STEP_DOWN_AND_WAIT = new LocalInput.StepDownAndWait();
+
+    private final Replica replica;
+    private final RaftNode raft;
+    private final ReplicaServices services;
+    /** The targets so far, the latest last. */
+    private final List<Long> tried = new ArrayList<>(2);
+
+    /** The cause of the transfer in progress; null if there is none, or the protocol has started it. */
+    private @Nullable Cause cause;
+    /** The cause of a transfer whose failure {@link #process} has yet to handle. */
+    private @Nullable Cause failed;
+
+    private @Nullable TransferRequest requested;
+    private long term;
+    private long startedNs;
+    /** The time from {@link #startedNs} after which a target may be tried again. */
+    private long pauseNs;
+
+    HandOver(Replica replica, ReplicaServices services) {
+        this.replica = replica;
+        this.raft = replica.raft();
+        this.services = services;
+    }
+
+    /**
+     * Starts a transfer to the best successor, unless one is in progress, or all successors have failed a short while ago.
+     *
+     * @param chooser picks one of the hosts that are equally good
+     */
+    public void start(Cause why, Function<List<String>, String> chooser, long nowNs) {
+        if (raft.isTransferring()) {
+            return;
+        }
+        List<Long> successors = replica.successors(nowNs);
+        if (successors.isEmpty() && why == Cause.REMOVAL) {
+            successors =
+                    raft.serving().voters(nowNs); // even a draining host is better than a change that cannot finish
+        }
+        List<Long> best = best(successors);
+        // A leader with a stalled store completes no writes, so its transfers block none.
+        if (!best.isEmpty() && (why == Cause.STORE_STALL || !isPaused(best.get(0)))) {
+            String host = chooser.apply(best.stream().map(replica::hostOf).toList());
+            transferTo(
+                    best.stream()
+                            .filter(voter -> replica.hostOf(voter).equals(host))
+                            .findFirst()
+                            .orElseThrow(),
+                    why,
+                    nowNs);
+        }
+    }
+
+    /** As {@link #start(Cause, Function, long)}, to the voter with the least lag among the best. */
+    public void start(Cause why, long nowNs) {
+        start(why, hosts -> hosts.get(0), nowNs);
+    }
+
+    /** Asks for a transfer to a voter. It waits for its turn like a caller's, so that the worker's limit applies. */
+    void request(long target) {
+        if ((requested == null || requested.isDone()) && !replica.hasTransfer() && !isPaused(target)) {
+            requested =
+                    TransferRequest.optional(replica.groupId(), target, PAUSE_TIMEOUTS * replica.electionTimeoutNs());
+            services.submit(requested);
+        }
+    }
+
+    /** Starts a transfer to a successor. */
+    void transferTo(long target, Cause why, long nowNs) {
+        if (!raft.isTransferring()) {
+            recordAttempt(target, why, services.nowNs());
+            cause = why;
+        }
+        replica.recordTime(nowNs);
+        replica.onInput(new LocalInput.Transfer(target), nowNs);
+    }
+
+    /**
+     * Steps down after a long stall of the log store. No transfer can finish if only this store has some entries.
+     *
+     * @param awaitsStore whether the messages of a restarted host are dropped until the stalled store records the restart
+     */
+    public void stepDownIfStalled(long stallNs, Predicate<String> awaitsStore, long nowNs) {
+        if (stallNs > STALL_STEP_DOWN_NS + 2 * replica.electionTimeoutNs()
+                && (raft.serving().hasResponsiveVoter(voter -> true, nowNs)
+                        || raft.membership().voters().values().stream().anyMatch(awaitsStore))) {
+            replica.onInput(STEP_DOWN, nowNs);
+        }
+    }
+
+    /** Whether a transfer to that voter has failed a short while ago. */
+    boolean isPaused(long target) {
+        return recentTargets().contains(target) && services.nowNs() - startedNs < pauseNs;
+    }
+
+    /** Permits the next transfer at once. */
+    public void endPause() {
+        pauseNs = 0;
+    }
+
+    /** Records the end of a transfer. Gives the protocol no input, because its update is being read. */
+    void onEnded(Update.TransferEnded ended) {
+        if (raft.isTransferring()) {
+            return; // a second transfer was refused
+        }
+        if (ended.success() && cause != Cause.DRAIN) {
+            tried.clear(); // a drain keeps its pause, in case the leadership keeps coming back
+        } else if (!ended.success() && cause == null) {
+            recordAttempt(ended.target(), Cause.REMOVAL, services.nowNs() - replica.electionTimeoutNs());
+        } else if (!ended.success()) {
+            failed = cause;
+        }
+        cause = null;
+    }
+
+    /** Follows up on a failed transfer, also that of a membership change. Call before proposals are appended. Returns whether the protocol may have work. */
+    boolean process(long nowNs) {
+        Cause why = failed;
+        failed = null;
+        if (raft.serving().awaitsSuccessor()) {
+            start(Cause.REMOVAL, nowNs);
+            return true;
+        }
+        if (why == null) {
+            return false;
+        }
+        // If TimeoutNow was sent, the link has delivered the log, and another transfer is quicker than an election.
+        boolean urgent = services.isSlow(services.hostId())
+                ? why == Cause.DRAIN || why == Cause.BETTER_VOTER
+                : why == Cause.DRAIN && !raft.hasSentTimeoutNow();
+        if (!urgent || raft.role() != RoleKind.LEADER || raft.isTransferring()) {
+            return false;
+        }
+        List<Long> successors = replica.successors(nowNs);
+        if (!raft.usesLeases()
+                && raft.membership().voters().keySet().stream().anyMatch(voter -> canOthersElect(voter, nowNs))) {
+            replica.onInput(STEP_DOWN_AND_WAIT, nowNs);
+        } else if (!successors.isEmpty() && !raft.hasSentTimeoutNow()) {
+            long last = tried.get(tried.size() - 1);
+            cause = why;
+            replica.onInput(new LocalInput.Transfer(successors.contains(last) ? last : successors.get(0)), nowNs);
+        }
+        return true;
+    }
+
+    private boolean canOthersElect(long candidate, long nowNs) {
+        String host = replica.hostOf(candidate);
+        LongPredicate reaches =
+                voter -> services.isHeard(replica.hostOf(voter)) && !services.isLinkBad(replica.hostOf(voter), host);
+        return services.acceptsLeaders(host) && raft.serving().canOthersElect(candidate, reaches, nowNs);
+    }
+
+    private void recordAttempt(long target, Cause why, long atNs) {
+        List<Long> recent = List.copyOf(recentTargets());
+        long shortestNs = PAUSE_TIMEOUTS * replica.electionTimeoutNs();
+        if (recent.contains(target)) {
+            pauseNs = Math.max(shortestNs, Math.min(MAX_PAUSE_NS, 2 * pauseNs));
+        } else {
+            pauseNs = why == Cause.DRAIN ? 0 : shortestNs; // a host that closes has time for only one more attempt
+        }
+        tried.clear();
+        recent.stream().filter(voter -> voter != target).forEach(tried::add);
+        tried.add(target);
+        term = raft.term();
+        startedNs = atNs;
+    }
+
+    /** The targets to avoid. In a later term only the last one counts, and after a long time none. */
+    private List<Long> recentTargets() {
+        if (tried.isEmpty() || services.nowNs() - startedNs > pauseNs + MAX_PAUSE_NS) {
+            return List.of();
+        }
+        return raft.term() == term ? tried : tried.subList(tried.size() - 1, tried.size());
+    }
+
+    /** The successors that were not tried, or else the one that was tried longest ago. Bad links and slow hosts come last. */
+    private List<Long> best(List<Long> successors) {
+        List<Long> recent = recentTargets();
+        List<Long> untried = cheapest(successors, recent::indexOf);
+        return cheapest(cheapest(untried, this::badLinkCount), voter -> services.isSlow(replica.hostOf(voter)) ? 1 : 0);
+    }
+
+    private int badLinkCount(long voter) {
+        return (int) raft.membership().members().values().stream()
+                .filter(member -> services.isLinkBad(replica.hostOf(voter), member.hostId()))
+                .count();
+    }
+
+    private static List<Long> cheapest(List<Long> voters, ToIntFunction<Long> cost) {
+        List<Long> cheapest = new ArrayList<>();
+        int lowest = Integer.MAX_VALUE;
+        for (Long voter : voters) {
+            int own = cost.applyAsInt(voter);
+            if (own < lowest) {
+                cheapest.clear();
+                lowest = own;
+            }
+            if (own == lowest) {
+                cheapest.add(voter);
+            }
+        }
+        return cheapest;
+    }
+}
