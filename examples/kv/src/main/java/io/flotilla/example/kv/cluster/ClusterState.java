@@ -15,12 +15,14 @@ import io.flotilla.placement.PlacementConfig;
 import io.flotilla.placement.Planner;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -174,7 +176,10 @@ record ClusterState(
                             : new ClusterStatus.Problem(
                                     "error",
                                     "node " + id + " is down or unreachable; it has " + node.replicas() + " replicas",
-                                    "start it again, with an empty data directory and --join if its disk is lost; or, if enough nodes remain, run: flotilla-kv remove "
+                                    (isAlive(id)
+                                                    ? "it was heard a moment ago, so check its network link; if it has stopped, "
+                                                    : "")
+                                            + "start it again, with an empty data directory and --join if its disk is lost; or, if enough nodes remain, run: flotilla-kv remove "
                                             + id));
             return;
         }
@@ -193,7 +198,17 @@ record ClusterState(
     }
 
     private void groupProblems(List<ClusterStatus.Group> groups, List<ClusterStatus.Problem> problems) {
-        describe(groups, group -> group.leader().isEmpty(), "have no leader")
+        describe(
+                        groups,
+                        group -> group.leader().isEmpty() && hasMajorityUp(group),
+                        "have no leader, or one that did not answer")
+                .ifPresent(
+                        text -> problems.add(
+                                new ClusterStatus.Problem(
+                                        "error",
+                                        text,
+                                        "wait for an election; if this lasts, check the network between their nodes, and read their logs")));
+        describe(groups, group -> group.leader().isEmpty() && !hasMajorityUp(group), "have no leader")
                 .ifPresent(
                         text -> problems.add(
                                 new ClusterStatus.Problem(
@@ -227,6 +242,28 @@ record ClusterState(
                     "the metadata group has no leader, so no replica can move",
                     "bring back the nodes that are down"));
         }
+    }
+
+    /** Whether a majority of the group's voters is up with its data. For a group that no node reports, all nodes count. */
+    private boolean hasMajorityUp(ClusterStatus.Group group) {
+        List<Boolean> voters = group.replicas().isEmpty()
+                ? view.hosts().keySet().stream().map(this::isAlive).toList()
+                : group.replicas().stream()
+                        .filter(replica -> !replica.move().equals("joining"))
+                        .map(replica -> isAlive(replica.node())
+                                && !Set.of("lost", "removed").contains(replica.state()))
+                        .toList();
+        return 2 * Collections.frequency(voters, true) > voters.size();
+    }
+
+    /** Whether a node has answered, or is only too slow to answer in time: this node still gets its heartbeats. */
+    private boolean isAlive(String id) {
+        ClusterView.Host self = view.hosts().get(settings.hostId());
+        return isUp(id)
+                || (self != null
+                        && self.up()
+                        && addresses.containsKey(id)
+                        && !self.badLinks().contains(id));
     }
 
     private String rebuildRemedy() {

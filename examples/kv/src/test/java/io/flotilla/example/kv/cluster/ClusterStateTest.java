@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -50,7 +51,7 @@ class ClusterStateTest {
                                         "0.4.0", "", "", 0, "", "", drained.contains(id), List.of(), 0, 0, Map.of()))
                                 : CompletableFuture.failedFuture(
                                         new FlotillaException.Unavailable(Outcome.NOT_APPLIED, "down", null))));
-        return new ClusterState(settings, config, view, reports, Map.of())
+        return new ClusterState(settings, config, view, reports, Map.of("n2", "n2:7001", "n3", "n3:7001"))
                 .status().problems().stream()
                         .map(problem -> problem.severity() + ": " + problem.message() + " -> " + problem.remedy())
                         .toList();
@@ -61,6 +62,29 @@ class ClusterStateTest {
         assertThat(problems(SETTLED, Set.of())).isEmpty();
         assertThat(problems(Views.with(Views.leaving("n3"), Views.joining("n4", "")), Set.of()))
                 .isEmpty();
+    }
+
+    @Test
+    void restoreIsSuggestedOnlyWithoutAMajority() throws KvConfigException {
+        assertThat(problems(leaderless(Set.of("n3"), List.of("n3")), Set.of()))
+                .anyMatch(problem -> problem.contains("have no leader"))
+                .noneMatch(problem -> problem.contains("restore") || problem.contains("repair"));
+        assertThat(problems(leaderless(Set.of("n2", "n3"), List.of()), Set.of()))
+                .as("nodes that send heartbeats, but answer too late")
+                .noneMatch(problem -> problem.contains("restore") || problem.contains("repair"));
+        assertThat(problems(leaderless(Set.of("n2", "n3"), List.of("n2", "n3")), Set.of()))
+                .anyMatch(problem -> problem.contains("restore a backup"));
+    }
+
+    /** A group on n1 to n3 whose leader n1 does not know. */
+    private static ClusterView leaderless(Set<String> unanswered, List<String> unreachable) {
+        TreeMap<String, ClusterView.Host> hosts = new TreeMap<>(SETTLED.hosts());
+        hosts.put("n1", new ClusterView.Host(true, true, Duration.ZERO, true, List.of(), false, unreachable));
+        unanswered.forEach(id -> hosts.put(id, ClusterView.Host.down(Duration.ZERO)));
+        List<ClusterView.Replica> replicas = Stream.of("n1", "n2", "n3")
+                .map(id -> Views.voter(id, unanswered.contains(id) ? null : ReplicaRole.FOLLOWER))
+                .toList();
+        return new ClusterView(hosts, List.of(new ClusterView.Group(0, "", 2, 1, 9, replicas)));
     }
 
     @Test
