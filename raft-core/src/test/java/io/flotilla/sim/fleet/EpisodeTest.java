@@ -50,6 +50,13 @@ class EpisodeTest {
         forEachSeed(DirectoryFaults::run);
     }
 
+    @Tag("long")
+    @ParameterizedTest
+    @EnumSource
+    void leadersAvoidABadLink(LinkEpisode.Kind kind) {
+        forEachSeed((SEEDS + 2) / 3, seed -> LinkEpisode.run(seed, kind));
+    }
+
     private static void forEachSeed(LongConsumer episode) {
         forEachSeed(SEEDS, episode);
     }

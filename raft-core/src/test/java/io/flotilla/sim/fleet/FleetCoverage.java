@@ -78,6 +78,7 @@ public final class FleetCoverage {
         List.of(Neighbours.Kind.values()).forEach(kind -> missing.add("episode " + kind));
         List.of(SnapshotFaults.Kind.values()).forEach(kind -> missing.add("episode " + kind));
         List.of(IncompleteBatches.Kind.values()).forEach(kind -> missing.add("episode " + kind));
+        List.of(LinkEpisode.Kind.values()).forEach(kind -> missing.add("episode " + kind));
         List.of(Histories.Kind.values()).forEach(kind -> missing.add("episode " + kind));
     }
 

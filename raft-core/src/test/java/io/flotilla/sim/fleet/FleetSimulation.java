@@ -146,6 +146,12 @@ public final class FleetSimulation {
             cluster.log("episode with large messages");
             cluster.reach("episode with large messages");
             LargeMessages.run(seed);
+        } else if (Math.floorMod(turn, 8) == 7) {
+            List<LinkEpisode.Kind> kinds = List.of(LinkEpisode.Kind.values());
+            LinkEpisode.Kind kind = kinds.get(Math.floorMod(turn / 8, kinds.size()));
+            cluster.log("episode " + kind);
+            cluster.reach("episode " + kind);
+            LinkEpisode.run(seed, kind);
         }
     }
 

@@ -78,6 +78,7 @@ public enum Invariant {
     KNOWN_FEATURES("a host learns which peers lack a feature, also from other peers, and remembers it across restarts"),
     CONVERGES("after faults end, replicas and placement converge without any request"),
     SERVING_LEADERS("a replica that cannot serve is not ready, and neither gets nor keeps leadership"),
+    LEADERS_AVOID_BAD_LINKS("leaders leave a throttled, cut or flapping link in bounded time, and do not oscillate"),
     FAULT_CONTAINED("one faulty host or stuck move does not stop groups that have a healthy quorum"),
     HONEST_HEALTH("health reports a host that cannot serve, and a move that cannot proceed, with the reason"),
     DIRECTORIES_WHOLE(
