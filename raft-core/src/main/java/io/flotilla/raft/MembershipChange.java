@@ -187,10 +187,11 @@ final class MembershipChange {
                 && now.voters().keySet().stream().anyMatch(id -> new Serving(raft).isLagging(id, raft.nowNs()))) {
             return null; // the old voters serve until a new one can
         }
-        return (!handedOver && handOver(successors)) || awaitsSuccessor() ? null : Reconfiguration.finish(now);
+        boolean mustHandOver = now.voters().keySet().stream().anyMatch(this::awaitsSnapshot);
+        return (!handedOver && handOver(successors)) || mustHandOver ? null : Reconfiguration.finish(now);
     }
 
-    /** Whether this departing leader may not append the last entry. The engine then repeats the transfer. */
+    /** Whether the transfer has failed, and this leader may not append the last entry. The engine then repeats it. */
     boolean awaitsSuccessor() {
         Membership now = raft.membership();
         return handedOver
@@ -207,7 +208,7 @@ final class MembershipChange {
 
     /** Starts a leadership transfer to a new voter. Returns false if none can take over now. */
     private boolean handOver(List<Long> successors) {
-        handedOver = true;
+        handedOver = !successors.isEmpty();
 
         if (!successors.isEmpty()) {
             // Even a draining host is better than waiting for an election.
