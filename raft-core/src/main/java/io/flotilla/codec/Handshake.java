@@ -79,6 +79,9 @@ public record Handshake(
     /** Feature: exchanges {@link io.flotilla.model.Message.LagReport lag reports}. */
     public static final long LAG_REPORTS = 1L << 21;
 
+    /** Feature: reports on each accepted connection that bytes arrive, and expects that on each dialled one. */
+    public static final long PROGRESS_REPORTS = 1L << 28;
+
     /** Bits 32 to 62 of the features hold the application version, so every release stores it and passes it on with them. */
     private static final int VERSION_SHIFT = 32;
 

@@ -43,4 +43,12 @@ public interface TransportListener {
 
     /** The outbound connection to {@code hostId} broke, or frames for it were dropped. */
     void onUnreachable(String hostId);
+
+    /**
+     * Returns how long a connection may make no progress before the transport should replace it, in nanoseconds. It
+     * changes with the election timeouts and the round trips. The default is three seconds.
+     */
+    default long progressTimeoutNs() {
+        return 3_000_000_000L;
+    }
 }

@@ -8,9 +8,9 @@ public enum CloseReason {
     HANDSHAKE_REFUSED,
     /** The handshake timed out. */
     HANDSHAKE_TIMEOUT,
-    /** A partial frame was not completed in time, or the peer stopped reading. */
+    /** The rest of a frame stopped arriving, or the peer stopped reading. */
     STALLED,
-    /** The peer's keepalives stopped arriving. */
+    /** The peer's keepalives or progress reports stopped arriving. */
     SILENT,
     /** More connections than allowed. */
     TOO_MANY,
@@ -22,7 +22,7 @@ public enum CloseReason {
     NO_MEMORY,
     /** The other side closed. */
     PEER_CLOSED,
-    /** The same host connected again. */
+    /** The same host connected again, or a new process of it did. */
     SUPERSEDED,
     /** The peer's address changed. */
     ADDRESS_CHANGED,

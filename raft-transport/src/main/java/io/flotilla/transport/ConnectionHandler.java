@@ -3,6 +3,7 @@ package io.flotilla.transport;
 import static io.flotilla.transport.Unwatched.unwatched;
 
 import io.flotilla.codec.FrameType;
+import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HandshakeCodec;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.HandshakeRefusedException;
@@ -34,17 +35,22 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     private boolean secured;
     private boolean accepted;
     private boolean delivered;
-    /** Whether data has arrived since this flag was last reset. */
+    /** Whether bytes have arrived since the last sweep. */
     private boolean received;
 
-    private boolean partialKnown;
-    private long partialSinceNs;
+    private long sweptNs;
+    private long silentNs;
+    private byte[] keepalive = {};
+    private long ownFeatures;
+    private long peerFeatures;
+    private long peerProcess;
     private @Nullable CloseReason closing;
 
     ConnectionHandler(TransportContext context, boolean tls) {
         this.context = context;
         this.tls = tls;
         this.openedAtNs = context.clock.nanoTime();
+        this.sweptNs = openedAtNs;
     }
 
     /** The connection is established, including TLS, so the handshake may begin. */
@@ -84,8 +90,56 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         return accepted;
     }
 
-    /** Marks the handshake as accepted, which allows all frame types. */
-    final void accept() {
+    /** Whether a TCP connection is established. */
+    final boolean isActive() {
+        return ctx != null && ctx.channel().isActive();
+    }
+
+    /** Whether the accepting end reports progress. Valid once both handshakes are known. */
+    final boolean hasProgressReports() {
+        return (ownFeatures & peerFeatures & Handshake.PROGRESS_REPORTS) != 0;
+    }
+
+    /** The process incarnation in the peer's accepted handshake. */
+    final long peerProcess() {
+        return peerProcess;
+    }
+
+    /** The time since bytes last arrived, as of the last sweep; 0 if some arrived since the sweep before it. */
+    final long silentNs() {
+        return silentNs;
+    }
+
+    /** Sends this host's handshake frame. */
+    final void sendHandshake(byte[] frame) {
+        Handshake own;
+        try {
+            own = HandshakeCodec.decode(new UnsafeBuffer(frame), 0, frame.length);
+        } catch (BadFrameException e) {
+            throw new IllegalStateException("this host produced an invalid handshake", e);
+        }
+        ownFeatures = own.features();
+        keepalive = Keepalive.of(own);
+        write(frame);
+    }
+
+    /** Sends a keepalive, unless the channel is backed up. The pending data then serves as the keepalive. */
+    final void sendKeepalive() {
+        if (closing == null && channel().isWritable()) {
+            write(keepalive);
+        }
+    }
+
+    private void write(byte[] frame) {
+        ByteBuf out = channel().alloc().buffer(frame.length).writeBytes(frame);
+        unwatched(channel().writeAndFlush(out, channel().voidPromise()));
+    }
+
+    /** Marks the peer's handshake frame as accepted, which allows all frame types. */
+    final void accept(UnsafeBuffer frame, int offset, int length) throws BadFrameException {
+        Handshake remote = HandshakeCodec.decode(frame, offset, length);
+        peerFeatures = remote.features();
+        peerProcess = remote.processIncarnation();
         accepted = true;
         if (assembler != null) {
             assembler.handshakeDone();
@@ -114,13 +168,22 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         }
     }
 
-    /** Checks the handshake and frame timeouts. Called periodically. */
-    void checkTimeouts(long nowNs) {
+    /**
+     * Checks the handshake and frame timeouts. Called periodically.
+     *
+     * @return the time since the last call, without a pause of this process: data may then be waiting unread
+     */
+    final long checkTimeouts(long nowNs) {
+        long passedNs = Math.min(nowNs - sweptNs, 2 * context.sweepIntervalNs);
+        sweptNs = nowNs;
+        silentNs = received ? 0 : silentNs + passedNs;
+        received = false;
         if (!accepted && nowNs - openedAtNs > context.handshakeTimeoutNs) {
             close(CloseReason.HANDSHAKE_TIMEOUT, "the handshake timed out");
-        } else if (partialKnown && nowNs - partialSinceNs > context.frameTimeoutNs) {
+        } else if (assembler != null && assembler.isPartial() && silentNs > context.frameTimeoutNs) {
             close(CloseReason.STALLED, "timed out waiting for the rest of a frame");
         }
+        return passedNs;
     }
 
     @Override
@@ -162,11 +225,9 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     @Override
     public final void channelRead(ChannelHandlerContext active, Object message) {
         ByteBuf in = (ByteBuf) message;
-        received = true;
         try {
             if (closing == null && assembler != null) {
                 assembler.read(in);
-                trackPartialFrame(assembler);
             }
         } catch (BadFrameException e) {
             close(CloseReason.BAD_FRAME, messageOf(e));
@@ -177,25 +238,8 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         }
     }
 
-    /** Whether data has arrived since the last call. */
-    final boolean getAndClearReceived() {
-        boolean was = received;
-        received = false;
-        return was;
-    }
-
-    private void trackPartialFrame(FrameAssembler from) {
-        if (!from.isPartial()) {
-            partialKnown = false;
-        } else if (!partialKnown || delivered) {
-            partialKnown = true;
-            partialSinceNs = context.clock.nanoTime();
-        }
-    }
-
     @Override
     public final void onFrame(FrameType type, UnsafeBuffer buffer, int offset, int length) throws BadFrameException {
-        delivered = true;
         if (accepted && type == FrameType.HANDSHAKE) {
             throw new BadFrameException("received a second handshake");
         }
@@ -206,6 +250,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         if (!secured) {
             throw new BadFrameException("received a frame before the TLS handshake completed");
         }
+        delivered = true;
         try {
             onHandshakeFrame(type, buffer, offset, length);
         } catch (HandshakeRefusedException e) {
@@ -215,12 +260,18 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
 
     @Override
     public final void onUnknownFrame(UnsafeBuffer buffer, int offset, int length) throws BadFrameException {
-        delivered = true;
         onDataFrame(buffer, offset, length);
+    }
+
+    /** Passes a frame to the listener. */
+    final void deliver(String fromHostId, UnsafeBuffer buffer, int offset, int length) throws BadFrameException {
+        delivered = true;
+        context.listener().onFrame(fromHostId, buffer, offset, length);
     }
 
     @Override
     public final void channelReadComplete(ChannelHandlerContext active) {
+        received = true; // unlike channelRead, this is also called for a part of a TLS record
         if (delivered) {
             delivered = false;
             runGuarded(context.listener()::onFramesEnd);

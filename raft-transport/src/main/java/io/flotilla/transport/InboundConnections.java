@@ -17,12 +17,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class InboundConnections {
     private final TransportLimits limits;
+    private final ObjLongConsumer<String> onHandshake;
     private final Set<InboundHandler> pending = new LinkedHashSet<>();
     private final Map<InetAddress, Integer> pendingByAddress = new HashMap<>();
     private final Map<String, InboundHandler> byHost = new HashMap<>();
 
-    InboundConnections(TransportLimits limits) {
+    /** @param onHandshake receives the host id and process incarnation of each accepted connection */
+    InboundConnections(TransportLimits limits, ObjLongConsumer<String> onHandshake) {
         this.limits = limits;
+        this.onHandshake = onHandshake;
     }
 
     /** Admits a connection. Returns false if known hosts use up the limit. */
@@ -52,6 +55,13 @@ final class InboundConnections {
         if (former != null) {
             former.close(CloseReason.SUPERSEDED, "host " + hostId + " connected again");
         }
+        onHandshake.accept(hostId, connection.peerProcess());
+    }
+
+    /** The connection from a host; null if there is none. */
+    @Nullable
+    InboundHandler from(String hostId) {
+        return byHost.get(hostId);
     }
 
     void onClosed(InboundHandler connection) {
@@ -62,19 +72,18 @@ final class InboundConnections {
         }
     }
 
-    void checkTimeouts(long nowNs) {
-        all().forEach(connection -> connection.checkTimeouts(nowNs));
+    void sweep(long nowNs) {
+        all().forEach(connection -> connection.sweep(nowNs));
     }
 
     /** Closes the connections whose keepalives have timed out, and reports each host and its idle time. */
-    void closeTimedOut(long longerThanNs, ObjLongConsumer<String> listener) {
+    void closeTimedOut(ObjLongConsumer<String> listener) {
         new ArrayList<>(byHost.entrySet()).forEach(host -> {
             InboundHandler connection = host.getValue();
-            long silentNs = connection.silentNs();
-            if (silentNs > longerThanNs) {
+            if (connection.hasTimedOut()) {
                 connection.close(
                         CloseReason.SILENT, "keepalive timed out: the network is down or the peer is unresponsive");
-                listener.accept(host.getKey(), silentNs);
+                listener.accept(host.getKey(), connection.silentNs());
             }
         });
     }

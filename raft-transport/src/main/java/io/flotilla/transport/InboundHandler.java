@@ -1,7 +1,5 @@
 package io.flotilla.transport;
 
-import static io.flotilla.transport.Unwatched.unwatched;
-
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.HandshakeCodec;
 import io.flotilla.codec.HandshakeRefusal;
@@ -9,13 +7,12 @@ import io.flotilla.codec.HostCodec;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.HandshakeRefusedException;
 import io.flotilla.spi.HandshakeRefusedException.Reason;
-import io.netty.buffer.ByteBuf;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** The accepting end. It validates and answers the peer's handshake, then delivers frames to the listener. */
+/** The accepting end. It validates and answers the peer's handshake, then delivers frames and reports progress. */
 final class InboundHandler extends ConnectionHandler {
     private final InboundConnections connections;
     private final InetAddress remote;
@@ -24,14 +21,10 @@ final class InboundHandler extends ConnectionHandler {
     /** Whether the peer has sent a keepalive, so that more are expected. */
     private boolean sendsKeepalives;
 
-    private long silentNs;
-    private long sweptNs;
-
     InboundHandler(TransportContext context, boolean tls, InboundConnections connections, InetAddress remote) {
         super(context, tls);
         this.connections = connections;
         this.remote = remote;
-        this.sweptNs = openedAtNs;
     }
 
     InetAddress remote() {
@@ -44,18 +37,17 @@ final class InboundHandler extends ConnectionHandler {
         return fromHostId;
     }
 
-    @Override
-    void checkTimeouts(long nowNs) {
-        super.checkTimeouts(nowNs);
-        // A pause of this process must not count as idle time, because data may be waiting unread.
-        long passedNs = Math.min(nowNs - sweptNs, context.keepaliveIntervalNs);
-        sweptNs = nowNs;
-        silentNs = getAndClearReceived() ? 0 : silentNs + passedNs;
+    /** Checks the timeouts, and reports progress if any bytes have arrived, even a part of a frame. Called periodically. */
+    void sweep(long nowNs) {
+        checkTimeouts(nowNs);
+        if (isAccepted() && hasProgressReports() && silentNs() == 0) {
+            sendKeepalive();
+        }
     }
 
-    /** The time since data last arrived; 0 if the peer sends no keepalives. */
-    long silentNs() {
-        return sendsKeepalives ? silentNs : 0;
+    /** Whether keepalives are expected, and nothing has arrived for the frame timeout. */
+    boolean hasTimedOut() {
+        return (sendsKeepalives || hasProgressReports()) && silentNs() > context.frameTimeoutNs;
     }
 
     @Override
@@ -79,10 +71,9 @@ final class InboundHandler extends ConnectionHandler {
         }
         byte[] answer = context.listener().handshake(host);
         fromHostId = host;
-        accept();
+        accept(buffer, offset, length);
         connections.onHandshakeAccepted(host, this);
-        ByteBuf out = channel().alloc().buffer(answer.length).writeBytes(answer);
-        unwatched(channel().writeAndFlush(out, channel().voidPromise()));
+        sendHandshake(answer);
     }
 
     @Override
@@ -91,7 +82,7 @@ final class InboundHandler extends ConnectionHandler {
         if (HostCodec.isLiveness(buffer, offset, length)) {
             sendsKeepalives = true;
         } else if (fromHostId != null) {
-            context.listener().onFrame(fromHostId, buffer, offset, length);
+            deliver(fromHostId, buffer, offset, length);
         }
     }
 

@@ -10,16 +10,18 @@ import io.flotilla.spi.FrameParts;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * The frame that a host sends periodically on each outbound connection, even an idle one. Once a peer has sent one, a
- * timeout without data means that the path is broken. Hosts of earlier releases accept the frame but send none, so
- * they get no timeout.
+ * The frame that a host sends periodically on each outbound connection, even an idle one. The accepting end sends it
+ * back as a progress report, if both hosts have that feature. Release 0.1 accepts the frame, but sends none.
  */
 final class Keepalive {
     private Keepalive() {}
 
     /** The keepalive frame for the process that wrote {@code handshake}. */
     static byte[] of(byte[] handshake) throws BadFrameException {
-        Handshake own = HandshakeCodec.decode(new UnsafeBuffer(handshake), 0, handshake.length);
+        return of(HandshakeCodec.decode(new UnsafeBuffer(handshake), 0, handshake.length));
+    }
+
+    static byte[] of(Handshake own) {
         FrameWriter writer = new FrameWriter();
         writer.begin(FrameType.HOST);
         writer.add(new HostMessage.Liveness(own.processIncarnation()));

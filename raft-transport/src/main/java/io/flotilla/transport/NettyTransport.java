@@ -40,7 +40,6 @@ import org.slf4j.LoggerFactory;
 public final class NettyTransport implements Transport {
     private static final Logger LOGGER = LoggerFactory.getLogger(NettyTransport.class);
     private static final int MAX_CONNECT_TIMEOUT_MS = 5_000;
-    private static final int MAX_SWEEP_MS = 1_000;
     private static final long TLS_RELOAD_INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
     private static final long CLOSE_SECONDS = 5;
     private static final long AGENT_STOP_MS = 2_000;
@@ -85,7 +84,7 @@ public final class NettyTransport implements Transport {
                 Math.min(MAX_CONNECT_TIMEOUT_MS, context.limits.handshakeTimeoutMs()),
                 loops.isNative() ? context.limits.silenceTimeoutMs() : 0);
         this.dialler = new Dialler(options, loops, tls, resolver, context.hostId);
-        this.inbound = new InboundConnections(context.limits);
+        this.inbound = new InboundConnections(context.limits, this::onInboundHandshake);
         this.tlsCheckedNs = context.clock.nanoTime();
     }
 
@@ -150,12 +149,8 @@ public final class NettyTransport implements Transport {
                             + ConnectionHandler.messageOf(bound.cause()),
                     bound.cause());
         }
-        int sweepMs = Math.max(
-                1,
-                Math.min(
-                        MAX_SWEEP_MS,
-                        Math.min(context.limits.handshakeTimeoutMs(), context.limits.frameTimeoutMs()) / 4));
-        unwatched(loop.scheduleWithFixedDelay(this::sweep, sweepMs, sweepMs, TimeUnit.MILLISECONDS));
+        long sweepNs = context.sweepIntervalNs;
+        unwatched(loop.scheduleWithFixedDelay(this::sweep, sweepNs, sweepNs, TimeUnit.NANOSECONDS));
         LOGGER.info(
                 "host {} is listening on {} ({})",
                 context.hostId,
@@ -350,21 +345,29 @@ public final class NettyTransport implements Transport {
         changes.forEach(loop::execute);
     }
 
+    /** Queues the event behind the change of addresses that the handshake may have caused. */
+    private void onInboundHandshake(String hostId, long process) {
+        OutboundLane lane = lanes.get(hostId);
+        if (lane != null) {
+            loop.execute(() -> lane.onInboundHandshake(process));
+        }
+    }
+
     private void sweep() {
         long now = context.clock.nanoTime();
         if (tls != null && now - tlsCheckedNs > TLS_RELOAD_INTERVAL_NS) {
             tlsCheckedNs = now;
             tls.scheduleReload();
         }
-        inbound.checkTimeouts(now);
-        inbound.closeTimedOut(context.frameTimeoutNs, (host, silentNs) -> {
+        inbound.sweep(now);
+        inbound.closeTimedOut((host, silentNs) -> {
             OutboundLane back = lanes.get(host);
             if (back != null) {
                 back.onKeepaliveTimeout(silentNs, now);
             }
         });
         for (OutboundLane lane : laneArray) {
-            lane.sweep(now);
+            lane.sweep(now, inbound.from(lane.hostId()));
         }
     }
 

@@ -1,21 +1,18 @@
 package io.flotilla.transport;
 
-import static io.flotilla.transport.Unwatched.unwatched;
-
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.HandshakeCodec;
 import io.flotilla.codec.HandshakeRefusal;
+import io.flotilla.codec.HostCodec;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.HandshakeRefusedException;
 import io.flotilla.spi.HandshakeRefusedException.Reason;
-import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** The dialling end. It sends its handshake, validates the response, and then only writes. */
+/** The dialling end. It sends its handshake, validates the response, and then receives only progress reports. */
 final class OutboundHandler extends ConnectionHandler {
     private final OutboundLane lane;
-    private byte[] keepalive = {};
 
     OutboundHandler(TransportContext context, boolean tls, OutboundLane lane) {
         super(context, tls);
@@ -31,22 +28,7 @@ final class OutboundHandler extends ConnectionHandler {
                     "dialled " + lane.hostId() + ", whose address answered with the certificate of " + certified);
             return;
         }
-        byte[] handshake = context.listener().handshake(lane.hostId());
-        try {
-            keepalive = Keepalive.of(handshake);
-        } catch (BadFrameException e) {
-            throw new IllegalStateException("this host produced an invalid handshake", e);
-        }
-        ByteBuf out = channel().alloc().buffer(handshake.length).writeBytes(handshake);
-        unwatched(channel().writeAndFlush(out, channel().voidPromise()));
-    }
-
-    /** Sends a keepalive, unless the channel is backed up. The pending data then serves as the keepalive. */
-    void sendKeepalive() {
-        if (channel().isWritable()) {
-            ByteBuf out = channel().alloc().buffer(keepalive.length).writeBytes(keepalive);
-            unwatched(channel().writeAndFlush(out, channel().voidPromise()));
-        }
+        sendHandshake(context.listener().handshake(lane.hostId()));
     }
 
     @Override
@@ -61,13 +43,15 @@ final class OutboundHandler extends ConnectionHandler {
         if (!host.equals(lane.hostId())) {
             throw new HandshakeRefusedException(Reason.HOST, "dialled " + lane.hostId() + ", reached " + host);
         }
-        accept();
+        accept(buffer, offset, length);
         lane.onUp(this);
     }
 
     @Override
     void onDataFrame(UnsafeBuffer buffer, int offset, int length) throws BadFrameException {
-        throw new BadFrameException("received a data frame on an outbound connection");
+        if (!hasProgressReports() || !HostCodec.isLiveness(buffer, offset, length)) {
+            throw new BadFrameException("received a data frame on an outbound connection");
+        }
     }
 
     @Override

@@ -51,6 +51,10 @@ final class OutboundLane {
     private @Nullable ScheduledFuture<?> redial;
     private @Nullable Channel up;
     private StallWatch stall = new StallWatch();
+    private ProgressWatch progress;
+    /** The process incarnation in the host's latest handshake, in either direction; null before the first. */
+    private @Nullable Long peerProcess;
+
     private long upSinceNs;
     private long keepaliveSentNs;
     private boolean draining;
@@ -67,6 +71,7 @@ final class OutboundLane {
         this.context = context;
         this.loop = loop;
         this.dialler = dialler;
+        this.progress = new ProgressWatch(context);
         this.outbox = new Outbox(dialler.allocator(), context.memory.share(), context.limits.maxQueuedBytes());
     }
 
@@ -148,28 +153,82 @@ final class OutboundLane {
         outbox.close();
     }
 
-    /** Checks for timeouts, and sends a keepalive if one is due. Called periodically. */
-    void sweep(long nowNs) {
-        if (connection == null) {
+    /**
+     * Checks for timeouts, and sends a keepalive if one is due. Called periodically.
+     *
+     * @param inbound the host's connection to this one, which is closed along with a dead outbound connection
+     */
+    void sweep(long nowNs, @Nullable InboundHandler inbound) {
+        OutboundHandler present = connection;
+        if (present == null) {
             return;
         }
-        connection.checkTimeouts(nowNs);
-        if (up != null && stall.stalledNs(up, nowNs) > context.frameTimeoutNs) {
-            connection.close(CloseReason.STALLED, hostId + " has stopped reading from the connection");
-        } else if (up != null && nowNs - keepaliveSentNs >= context.keepaliveIntervalNs) {
+        long passedNs = present.checkTimeouts(nowNs);
+        Channel channel = up;
+        if (channel == null) {
+            return;
+        }
+        if (!present.hasProgressReports()) {
+            sweepWithoutReports(present, channel, nowNs);
+        } else if (progress.isDead(present, passedNs, inbound != null && inbound.silentNs() == 0)) {
+            String problem = hostId + " has reported no progress for "
+                    + TimeUnit.NANOSECONDS.toMillis(present.silentNs())
+                    + " ms: the network is down or the peer is unresponsive";
+            present.close(CloseReason.SILENT, problem);
+            if (inbound != null && nowNs - inbound.openedAtNs > present.silentNs()) {
+                inbound.close(CloseReason.SILENT, problem);
+            }
+        } else {
+            present.sendKeepalive();
+        }
+    }
+
+    /** The rule for hosts up to release 0.5. */
+    private void sweepWithoutReports(OutboundHandler present, Channel channel, long nowNs) {
+        if (stall.stalledNs(channel, nowNs) > context.frameTimeoutNs) {
+            present.close(CloseReason.STALLED, hostId + " has stopped reading from the connection");
+        } else if (nowNs - keepaliveSentNs >= context.keepaliveIntervalNs) {
             keepaliveSentNs = nowNs;
-            connection.sendKeepalive();
+            present.sendKeepalive();
         }
     }
 
     /**
-     * Called when the host's inbound connection has been idle for {@code silentNs}. An outbound connection older than
-     * that is presumed broken too, and is redialled.
+     * Called when the host's inbound connection has been idle for {@code silentNs}. Without progress reports, an
+     * outbound connection older than that is presumed broken too, and is redialled.
      */
     void onKeepaliveTimeout(long silentNs, long nowNs) {
-        if (connection != null && up != null && nowNs - upSinceNs > silentNs) {
+        if (connection != null && up != null && !connection.hasProgressReports() && nowNs - upSinceNs > silentNs) {
             connection.close(CloseReason.SILENT, hostId + " has stopped sending keepalives");
         }
+    }
+
+    /**
+     * Called when the host has connected to this one. If it is a new process, it is dialled at once: a connection or an
+     * attempt that leads to its former machine may get no answer at all.
+     */
+    void onInboundHandshake(long process) {
+        boolean isNew = peerProcess == null || peerProcess != process;
+        peerProcess = process;
+        if (!isNew || closed || resolving) {
+            return;
+        }
+        OutboundHandler former = connection;
+        if (former != null && !connected) {
+            if (former.isActive()) {
+                return; // the address has answered, and the handshake is in flight
+            }
+            connection = null; // an abandoned attempt is not a failure
+        }
+        if (former != null) {
+            former.close(CloseReason.SUPERSEDED, hostId + " has restarted");
+        }
+        if (redial != null) {
+            redial.cancel(false);
+        }
+        failures = 0;
+        reachedLast = null;
+        dialNow();
     }
 
     /** Writes queued frames while the channel is writable. On the event loop. */
@@ -202,6 +261,8 @@ final class OutboundLane {
         up = handler.channel();
         reachedLast = target;
         stall = new StallWatch();
+        progress = new ProgressWatch(context);
+        peerProcess = handler.peerProcess();
         upSinceNs = context.clock.nanoTime();
         keepaliveSentNs = upSinceNs;
         outbox.open();

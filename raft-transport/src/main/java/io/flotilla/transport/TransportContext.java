@@ -13,6 +13,10 @@ import org.slf4j.LoggerFactory;
  */
 final class TransportContext {
     private static final Logger LOGGER = LoggerFactory.getLogger(NettyTransport.class);
+    /** A sixth of the shortest progress timeout. A keepalive and its report each wait for one sweep at most. */
+    private static final long MAX_SWEEP_NS = 500_000_000;
+
+    private static final long MIN_SWEEP_NS = 1_000_000;
 
     final String deployment;
     final String hostId;
@@ -24,10 +28,12 @@ final class TransportContext {
     final long handshakeTimeoutNs;
     final long frameTimeoutNs;
     /**
-     * The interval between keepalives. A few keepalives may be late before {@link #frameTimeoutNs} closes the
+     * The interval between keepalives to a peer without progress reports. A few keepalives may be late before {@link #frameTimeoutNs} closes the
      * connection.
      */
     final long keepaliveIntervalNs;
+    /** The interval at which timeouts are checked, and keepalives and progress reports are sent. */
+    final long sweepIntervalNs;
 
     private volatile @Nullable TransportListener listener;
 
@@ -41,6 +47,8 @@ final class TransportContext {
         this.handshakeTimeoutNs = TimeUnit.MILLISECONDS.toNanos(limits.handshakeTimeoutMs());
         this.frameTimeoutNs = TimeUnit.MILLISECONDS.toNanos(limits.frameTimeoutMs());
         this.keepaliveIntervalNs = frameTimeoutNs / 4;
+        this.sweepIntervalNs =
+                Math.max(MIN_SWEEP_NS, Math.min(MAX_SWEEP_NS, Math.min(handshakeTimeoutNs, frameTimeoutNs) / 4));
     }
 
     void setListener(TransportListener newListener) {

@@ -6,8 +6,8 @@ package io.flotilla.transport;
  * @param maxQueuedBytes send queue size per peer, at least 1 MiB, also limited by {@link DirectMemory}. Control frames
  *     get {@link #CONTROL_RESERVE_BYTES} more
  * @param handshakeTimeoutMs time to complete a handshake, including TLS
- * @param frameTimeoutMs time allowed for a partial frame to complete, a blocked write to progress, or a keepalive to
- *     arrive
+ * @param frameTimeoutMs the longest time without progress on a connection, even if the peer seems only paused. A
+ *     connection that is evidently dead is replaced after {@link io.flotilla.spi.TransportListener#progressTimeoutNs}
  * @param reconnectMinMs initial reconnect delay, doubled after each failure
  * @param reconnectMaxMs maximum reconnect delay
  * @param maxInbound maximum number of inbound connections

@@ -23,7 +23,7 @@ class InboundHandlerTest {
             System::nanoTime,
             TransportLimits.DEFAULT.withInbound(64, PER_ADDRESS),
             DirectMemory.ofJvm());
-    private final InboundConnections connections = new InboundConnections(context.limits);
+    private final InboundConnections connections = new InboundConnections(context.limits, (host, process) -> {});
 
     @Test
     void whatWasGatheredOfAFrameGoesWithItsConnection() throws UnknownHostException {

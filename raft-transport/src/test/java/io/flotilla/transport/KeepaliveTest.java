@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Keepalives detect a path that silently drops everything. */
+/** With a peer that sends no progress reports, keepalives detect a path that silently drops everything. */
 class KeepaliveTest {
     private static final String DEPLOYMENT = "silence";
     private static final int TIMEOUT_MS = 400;

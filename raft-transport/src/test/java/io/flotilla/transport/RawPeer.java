@@ -62,6 +62,11 @@ final class RawPeer implements AutoCloseable {
         return frame;
     }
 
+    /** The number of bytes that have arrived and are unread. */
+    int available() throws IOException {
+        return socket.getInputStream().available();
+    }
+
     /** Waits until the other side closes; false if it does not for long. */
     boolean isClosedByPeer() {
         try {

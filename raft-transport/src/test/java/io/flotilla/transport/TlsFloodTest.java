@@ -25,7 +25,7 @@ class TlsFloodTest {
 
     private final TransportContext context =
             new TransportContext(DEPLOYMENT, "b", System::nanoTime, LIMITS, DirectMemory.ofJvm());
-    private final InboundConnections connections = new InboundConnections(LIMITS);
+    private final InboundConnections connections = new InboundConnections(LIMITS, (host, process) -> {});
 
     @TempDir
     private Path directory;
