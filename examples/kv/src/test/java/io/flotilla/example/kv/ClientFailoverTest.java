@@ -1,6 +1,7 @@
 package io.flotilla.example.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
@@ -12,6 +13,7 @@ import io.flotilla.example.kv.thrift.Value;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -66,6 +68,43 @@ class ClientFailoverTest {
             assertThat(put.join()).isPositive();
             assertThat(services.get(1).values).containsKey("key");
         }
+    }
+
+    /** The dead connection is still open when the calls succeed, so they did not wait for its timeout. */
+    @Test
+    void callsUseANewConnectionAfterANatHasForgottenTheOldOne() throws IOException {
+        try (NatProxy nat = new NatProxy(servers.get(0).port());
+                KvClient client = connectThrough(nat)) {
+            client.put("before", new byte[1]).join();
+            nat.forgetConnections();
+            CompletableFuture<Long> lost = client.put("lost", new byte[1]);
+
+            assertThat(client.get("before").join().getRevision()).isPositive();
+            assertThat(client.put("after", new byte[1]).join()).isPositive();
+
+            assertThat(lost).isNotDone();
+            assertThat(services.get(0).values).doesNotContainKey("lost");
+            assertThat(nat.acceptedCount()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void nodeThatOnlyHoldsACallKeepsItsConnection() throws IOException {
+        try (NatProxy nat = new NatProxy(servers.get(0).port());
+                KvClient client = connectThrough(nat)) {
+            services.get(0).heldKey = "key";
+            CompletableFuture<Long> put = client.put("key", new byte[1]);
+
+            await().during(Duration.ofMillis(2_500)).until(() -> nat.acceptedCount() == 1);
+            services.get(0).release.complete(null);
+
+            TestNodes.await(() -> assertThat(put).isDone());
+        }
+    }
+
+    private KvClient connectThrough(NatProxy nat) {
+        services.get(0).routes = new AdminService.Routes(List.of(nat.address()), List.of(nat.address()));
+        return KvClient.connect(List.of(nat.address()), TestNodes.TIMEOUT, null);
     }
 
     @Test

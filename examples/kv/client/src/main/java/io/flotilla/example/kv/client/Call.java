@@ -46,7 +46,7 @@ final class Call<T extends @Nullable Object> {
      */
     boolean auxiliary;
 
-    /** Whether this attempt was reported as slow. */
+    /** Whether this attempt was found slow, and that has been dealt with. */
     volatile boolean slow;
 
     Call(String method, byte @Nullable [] key, boolean writes, TBase<?, ?> arguments, ReplyReader<T> reader) {

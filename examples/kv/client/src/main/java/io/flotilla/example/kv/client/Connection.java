@@ -18,7 +18,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLContext;
 import org.apache.thrift.TApplicationException;
 import org.apache.thrift.TBase;
@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A pipelined connection to one node, with a thread that writes and one that reads. Thread safe. */
 final class Connection {
+    /** The handshake, which also serves as a ping: a node answers it without any other work. */
+    private static final String PIPELINE = "pipeline";
+
     private static final int CONNECT_MS = 2_000;
     private static final int BUFFER_BYTES = 64 << 10;
     private static final int MAX_REPLY_BYTES = 16 << 20;
@@ -43,6 +46,9 @@ final class Connection {
      * preferred.
      */
     private static final long SLOW_NS = 1_500_000_000L;
+
+    /** After a call has waited this long on a silent connection, a ping tells a busy node from a dead connection. */
+    private static final long PING_AFTER_NS = SLOW_NS / 3;
 
     /** How long a node is avoided after its connection has failed. */
     private static final long AVOID_NS = 1_000_000_000L;
@@ -56,7 +62,13 @@ final class Connection {
     private final Map<Integer, Call<?>> sent = new ConcurrentHashMap<>();
     private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
     private volatile long activeNs = System.nanoTime();
+    /** When the last reply arrived. Unlike {@link #activeNs}, this counts the replies to pings. */
+    private volatile long heardNs = activeNs;
+
     private volatile boolean established;
+
+    /** The last ping; null before the first. Timer thread only. */
+    private @Nullable Call<?> ping;
 
     /** Whether a call or the handshake was overdue at the last check. */
     private volatile boolean slow;
@@ -112,7 +124,7 @@ final class Connection {
             DataOutputStream out = new DataOutputStream(new BufferedOutputStream(open.getOutputStream(), BUFFER_BYTES));
             DataInputStream in = new DataInputStream(new BufferedInputStream(open.getInputStream(), BUFFER_BYTES));
             // A node of release 0.2 or earlier refuses this call, and then replies in order.
-            writeFrame(out, "pipeline", 0, new KeyValue.pipeline_args());
+            writeFrame(out, PIPELINE, 0, new KeyValue.pipeline_args());
             out.flush();
             var unused = readFrame(in);
             open.setSoTimeout(0);
@@ -170,8 +182,11 @@ final class Connection {
             while (isUsable()) {
                 TProtocol reply = readFrame(in);
                 TMessage head = reply.readMessageBegin();
-                activeNs = System.nanoTime();
+                heardNs = System.nanoTime();
                 Call<?> call = sent.remove(head.seqid);
+                if (call == null || !call.method.equals(PIPELINE)) {
+                    activeNs = heardNs;
+                }
                 if (call != null) {
                     deliver(call, head, reply);
                 }
@@ -197,10 +212,10 @@ final class Connection {
     }
 
     /**
-     * Reports each overdue call to {@code onSlow}, once. If the handshake is overdue, fails the unsent calls as
+     * Reports each overdue call to {@code onSlow}, until that returns true. If the handshake is overdue, fails the unsent calls as
      * retryable.
      */
-    void findSlowCalls(long nowNs, Consumer<Call<?>> onSlow) {
+    void findSlowCalls(long nowNs, Predicate<Call<?>> onSlow) {
         if (!established) {
             slow = nowNs - activeNs > SLOW_NS;
             for (Call<?> call : unsent) {
@@ -219,10 +234,41 @@ final class Connection {
         slow = !overdue.isEmpty();
         for (Call<?> call : overdue) {
             if (!call.slow) {
-                call.slow = true;
-                onSlow.accept(call);
+                call.slow = onSlow.test(call);
             }
         }
+    }
+
+    /** Pings the node if a call is late and nothing arrives. Returns whether nothing has arrived for long after a ping. */
+    boolean seemsDead(long nowNs) {
+        if (!established || !isUsable()) {
+            return false;
+        }
+        if (ping != null && heardNs - ping.startNs < 0) {
+            return ping.ageNs(nowNs) > SLOW_NS;
+        }
+        if (nowNs - heardNs > PING_AFTER_NS
+                && sent.values().stream().anyMatch(call -> call.delayNs(nowNs) > PING_AFTER_NS)) {
+            ping = new Call<>(PIPELINE, null, false, new KeyValue.pipeline_args(), in -> true);
+            ping.auxiliary = true;
+            send(ping);
+        }
+        return false;
+    }
+
+    /** Fails the unsent calls as retryable, so that they use another connection. The sent ones may still be answered. */
+    void releaseUnsent() {
+        for (Call<?> call = unsent.poll(); call != null; call = unsent.poll()) {
+            onFailure.accept(
+                    call,
+                    new KeyValueException(Outcome.NOT_APPLIED, address + " has not answered a ping")
+                            .setRetryable(true));
+        }
+    }
+
+    /** Whether any call is waiting for its reply, or to be sent. */
+    boolean hasCalls() {
+        return !sent.isEmpty() || !unsent.isEmpty();
     }
 
     /** Fails calls that are late, and closes the connection of a node that hangs. Returns whether to discard this object. */

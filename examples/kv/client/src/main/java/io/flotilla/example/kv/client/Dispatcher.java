@@ -33,6 +33,12 @@ final class Dispatcher {
     private final long timeoutNs;
     private final @Nullable SSLContext tls;
     private final Map<String, Connection> connections = new ConcurrentHashMap<>();
+    /**
+     * By node: a connection that seemed dead, and gets no new calls. It stays open for its sent calls, because the link
+     * may only be slow. There is at most one, so a slow link does not collect connections.
+     */
+    private final Map<String, Connection> replaced = new ConcurrentHashMap<>();
+
     private final Semaphore capacity = new Semaphore(MAX_CALLS);
     private final AtomicInteger turn = new AtomicInteger();
     private final ScheduledExecutorService timer =
@@ -134,20 +140,49 @@ final class Dispatcher {
                 .execute(() -> send(call));
     }
 
-    /** A slow read is also sent to another node. The first attempt continues, since the read may simply be large. */
-    private void onSlow(Call<?> call) {
+    /**
+     * A slow read is also sent on another connection. The first attempt continues, since the read may simply be large.
+     * Returns false if the read must wait for a healthy connection.
+     */
+    private boolean onSlow(Call<?> call) {
         stale = true;
-        Connection other =
-                call.writes || call.result.isDone() ? null : next(topology.knownNodes(), Connection::isHealthy);
+        if (call.writes || call.result.isDone()) {
+            return true;
+        }
+        Connection other = next(topology.knownNodes(), Connection::isHealthy);
         if (other != null) {
             send(call.hedgedCopy(), other);
         }
+        return other != null;
+    }
+
+    /** A NAT or firewall that has lost its state drops the packets of a connection, but lets a new one pass. */
+    private void replaceIfDead(String address, Connection connection, long nowNs) {
+        if (connection.seemsDead(nowNs) && replaced.putIfAbsent(address, connection) == null) {
+            connections.remove(address);
+            connection.releaseUnsent();
+            stale = true; // the requests for the leaders open a new connection, and test those to the other nodes
+            if (closed) {
+                connection.close("the client is closed");
+            }
+        }
+    }
+
+    /** Watches the calls of a replaced connection, and closes it after the last. Returns whether to discard it. */
+    private boolean finish(Connection connection, long nowNs) {
+        connection.findSlowCalls(nowNs, this::onSlow);
+        if (!connection.hasCalls()) {
+            connection.close("the connection was replaced");
+        }
+        return connection.expire(nowNs, timeoutNs);
     }
 
     private void tick() {
         long nowNs = System.nanoTime();
         connections.values().removeIf(connection -> connection.expire(nowNs, timeoutNs));
         connections.values().forEach(connection -> connection.findSlowCalls(nowNs, this::onSlow));
+        connections.forEach((address, connection) -> replaceIfDead(address, connection, nowNs));
+        replaced.values().removeIf(connection -> finish(connection, nowNs));
         if (nowNs - refreshedNs > (stale ? STALE_REFRESH_NS : REFRESH_NS)) {
             refreshedNs = nowNs;
             refreshLeaders();
@@ -190,5 +225,6 @@ final class Dispatcher {
         closed = true;
         timer.shutdownNow();
         connections.values().forEach(connection -> connection.close("the client is closed"));
+        replaced.values().forEach(connection -> connection.close("the client is closed"));
     }
 }
