@@ -47,7 +47,7 @@ public abstract sealed class FlotillaException extends RuntimeException {
 
     /**
      * This host runs no replica of the group. For a proposal that may be forwarded, this also means that no connected
-     * host runs a replica. The group may still exist; {@link Groups#state} tells.
+     * host has reported a replica; the message names those that did not answer. The group may still exist; {@link Groups#state} tells.
      */
     public static final class UnknownGroup extends FlotillaException {
         public UnknownGroup(long groupId) {
@@ -55,6 +55,15 @@ public abstract sealed class FlotillaException extends RuntimeException {
                     Outcome.NOT_APPLIED,
                     "group " + groupId
                             + " has no replica on this host; start one first, or check that a host with one is connected",
+                    null,
+                    true);
+        }
+
+        /** @param detail which hosts have not answered, and the remedy */
+        public UnknownGroup(long groupId, String detail) {
+            super(
+                    Outcome.NOT_APPLIED,
+                    "group " + groupId + " has no replica on this host or on those that answered; " + detail,
                     null,
                     true);
         }

@@ -56,6 +56,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -92,6 +94,7 @@ public final class Engine {
     private final StepWorkers workers;
     private final List<AgentRunner.Running> stepRuns = new ArrayList<>();
     private final List<AgentRunner.Running> storeRuns = new ArrayList<>();
+    private final PeerRecords peerRecords;
     private final InboundDispatcher dispatcher;
     private final RefusedHosts refused = new RefusedHosts();
 
@@ -165,8 +168,8 @@ public final class Engine {
         this.context = createContext(config, random, events);
         workers.create(context);
         this.watch = new ThreadWatch(context, workers.all(), stepRuns);
-        this.dispatcher = new InboundDispatcher(
-                this, new PeerRecords(incarnations, addresses, rollbackDetector, workers), processIncarnation);
+        this.peerRecords = new PeerRecords(incarnations, addresses, rollbackDetector, workers, links);
+        this.dispatcher = new InboundDispatcher(this, peerRecords, processIncarnation);
         rollbackDetector.persistOpening(store);
         transport.start(dispatcher);
         AgentRunner configured = config.agentRunner();
@@ -243,6 +246,15 @@ public final class Engine {
             failure.set(cause);
             LOG.error("agent {} died", dead.roleName(), cause);
         });
+    }
+
+    /**
+     * Starts the agent that forgets peers.
+     *
+     * @param members tells which hosts the replicas of this host need at present
+     */
+    public AgentRunner.Running startPeerExpiry(Supplier<Predicate<String>> members) {
+        return startAgent(new PeerExpiry(this, peerRecords, members));
     }
 
     /** Describes each agent from {@link #startAgent} that has died. The replicas continue without it. */

@@ -72,6 +72,7 @@ final class InboundDispatcher implements TransportListener {
                         | Handshake.CALLS
                         | Handshake.HOST_CALLS
                         | Handshake.RESTORING_ACKS
+                        | Handshake.PROGRESS_REPORTS
                         | engine.livenessFeatures()
                         | engine.recentFeatures()
                         | engine.incarnations().ownFeatures()
@@ -114,6 +115,7 @@ final class InboundDispatcher implements TransportListener {
                             + ": its store was wiped or replaced, so its votes and acknowledged entries are lost; its "
                             + "replicas must rejoin under new replica ids");
         }
+        records.makeRoomFor(hostId);
         engine.rollbackDetector().validateHandshake(remote, expectedHostId != null);
         engine.refusedHosts().onAccepted(hostId, remote.storeIncarnation());
         records.onHandshake(remote);
@@ -255,9 +257,7 @@ final class InboundDispatcher implements TransportListener {
         if (message instanceof HostMessage.Pinned pinned) {
             records.onPinnedBy(from, pinned.storeIncarnation());
         } else if (message instanceof HostMessage.Leaving leaving) {
-            if (records.onLeaving(from, leaving.processIncarnation())) {
-                engine.links().forget(from);
-            }
+            records.onLeaving(from, leaving.processIncarnation());
         } else if (message instanceof HostMessage.StoreAt at) {
             engine.rollbackDetector().onStoreAt(from, at.point());
         } else if (message instanceof HostMessage.BootstrapConflict other) {
@@ -302,6 +302,11 @@ final class InboundDispatcher implements TransportListener {
     }
 
     @Override
+    public long progressTimeoutNs() {
+        return engine.links().timings().probeTimeoutNs();
+    }
+
+    @Override
     public void onFramesEnd() {
         for (int i = 0; i < workers.count(); i++) {
             workers.get(i).wake();
@@ -310,7 +315,7 @@ final class InboundDispatcher implements TransportListener {
 
     @Override
     public void onConnected(String hostId) {
-        engine.links().onConnectionChanged(hostId);
+        engine.links().onConnected(hostId);
         workers.postToAll(new WorkerEvent.Connected(hostId));
         engine.rollbackDetector().onConnected(hostId);
     }

@@ -4,20 +4,56 @@ import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
+import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.identity.AddressBook;
 import io.flotilla.engine.identity.FeatureReports;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.worker.WorkerEvent;
+import io.flotilla.spi.HandshakeRefusedException;
+import io.flotilla.spi.Transport.ConnectionInfo;
 import io.flotilla.spi.WriteBatch;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Persists what handshakes and host messages say about peers: store incarnations, features and addresses. Thread safe.
+ * Persists what handshakes and host messages say about peers: store incarnations, features and addresses. Forgetting a
+ * peer deletes its features and addresses. The records of its store always stay: they reveal a wipe or a rollback, and
+ * the peer has persisted that this host keeps them. Thread safe.
  */
 record PeerRecords(
-        PeerIncarnations incarnations, AddressBook addresses, RollbackDetector rollbackDetector, StepWorkers workers) {
+        PeerIncarnations incarnations,
+        AddressBook addresses,
+        RollbackDetector rollbackDetector,
+        StepWorkers workers,
+        PeerLinks links) {
+    /**
+     * At the limit on peers, forgets the disconnected one that has been silent longest.
+     *
+     * @throws HandshakeRefusedException if all are connected
+     */
+    synchronized void makeRoomFor(String hostId) throws HandshakeRefusedException {
+        if (addresses.hasCapacityFor(hostId)) {
+            return;
+        }
+        Map<String, ConnectionInfo> connections = links.transport().connections();
+        String evicted = links.longestSilent(addresses.unknownHosts().stream()
+                .filter(host ->
+                        !connections.containsKey(host) || !connections.get(host).connected())
+                .toList());
+        if (evicted == null) {
+            throw new HandshakeRefusedException(
+                    HandshakeRefusedException.Reason.LIMITS,
+                    "host " + incarnations.ownHostId() + " is connected to " + AddressBook.MAX_UNKNOWN_HOSTS
+                            + " hosts that are neither configured nor group members, which is the limit; close"
+                            + " unused clients, or add host " + hostId + " to its addresses");
+        }
+        addresses.forget(evicted);
+        deleteRecords(evicted);
+        links.forget(evicted);
+    }
+
     /** Called when a peer's handshake was accepted. The handshakes of one peer can arrive on several threads. */
     synchronized void onHandshake(Handshake remote) {
         if (addresses.hasLeft(remote)) {
@@ -31,20 +67,32 @@ record PeerRecords(
         }
     }
 
-    /**
-     * Forgets the address and features of a peer that has closed without any replica, unless this host has a use for it.
-     * Returns whether it did. The records of its store stay, because the peer has persisted that this host keeps them.
-     */
-    synchronized boolean onLeaving(String hostId, long processIncarnation) {
-        if (!addresses.forget(hostId, processIncarnation)) {
+    /** Forgets a peer that has closed without any replica, unless this host has a use for it. */
+    synchronized void onLeaving(String hostId, long processIncarnation) {
+        if (addresses.onLeaving(hostId, processIncarnation)) {
+            deleteRecords(hostId);
+            links.onLeft(hostId);
+        }
+    }
+
+    /** Forgets a peer that has expired, unless it has just been named again. Returns whether it did. */
+    synchronized boolean onExpired(String hostId, boolean hasRecords) {
+        if (!addresses.forgetUnlessRenewed(hostId)) {
             return false;
         }
+        if (hasRecords) {
+            deleteRecords(hostId);
+        }
+        links.forget(hostId);
+        return true;
+    }
+
+    private void deleteRecords(String hostId) {
         incarnations.forgetFeatures(hostId);
         for (String key :
                 List.of(AddressBook.key(hostId), RecordKeys.featuresKey(hostId), FeatureReports.key(hostId))) {
             workers.saveRecord(new WriteBatch.RecordWrite(key, null), () -> {});
         }
-        return true;
     }
 
     private void recordFeatures(Handshake remote) {

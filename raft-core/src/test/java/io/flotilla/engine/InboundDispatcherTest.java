@@ -21,6 +21,7 @@ import io.flotilla.spi.EngineAgent;
 import io.flotilla.spi.FrameParts;
 import io.flotilla.spi.HandshakeRefusedException;
 import io.flotilla.spi.HandshakeRefusedException.Reason;
+import io.flotilla.spi.Transport.ConnectionInfo;
 import io.flotilla.testkit.CapturedTransport;
 import io.flotilla.testkit.InMemoryDisk;
 import io.flotilla.testkit.SeededRandom;
@@ -28,15 +29,24 @@ import io.flotilla.testkit.TestFrames;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Whom a host lets in, and from when on it counts what that one says (handshake of WIRE.md). */
 class InboundDispatcherTest {
-    private final Clock clock = () -> 1;
+    private long nowNs = 1;
+    private final Clock clock = () -> nowNs;
+    private final Map<String, ConnectionInfo> connections = new TreeMap<>();
     private final List<EngineAgent> agents = new ArrayList<>();
-    private final CapturedTransport transport = new CapturedTransport();
+    private final CapturedTransport transport = new CapturedTransport() {
+        @Override
+        public Map<String, ConnectionInfo> connections() {
+            return connections;
+        }
+    };
     private final InMemoryDisk disk = new InMemoryDisk();
     private final Engine engine = engine();
 
@@ -134,6 +144,27 @@ class InboundDispatcherTest {
     }
 
     @Test
+    void newClientAtTheLimitReplacesTheOneThatHasBeenDisconnectedLongest() throws HandshakeRefusedException {
+        for (int i = 0; i < AddressBook.MAX_UNKNOWN_HOSTS; i++) {
+            nowNs++;
+            accept(calling("client" + i, "h1"), null, null);
+            connections.put("client" + i, new ConnectionInfo(true, 0, 0, ""));
+        }
+        assertRefused(calling("new", "h1"), null, null, Reason.LIMITS);
+        connections.put("client9", new ConnectionInfo(false, 0, 0, "refused"));
+        connections.put("client10", new ConnectionInfo(false, 0, 0, "refused"));
+
+        accept(calling("new", "h1"), null, null);
+
+        assertThat(engine.addresses().unknownHosts())
+                .hasSize(AddressBook.MAX_UNKNOWN_HOSTS)
+                .contains("new", "client0", "client10")
+                .doesNotContain("client9");
+        assertThat(engine.links().hosts()).doesNotContain("client9");
+        assertRefused(of(1, "sim", "client9", 6, Limits.MAX_FRAME_BYTES), null, null, Reason.STORE_INCARNATION);
+    }
+
+    @Test
     void whereAHostIsCountsOnceItIsLetInAndIsRecorded() throws Exception {
         assertRefused(at("liar:1", "other"), null, null, Reason.DEPLOYMENT);
         assertThat(engine.addresses().addresses()).containsOnlyKeys("h1");
@@ -177,7 +208,7 @@ class InboundDispatcherTest {
 
     /** Ids are random, and an earlier incarnation of this host may have had more workers: neither is a fault of who answers. */
     @Test
-    void anAnswerThatBelongsToNoWorkerIsLeftAlone() {
+    void anAnswerThatBelongsToNoWorkerIsLeftAlone() throws HandshakeRefusedException {
         FrameWriter writer = new FrameWriter();
         writer.begin(FrameType.RESPONSE);
         writer.add(new HostResponse.TransferOk(Long.MAX_VALUE));
@@ -190,6 +221,7 @@ class InboundDispatcherTest {
             end += parts.length(i);
         }
         int length = end;
+        accept(calling("h2", "h1"), null, null);
         assertThatCode(() -> transport.listener().onFrame("h2", frame, 0, length))
                 .doesNotThrowAnyException();
     }

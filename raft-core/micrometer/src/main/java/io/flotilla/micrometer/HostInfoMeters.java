@@ -119,13 +119,22 @@ final class HostInfoMeters {
         registerLagGauge("replication", HostInfoMeters::replicationLag);
     }
 
-    /** Registers the meters of the peers that have none yet. */
+    /** Registers the meters of the peers that have none yet, and removes those of forgotten peers. */
     synchronized void registerPeers(HostInfo info) {
+        if (peers.retainAll(info.connections().keySet())) {
+            meters.stream().filter(this::isOfForgottenPeer).forEach(registry::remove);
+            meters.removeIf(this::isOfForgottenPeer);
+        }
         for (String peer : info.connections().keySet()) {
             if (!closed && peers.add(peer)) {
                 registerPeer(peer);
             }
         }
+    }
+
+    private boolean isOfForgottenPeer(Meter meter) {
+        Meter.Id id = meter.getId();
+        return id.getName().startsWith("flotilla.peer.") && !peers.contains(String.valueOf(id.getTag("peer")));
     }
 
     private void registerPeer(String peer) {

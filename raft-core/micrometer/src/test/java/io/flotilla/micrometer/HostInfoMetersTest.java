@@ -23,6 +23,7 @@ class HostInfoMetersTest {
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry(SimpleConfig.DEFAULT, clock);
     private final HostInfoMeters meters = new HostInfoMeters(registry, Tags.empty(), this::info);
     private int calls;
+    private Map<String, ConnectionInfo> connections = Map.of("b", new ConnectionInfo(false, 0, 0, "refused"));
 
     @Test
     void eachScrapeReadsTheHostOnce() {
@@ -62,6 +63,17 @@ class HostInfoMetersTest {
         assertThat(registry.getMeters()).isEmpty();
     }
 
+    @Test
+    void forgottenPeerLosesItsMeters() {
+        meters.register();
+        assertThat(gauge("peers.disconnected")).isEqualTo(1);
+        connections = Map.of();
+        clock.addSeconds(1);
+
+        assertThat(gauge("peers.disconnected")).isZero();
+        assertThat(registry.getMeters()).noneMatch(meter -> meter.getId().getTag("peer") != null);
+    }
+
     private HostInfo info() {
         calls++;
         clock.addSeconds(1); // longer than the result is cached
@@ -74,7 +86,7 @@ class HostInfoMetersTest {
                         group("leader", 90, 88, Map.of(1L, 50L, 2L, 43L)),
                         group("candidate", 95, 70, Map.of()),
                         group("removed", 50, 0, Map.of())),
-                Map.of("b", new ConnectionInfo(false, 0, 0, "refused")),
+                connections,
                 new StoreInfo(1, 2, 4096, 100),
                 new TreeMap<>(),
                 new TreeMap<>(Map.of("reads_waiting", 6L, "proposal_bytes", 512L)),

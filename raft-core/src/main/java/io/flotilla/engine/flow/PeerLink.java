@@ -172,6 +172,12 @@ public final class PeerLink {
         return true;
     }
 
+    /** Lets the next {@link #probe} through, even if one was sent just before this connection. */
+    synchronized void onConnected(long nowNs) {
+        reset();
+        requestedNs = nowNs - REPEAT_NS;
+    }
+
     /** Requests a receipt, unless that has just been done. If it returns true, flush the transport. */
     synchronized boolean probe(long nowNs) {
         return sendsReceipts && nowNs - requestedNs >= REPEAT_NS && requestReceipt(inFlightBytes());

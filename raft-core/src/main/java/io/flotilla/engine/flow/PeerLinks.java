@@ -23,6 +23,9 @@ public final class PeerLinks {
     /** How long health reports a peer that has broken the rules of flow control. */
     private static final long REPORT_NS = 60_000_000_000L;
 
+    /** Why the connection of a forgotten peer is closed. Its next handshake brings back its address and features. */
+    public static final String FORGOTTEN = "the peer was forgotten after a long silence, and must connect again";
+
     private static final long MS = 1_000_000;
     private static final long SUMMARY_NS = 100 * MS;
 
@@ -33,6 +36,19 @@ public final class PeerLinks {
         final Silences silences = new Silences();
         /** The data that has arrived since the peer last asked for a receipt. */
         final AtomicLong unconfirmedBytes = new AtomicLong();
+
+        /** Whether a handshake was accepted since the peer was last forgotten. */
+        volatile boolean accepted;
+        /** Whether any frame has arrived. */
+        volatile boolean hasSent;
+        /** Whether no frame has arrived since the outbound connection was established at {@link #connectedNs}. */
+        volatile boolean owesAnswer;
+
+        volatile long connectedNs;
+        /** Whether this entry is removed along with its last sender. Guarded by the {@link PeerLinks}. */
+        boolean forgotten;
+        /** The number of step workers that hold the link. Guarded by the {@link PeerLinks}. */
+        int senders;
 
         volatile boolean wasHeard;
         volatile long heardNs;
@@ -70,6 +86,27 @@ public final class PeerLinks {
         return peer(hostId).link;
     }
 
+    /** Returns the link for a step worker's sender. It stays that host's link until {@link #releaseIfForgotten}. */
+    public synchronized PeerLink acquire(String hostId) {
+        Peer peer = peer(hostId);
+        peer.senders++;
+        return peer.link;
+    }
+
+    /** Ends an {@link #acquire} if the peer is forgotten. Returns whether it did. */
+    public synchronized boolean releaseIfForgotten(String hostId) {
+        Peer peer = peer(hostId);
+        if (peer.forgotten && --peer.senders == 0) {
+            peers.remove(hostId);
+        }
+        return peer.forgotten;
+    }
+
+    /** The hosts that have a link. */
+    public List<String> hosts() {
+        return List.copyOf(peers.keySet());
+    }
+
     private Peer peer(String hostId) {
         Peer known = peers.get(hostId);
         return known != null
@@ -96,8 +133,10 @@ public final class PeerLinks {
 
     // ---- events of the transport ------------------------------------------------------------------------------------
 
-    public void onHandshake(String hostId, boolean sendsReceipts) {
+    public synchronized void onHandshake(String hostId, boolean sendsReceipts) {
         Peer peer = peer(hostId);
+        peer.forgotten = false;
+        peer.accepted = true;
         peer.link.setSendsReceipts(sendsReceipts);
         peer.unconfirmedBytes.set(0);
         peer.silences.onHeard(peer.wasHeard ? nowNs() - peer.heardNs : 0);
@@ -106,13 +145,35 @@ public final class PeerLinks {
     }
 
     /** Stops reporting a peer that has left, until its next handshake. */
-    public void forget(String hostId) {
+    public void onLeft(String hostId) {
         Peer peer = peer(hostId);
         peer.wasHeard = false;
+        peer.owesAnswer = false;
         peer.link.reset();
     }
 
-    /** The outbound connection is new or broken, or has dropped frames. */
+    /** Drops the link to a peer. Its frames are refused until its next handshake. */
+    public void forget(String hostId) {
+        onLeft(hostId);
+        synchronized (this) {
+            Peer peer = peer(hostId);
+            peer.accepted = false;
+            peer.forgotten = true;
+            if (peer.senders == 0) {
+                peers.remove(hostId);
+            }
+        }
+    }
+
+    /** The outbound connection is new. The step workers ask for a receipt on it, so the peer must send something. */
+    public void onConnected(String hostId) {
+        Peer peer = peer(hostId);
+        peer.connectedNs = nowNs();
+        peer.owesAnswer = peer.link.sendsReceipts() || !peer.hasSent;
+        peer.link.onConnected(peer.connectedNs);
+    }
+
+    /** The outbound connection is broken, or has dropped frames. */
     public void onConnectionChanged(String hostId) {
         link(hostId).reset();
     }
@@ -121,14 +182,21 @@ public final class PeerLinks {
      * Counts any frame of a peer, and handles those of flow control. A receipt is sent at once, whatever becomes of the
      * data, so that a stuck group or step worker does not hold the peer's window.
      *
-     * @throws BadFrameException if the peer breaks the rules of flow control
+     * @throws BadFrameException if the peer breaks the rules of flow control, or was forgotten
      */
     public void onFrame(String hostId, FrameType type, DirectBuffer frame, int offset, int length)
             throws BadFrameException {
-        Peer peer = peer(hostId);
+        Peer peer = peers.get(hostId);
+        if (peer == null || !peer.accepted) {
+            throw new BadFrameException(FORGOTTEN);
+        }
         long nowNs = nowNs();
         peer.silences.onHeard(nowNs - peer.heardNs);
         peer.heardNs = nowNs;
+        if (peer.owesAnswer || !peer.hasSent) {
+            peer.owesAnswer = false;
+            peer.hasSent = true;
+        }
         if (!peer.link.sendsReceipts()) {
             return;
         }
@@ -169,6 +237,28 @@ public final class PeerLinks {
 
     public Silences silences(String hostId) {
         return peer(hostId).silences;
+    }
+
+    /** The host whose last frame or handshake is the oldest; null if the list is empty. */
+    public @Nullable String longestSilent(List<String> hostIds) {
+        long nowNs = nowNs();
+        String found = null;
+        long longestNs = Long.MIN_VALUE;
+        for (String hostId : hostIds) {
+            Peer peer = peers.get(hostId);
+            long silentNs = peer == null || !peer.wasHeard ? Long.MAX_VALUE : nowNs - peer.heardNs;
+            if (silentNs > longestNs) {
+                longestNs = silentNs;
+                found = hostId;
+            }
+        }
+        return found;
+    }
+
+    /** Whether a host has sent no frame, although the last connection to it was established a probe timeout ago. */
+    public boolean hasNotAnswered(String hostId) {
+        Peer peer = peers.get(hostId);
+        return peer != null && peer.owesAnswer && nowNs() - peer.connectedNs >= timings.probeTimeoutNs();
     }
 
     /** Measures the round trip to these hosts, and repeats every request for a receipt that may have been lost. */
@@ -229,7 +319,7 @@ public final class PeerLinks {
                         + violation.text);
             }
             long unconfirmedNs = peer.link.unconfirmedNs(nowNs);
-            if (unconfirmedNs > 2 * electionNs) {
+            if (unconfirmedNs > 2 * electionNs && !hasNotAnswered(hostId)) { // that has its own, more specific line
                 lines.add("host " + hostId + " has confirmed no data for " + unconfirmedNs / MS
                         + " ms, so replication to it waits; check that host and the network");
             } else if (peer.link.roundTripNs() > electionNs / 3 && nowNs - peer.heardNs < 2 * electionNs) {

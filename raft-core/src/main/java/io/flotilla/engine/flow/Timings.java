@@ -50,9 +50,17 @@ public final class Timings {
         return 2 * responseTimeoutNs();
     }
 
-    /** The time without an answer to a probe after which a long call to that host fails. */
+    /** The time without an answer to a probe after which a long call to that host fails, and its connection is dead. */
     public long probeTimeoutNs() {
         return 3 * responseTimeoutNs();
+    }
+
+    /**
+     * How long a host keeps dialling a peer that it needs only while connected. That covers the replacement of a dead
+     * connection: one probe timeout to detect it, a lost attempt to connect, and the next attempt.
+     */
+    public long peerExpiryNs() {
+        return 5 * probeTimeoutNs();
     }
 
     /**

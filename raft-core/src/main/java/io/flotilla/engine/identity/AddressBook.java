@@ -12,6 +12,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -29,8 +30,8 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>A new address passed to {@link #setConfiguredAddresses} replaces the first three. A host is dialled only if it is
- * configured, is a member of a local group, or has connected since this host was opened. Other stored addresses are
- * unused until then. The transport is notified only of changes. Thread safe.
+ * configured or placed, was a member of a local group, or has connected since this host was opened; in the last two
+ * cases, until it is forgotten. Other stored addresses are unused until then. The transport is notified only of changes. Thread safe.
  */
 public final class AddressBook {
     private static final Logger LOG = LoggerFactory.getLogger(AddressBook.class);
@@ -40,7 +41,7 @@ public final class AddressBook {
      * The maximum number of hosts to dial back that are neither configured nor members. Without TLS, a peer can claim
      * any name.
      */
-    static final int MAX_UNKNOWN_HOSTS = 1_024;
+    public static final int MAX_UNKNOWN_HOSTS = 1_024;
 
     /** @param opening the run number of the peer's log store when the peer advertised this address; 0 if unknown */
     private record Advertised(String address, long store, long opening) {}
@@ -55,12 +56,15 @@ public final class AddressBook {
     private final TreeMap<String, String> placed = new TreeMap<>();
     private TreeMap<String, String> members = new TreeMap<>();
     private TreeMap<String, Advertised> advertised = new TreeMap<>();
-    /** The process incarnation in the latest handshake of each host that has connected and not left. */
+    /** The process incarnation in the latest handshake of each host that has connected and was not forgotten. */
     private final TreeMap<String, Long> connected = new TreeMap<>();
     /** The incarnations of the last processes that have left. A handshake on another connection may still arrive. */
     private final ArrayDeque<Long> left = new ArrayDeque<>();
     /** The hosts for which a warning about an ignored address has been logged. */
     private final TreeSet<String> ignoredHosts = new TreeSet<>();
+
+    /** The hosts that a handshake or a membership has named since the last {@link #takeRenewed}. */
+    private TreeSet<String> renewed = new TreeSet<>();
 
     private @Nullable Membership lastMembership;
     /** The addresses last passed to the transport, by host. No list is empty. */
@@ -109,9 +113,23 @@ public final class AddressBook {
         return AdvertisedAddress.problem(address) == null ? address : "";
     }
 
-    /** Whether a host is configured, is a member of a local group, or is in the placement configuration. */
+    /** The remedy for peers that accept connections from this host, but send nothing. */
+    public String describeDialBack() {
+        String address = ownAddress();
+        return "peers answer on a connection that they dial back to this host, so "
+                + (address.isEmpty()
+                        ? "set advertisedAddress, or add this host to their addresses"
+                        : "check that they can reach " + address + " (advertisedAddress, NAT, firewall)");
+    }
+
+    /** Whether a host is configured, or is in the placement configuration. */
+    public synchronized boolean isConfigured(String hostId) {
+        return configured.containsKey(hostId) || placed.containsKey(hostId);
+    }
+
+    /** Whether a host {@link #isConfigured}, or was a member of a local group and has not been forgotten. */
     public synchronized boolean contains(String hostId) {
-        return configured.containsKey(hostId) || members.containsKey(hostId) || placed.containsKey(hostId);
+        return isConfigured(hostId) || members.containsKey(hostId);
     }
 
     /** The first address of each known host, including this one if it advertises an address. */
@@ -162,6 +180,7 @@ public final class AddressBook {
             if (host.isEmpty() || host.equals(ownHostId)) {
                 continue;
             }
+            renewed.add(host);
             String before = members.get(host);
             String address = usableOrEmpty(host, member.address());
             if (before == null || !(address.isEmpty() || address.equals(before))) {
@@ -188,10 +207,10 @@ public final class AddressBook {
     /** Learns the address from an accepted handshake. Returns whether it has changed, and so must be persisted. */
     public synchronized boolean onHandshake(Handshake remote) {
         String host = remote.hostId();
-        if (!configured.containsKey(host) && !members.containsKey(host) && !connected.containsKey(host) && isFull()) {
-            warnOnce(host, "too many hosts have connected that are neither configured nor group members");
+        if (!hasCapacityFor(host)) {
             return false;
         }
+        renewed.add(host);
         boolean first = connected.put(host, remote.processIncarnation()) == null;
         Advertised before = advertised.get(host);
         boolean changed = storeAdvertised(host, remote);
@@ -209,7 +228,7 @@ public final class AddressBook {
     }
 
     /** Stops dialling a host, unless this book {@link #contains} it or it has restarted. Returns whether it did. */
-    public synchronized boolean forget(String hostId, long processIncarnation) {
+    public synchronized boolean onLeaving(String hostId, long processIncarnation) {
         if (contains(hostId) || !connected.remove(hostId, processIncarnation)) {
             return false;
         }
@@ -217,9 +236,59 @@ public final class AddressBook {
             left.removeFirst();
         }
         left.addLast(processIncarnation);
-        advertised.remove(hostId);
-        publishLearned();
+        forget(hostId);
         return true;
+    }
+
+    /** The hosts with anything to {@link #forget}, including stored addresses that are not in use. */
+    public synchronized SortedSet<String> learnedHosts() {
+        TreeSet<String> hosts = new TreeSet<>(members.keySet());
+        hosts.addAll(connected.keySet());
+        hosts.addAll(advertised.keySet());
+        return hosts;
+    }
+
+    /** Returns the hosts that a handshake or a membership has named since the last call. */
+    public synchronized SortedSet<String> takeRenewed() {
+        TreeSet<String> taken = renewed;
+        renewed = new TreeSet<>();
+        lastMembership = null;
+        return taken;
+    }
+
+    /**
+     * Forgets a host, unless it was configured or named since the last {@link #takeRenewed}: the caller's decision is
+     * then out of date. Returns whether it did.
+     */
+    public synchronized boolean forgetUnlessRenewed(String hostId) {
+        if (isConfigured(hostId) || renewed.contains(hostId)) {
+            return false;
+        }
+        forget(hostId);
+        return true;
+    }
+
+    /** Drops the learned addresses of a host, and stops dialling it unless it is configured. */
+    public synchronized void forget(String hostId) {
+        members.remove(hostId);
+        connected.remove(hostId);
+        advertised.remove(hostId);
+        ignoredHosts.remove(hostId);
+        if (published.containsKey(hostId)) {
+            publishLearned();
+        }
+    }
+
+    /** Whether a host is known already, or fits within {@link #MAX_UNKNOWN_HOSTS}. */
+    public synchronized boolean hasCapacityFor(String hostId) {
+        return contains(hostId)
+                || connected.containsKey(hostId)
+                || unknownHosts().size() < MAX_UNKNOWN_HOSTS;
+    }
+
+    /** The hosts that count towards {@link #MAX_UNKNOWN_HOSTS}. */
+    public synchronized List<String> unknownHosts() {
+        return connected.keySet().stream().filter(host -> !contains(host)).toList();
     }
 
     /** Whether a handshake comes from a process that was forgotten. */
@@ -239,13 +308,6 @@ public final class AddressBook {
         }
         advertised.put(host, new Advertised(address, store, opening));
         return before == null || !before.address.equals(address);
-    }
-
-    private boolean isFull() {
-        long unknown = connected.keySet().stream()
-                .filter(host -> !configured.containsKey(host) && !members.containsKey(host))
-                .count();
-        return unknown >= MAX_UNKNOWN_HOSTS;
     }
 
     /** The address if it is usable; otherwise empty. */

@@ -157,9 +157,23 @@ public final class PeerIncarnations {
         stores = null;
     }
 
-    /** Forgets what a peer that has left supports. Its next handshake tells that again. */
+    /** Whether a host's features are known from its own handshake. */
+    public boolean hasHandshakeOf(String hostId) {
+        return featuresByHost.containsKey(hostId);
+    }
+
+    /** The hosts whose features are known, from their own handshake or from a report. */
+    public synchronized Set<String> hostsWithFeatures() {
+        Set<String> hosts = new TreeSet<>(featuresByHost.keySet());
+        reports.all().forEach(report -> hosts.add(report.hostId()));
+        return hosts;
+    }
+
+    /** Forgets what a peer supports. Its next handshake tells that again. */
     public synchronized void forgetFeatures(String hostId) {
         featuresByHost.remove(hostId);
+        older.remove(hostId);
+        allPeersSupportSnapshotTransfer = older.isEmpty();
         loads.forget(hostId);
         reports.forget(hostId);
     }

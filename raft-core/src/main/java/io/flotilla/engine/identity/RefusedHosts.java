@@ -3,6 +3,7 @@ package io.flotilla.engine.identity;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,25 +16,30 @@ public final class RefusedHosts {
      */
     private static final long LOG_AFTER_NS = 3_000_000_000L;
 
-    private record Refusal(String message, long sinceNs, boolean logged) {}
+    private record Refusal(String message, long sinceNs, long lastNs, boolean logged) {}
 
     private final Map<String, Refusal> refusals = new TreeMap<>();
 
     public synchronized void onRefused(String hostId, long knownStore, long newStore, long nowNs) {
         String message = "host " + hostId + " is refused: its store is " + Long.toHexString(newStore) + ", but was "
                 + Long.toHexString(knownStore) + " before; its replicas must rejoin under new replica ids";
-        Refusal before = refusals.getOrDefault(hostId, new Refusal(message, nowNs, false));
+        Refusal before = refusals.getOrDefault(hostId, new Refusal(message, nowNs, nowNs, false));
         boolean lasts = nowNs - before.sinceNs > LOG_AFTER_NS;
         if (lasts && !before.logged) {
             LOG.error("{}", message);
         }
-        refusals.put(hostId, new Refusal(message, before.sinceNs, lasts));
+        refusals.put(hostId, new Refusal(message, before.sinceNs, nowNs, lasts));
     }
 
     public synchronized void onAccepted(String hostId, long store) {
         if (refusals.remove(hostId) != null) {
             LOG.info("host {} is accepted again, with store {}", hostId, Long.toHexString(store));
         }
+    }
+
+    /** Stops reporting the hosts that are not needed, and were last refused before {@code beforeNs}. */
+    public synchronized void forgetOlderThan(long beforeNs, Predicate<String> isNeeded) {
+        refusals.entrySet().removeIf(each -> each.getValue().lastNs - beforeNs < 0 && !isNeeded.test(each.getKey()));
     }
 
     /** One message for each refused host. */

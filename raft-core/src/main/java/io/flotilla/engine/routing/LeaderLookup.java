@@ -44,6 +44,8 @@ final class LeaderLookup {
 
         final long startedNs;
         long sentNs;
+        /** Whether any peer has answered. */
+        boolean answered;
         /** Whether some peer has a replica of the group. */
         boolean groupExists;
         /** Whether some peer was not connected, for example because this host has just started. */
@@ -129,6 +131,15 @@ final class LeaderLookup {
         return new LinkedHashSet<>(lookup == null ? List.of() : lookup.joined);
     }
 
+    /** Names the peers that have not answered the running lookup, with the remedy; empty if there are none. */
+    String describeSilentPeers(long groupId) {
+        Lookup lookup = lookups.get(groupId);
+        return lookup == null || lookup.unanswered.isEmpty()
+                ? ""
+                : "hosts " + lookup.unanswered + " are connected, but have not answered; "
+                        + peers.addresses().describeDialBack();
+    }
+
     void end(long groupId) {
         lookups.remove(groupId);
     }
@@ -139,7 +150,9 @@ final class LeaderLookup {
         if (lookup == null) {
             return Result.PENDING;
         }
+        // If every peer is silent, nothing is known about the group. The peers may still be dialling back.
         if (!lookup.groupExists
+                && (lookup.answered || lookup.unanswered.isEmpty())
                 && timers.nowNs() - lookup.startedNs
                         >= outbound.links().timings().responseTimeoutNs()) {
             return Result.UNKNOWN_GROUP;
@@ -170,6 +183,7 @@ final class LeaderLookup {
         if (lookup == null || !lookup.unanswered.remove(fromHost)) {
             return Result.PENDING;
         }
+        lookup.answered = true;
         lookup.groupExists |= response.groupUid() != 0;
         if (response.groupUid() == 0 || !acceptsRequests(response.leaderHost())) {
             return resultOf(lookup);
@@ -189,7 +203,11 @@ final class LeaderLookup {
     /** Stops waiting for the response of an unreachable host. */
     Result onUnreachable(long groupId, String hostId) {
         Lookup lookup = lookups.get(groupId);
-        return lookup != null && lookup.unanswered.remove(hostId) ? resultOf(lookup) : Result.PENDING;
+        if (lookup == null || !lookup.unanswered.remove(hostId)) {
+            return Result.PENDING;
+        }
+        lookup.incomplete = true;
+        return resultOf(lookup);
     }
 
     private static Result resultOf(Lookup lookup) {

@@ -451,11 +451,12 @@ public final class RequestRouter {
     /** Fails the requests of a lookup. Those that are newer than its answers get another lookup. */
     private void onUnknownGroup(long groupId) {
         var late = lookup.joinedLate(groupId);
+        String silentPeers = lookup.describeSilentPeers(groupId);
         for (Entry entry : endLookup(groupId)) {
             if (late.contains(entry.request())) {
                 table.add(LOOKING_UP_LEADER, groupId, entry);
             } else {
-                userCode.fail(entry.request(), new FlotillaException.UnknownGroup(groupId));
+                userCode.fail(entry.request(), RoutingErrors.unknownGroup(groupId, silentPeers));
             }
         }
         if (table.first(LOOKING_UP_LEADER, groupId) != null) {
@@ -699,7 +700,8 @@ public final class RequestRouter {
         } else if (state == TRANSFER_QUEUED) {
             userCode.fail(request, RoutingErrors.transferTimeout(request.groupId(), transfers.limit()));
         } else if (state == LOOKING_UP_LEADER && !lookup.groupExists(request.groupId())) {
-            userCode.fail(request, RoutingErrors.lookupTimeout(request.groupId()));
+            long groupId = request.groupId();
+            userCode.fail(request, RoutingErrors.lookupTimeout(groupId, lookup.describeSilentPeers(groupId)));
         } else {
             userCode.fail(request, RoutingErrors.leaderTimeout(request));
         }

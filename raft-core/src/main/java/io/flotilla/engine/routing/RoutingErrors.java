@@ -94,9 +94,17 @@ public final class RoutingErrors {
                 : new FlotillaException.NoLeader(request.groupId());
     }
 
-    static FlotillaException lookupTimeout(long groupId) {
+    static FlotillaException unknownGroup(long groupId, String silentPeers) {
+        return silentPeers.isEmpty()
+                ? new FlotillaException.UnknownGroup(groupId)
+                : new FlotillaException.UnknownGroup(groupId, silentPeers);
+    }
+
+    static FlotillaException lookupTimeout(long groupId, String silentPeers) {
         return new FlotillaException.DeadlineExceeded(
-                Outcome.NOT_APPLIED, "the leader lookup for group " + groupId + " timed out");
+                Outcome.NOT_APPLIED,
+                "the leader lookup for group " + groupId + " timed out"
+                        + (silentPeers.isEmpty() ? "" : ": " + silentPeers));
     }
 
     static FlotillaException transferTimeout(long groupId, int running) {

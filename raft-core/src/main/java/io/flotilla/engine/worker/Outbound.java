@@ -62,6 +62,8 @@ public final class Outbound {
     private long messages;
     private long sentBytes;
     private boolean flushWanted;
+    /** Whether the next flush drops the lanes of forgotten peers. Lanes are empty only after a flush. */
+    private boolean cleanupDue;
 
     /**
      * The worker's thread during an iteration, otherwise null. It need not be volatile: another thread may read a stale
@@ -112,8 +114,10 @@ public final class Outbound {
                         && links.isSilent(lane.hostId, links.timings().electionTimeoutNs(), clock.getAsLong()));
     }
 
+    /** Also frees the buffers of forgotten peers, at the end of this iteration. */
     public void removeObsoleteWaiters() {
         lanes.forEach(lane -> lane.sender.removeObsoleteWaiters());
+        cleanupDue = true;
     }
 
     /** Asks a host for a receipt, which shows that it is alive and measures the round trip. */
@@ -193,6 +197,10 @@ public final class Outbound {
             lane.sender.endIteration();
             flushWanted |= lane.sender.hasWaiters() && lane.sender.probe();
         }
+        if (cleanupDue) {
+            cleanupDue = false;
+            lanes.removeIf(lane -> !lane.sender.hasWaiters() && links.releaseIfForgotten(lane.hostId));
+        }
         if (flushWanted) {
             flushWanted = false;
             transport.flush();
@@ -270,7 +278,7 @@ public final class Outbound {
                 return lanes.get(i);
             }
         }
-        Lane lane = new Lane(hostId, new PeerSender(links.link(hostId), clock, wake));
+        Lane lane = new Lane(hostId, new PeerSender(links.acquire(hostId), clock, wake));
         lanes.add(lane);
         return lane;
     }

@@ -37,6 +37,7 @@ import io.flotilla.host.placement.MetadataMachine;
 import io.flotilla.host.placement.PlacementContext;
 import io.flotilla.host.recovery.RecoveryContext;
 import io.flotilla.host.recovery.ReplicaRecovery;
+import io.flotilla.host.replicas.CurrentMembers;
 import io.flotilla.host.replicas.MachineOpener;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaJoins;
@@ -57,11 +58,13 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the parts of a host in the order of their dependencies, and shuts them down. */
@@ -207,6 +210,7 @@ public final class HostAssembly {
             agents.add(engine.startAgent(new HostMonitor(engine, transport, replicas, clock, log, config.listener())));
         }
         agents.add(engine.startAgent(condition));
+        agents.add(engine.startPeerExpiry(this::neededMembers));
         LeaderBalancing balancing = config.leaderBalancing();
         if (balancing != null || placement != null) {
             agents.add(engine.startAgent(new LeaderBalancer(
@@ -215,6 +219,13 @@ public final class HostAssembly {
         if (placement != null) {
             agents.add(engine.startAgent(placement.start()));
         }
+    }
+
+    /** A replica that is being rebuilt has no membership, and needs its former members to join again. */
+    private Predicate<String> neededMembers() {
+        boolean rebuilds = !recovery.rebuilds.unfinishedGroups().isEmpty();
+        Set<String> members = new CurrentMembers(catalog, replicas).hosts();
+        return host -> members.contains(host) || (rebuilds && engine.addresses().contains(host));
     }
 
     private PlacementContext placementContext(GroupCreator creator) {

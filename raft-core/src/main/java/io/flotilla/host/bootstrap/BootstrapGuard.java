@@ -114,7 +114,7 @@ public record BootstrapGuard(
                     .toList();
             if (!needed.isEmpty()) {
                 throw Deadline.notYet("hosts " + needed + " do not answer, and may have a group with this id;"
-                        + " start them, or reopen this host without their addresses");
+                        + " start them, or remove them from the groups and the addresses of this host");
             }
         });
     }

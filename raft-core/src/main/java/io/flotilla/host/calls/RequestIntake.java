@@ -29,6 +29,7 @@ import io.flotilla.request.Request;
 import io.flotilla.request.RoutedRequest;
 import io.flotilla.request.TimedRequest;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
@@ -293,6 +294,19 @@ public final class RequestIntake {
                         || !engine.addresses().addresses().containsKey(otherHost))) {
             throw MembershipTargets.notAMember(handle.config().groupId(), otherHost, status.membership());
         }
+    }
+
+    /** What to check after a group has not answered in time. */
+    String timeoutRemedy(long groupId) {
+        List<String> silent = replicas.member(groupId) != null
+                ? List.of()
+                : engine.links().hosts().stream()
+                        .filter(engine.links()::hasNotAnswered)
+                        .toList();
+        return silent.isEmpty()
+                ? "check that it has a leader and a quorum"
+                : "hosts " + silent + " have accepted a connection, but sent nothing; "
+                        + engine.addresses().describeDialBack();
     }
 
     /** Returns the local replica of a group, or throws if there is none or it was removed. */

@@ -171,8 +171,8 @@ final class SessionPool {
                     waiter,
                     new FlotillaException.DeadlineExceeded(
                             Outcome.NOT_APPLIED,
-                            "group " + groupId
-                                    + " did not open a session before the deadline; check that it has a leader and a quorum"));
+                            "group " + groupId + " did not open a session before the deadline; "
+                                    + requests.timeoutRemedy(groupId)));
             return;
         }
         if (waiter.limit.shouldShed()) {

@@ -11,6 +11,7 @@ import io.flotilla.replica.ReplicaStatus;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.EngineAgent;
 import io.flotilla.spi.Transport;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
@@ -100,7 +101,10 @@ public final class HostMonitor implements EngineAgent {
             isFull = full;
             notifyListeners(full ? HostListener::onStoreFull : HostListener::onStoreHasSpace);
         }
-        transport.connections().forEach(this::pollConnection);
+        Map<String, Transport.ConnectionInfo> connections = transport.connections();
+        connected.retainAll(connections.keySet()); // the others were forgotten
+        disconnected.keySet().retainAll(connections.keySet());
+        connections.forEach(this::pollConnection);
         replicas.takeChanges().forEach(this::pollGroup);
         engine.destroyedGroups()
                 .takeUnreported()

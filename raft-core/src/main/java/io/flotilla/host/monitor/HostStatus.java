@@ -146,6 +146,9 @@ public final class HostStatus {
         new TreeMap<>(transport.connections()).forEach((host, connection) -> {
             if (!connection.connected()) {
                 lines.add("host " + host + " is not connected: " + connection.lastProblem());
+            } else if (engine.links().hasNotAnswered(host)) {
+                lines.add("host " + host + " has accepted a connection, but sends nothing; "
+                        + engine.addresses().describeDialBack());
             }
         });
         replicas.all().forEach(handle -> {

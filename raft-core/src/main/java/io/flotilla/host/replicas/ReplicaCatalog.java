@@ -57,6 +57,8 @@ public final class ReplicaCatalog {
         /** The protocol state at the last stop; null if the log is missing. */
         @Nullable
         InitialState restart;
+        /** The memberships at the last stop in this process. They are known even if {@link #restart} is not. */
+        volatile List<Membership> lastMemberships = List.of();
         /** The quarantine reason last read from the log store; null if there is none, or once resumed. */
         volatile @Nullable String quarantine;
         /** Whether {@code resume} was called, and no {@code startReplica} since. */
@@ -398,6 +400,9 @@ public final class ReplicaCatalog {
                 entry.clock = timers.clockRecord();
             }
             entry.stoppedTerm = handle.leader().term();
+            entry.lastMemberships = handle.committedMembership() == null
+                    ? CurrentMembers.ofStopped(entry)
+                    : CurrentMembers.ofRunning(handle);
             entry.restart = restart;
             entry.failed = restart == null;
             entry.syncFailed = restart == null && handle.machine().hasFailedSync();

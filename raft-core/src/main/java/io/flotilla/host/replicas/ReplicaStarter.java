@@ -139,7 +139,7 @@ public final class ReplicaStarter {
             prepared = restart(entry, group, entry.isWitness() ? WitnessMachine.FACTORY : factory, meter, stop);
         }
         GroupRecord record = prepared.entry.group;
-        engine.addresses().onMembership(record.initialMembership());
+        CurrentMembers.ofStopped(prepared.entry).forEach(engine.addresses()::onMembership);
         if (needsAcceptance(record)) {
             engine.onBootstrapped(otherHosts(record.initialMembership()));
         }

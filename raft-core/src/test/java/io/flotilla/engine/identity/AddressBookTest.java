@@ -200,6 +200,20 @@ class AddressBookTest {
     }
 
     @Test
+    void hostThatWasNamedAfterTheDecisionIsNotForgotten() {
+        Membership members = membership("h3", "member:3");
+        book.onMembership(members);
+        assertThat(book.takeRenewed()).containsExactly("h3");
+        book.onMembership(members);
+        assertThat(book.forgetUnlessRenewed("h3")).isFalse();
+
+        book.takeRenewed();
+        assertThat(book.forgetUnlessRenewed("h2")).as("configured").isFalse();
+        assertThat(book.forgetUnlessRenewed("h3")).isTrue();
+        assertThat(transport.last()).containsOnlyKeys("h2");
+    }
+
+    @Test
     void aHostTellsItsOwnAddressUnlessThatStandsForAllInterfaces() {
         assertThat(own("own:0")).as("the port that was taken").isEqualTo("h1:1");
         assertThat(own("[::1]:7000")).isEqualTo("[::1]:7000");

@@ -6,6 +6,7 @@ import io.flotilla.codec.FrameType;
 import io.flotilla.codec.MessageDecoder;
 import io.flotilla.codec.MessageSink;
 import io.flotilla.codec.RequestCodec;
+import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.BadFrameException;
@@ -553,6 +554,10 @@ final class Endpoint implements Transport {
             try {
                 other.requireListener().onFrame(host.toString(), scratch, 0, bytes.length);
             } catch (BadFrameException e) {
+                if (PeerLinks.FORGOTTEN.equals(e.getMessage())) {
+                    lose(lane.target, "closed by the other side");
+                    return;
+                }
                 throw world.violated(Invariant.WELL_FORMED, "a frame of our own making is refused", e);
             }
             world.expect(
