@@ -57,6 +57,11 @@ class EpisodeTest {
         forEachSeed((SEEDS + 2) / 3, seed -> LinkEpisode.run(seed, kind));
     }
 
+    @Test
+    void onlyUnneededPeersAreForgotten() {
+        forEachSeed(ForgottenPeers::run);
+    }
+
     private static void forEachSeed(LongConsumer episode) {
         forEachSeed(SEEDS, episode);
     }

@@ -72,6 +72,7 @@ public final class FleetCoverage {
             "timer fired",
             "episode with directories",
             "episode with large messages",
+            "episode with forgotten peers",
             "writes lost in a repair"));
 
     public FleetCoverage() {

@@ -152,6 +152,10 @@ public final class FleetSimulation {
             cluster.log("episode " + kind);
             cluster.reach("episode " + kind);
             LinkEpisode.run(seed, kind);
+        } else if (Math.floorMod(turn, 8) == 6) {
+            cluster.log("episode with forgotten peers");
+            cluster.reach("episode with forgotten peers");
+            ForgottenPeers.run(seed);
         }
     }
 

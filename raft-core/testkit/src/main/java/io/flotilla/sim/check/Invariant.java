@@ -76,6 +76,8 @@ public enum Invariant {
     DELETED_SAFELY("a replica is deleted, and a host is dropped, only when the group no longer needs it"),
     REPAIR_COUNT("a replica with applied entries reports how often its group was repaired"),
     KNOWN_FEATURES("a host learns which peers lack a feature, also from other peers, and remembers it across restarts"),
+    PEERS_FORGOTTEN(
+            "a host stops dialling and reporting the peers that it does not need, and still refuses their lost stores"),
     CONVERGES("after faults end, replicas and placement converge without any request"),
     SERVING_LEADERS("a replica that cannot serve is not ready, and neither gets nor keeps leadership"),
     LEADERS_AVOID_BAD_LINKS("leaders leave a throttled, cut or flapping link in bounded time, and do not oscillate"),
