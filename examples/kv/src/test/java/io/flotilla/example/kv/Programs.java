@@ -9,11 +9,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /** The optional programs that tests run. */
-final class Programs {
+public final class Programs {
     private Programs() {}
 
     /** Returns the path of a program, or skips the test. */
-    static String require(String program) {
+    public static String require(String program) {
         List<Path> found = Arrays.stream((System.getenv().getOrDefault("PATH", "") + ":/usr/sbin").split(":", -1))
                 .map(place -> Path.of(place, program))
                 .filter(Files::isExecutable)
