@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +24,9 @@ final class HostReplicas {
 
     private final World world;
     private final SimHost host;
+
+    /** By group: when its last successful start began. */
+    private final Map<Long, Long> startedNs = new TreeMap<>();
 
     HostReplicas(World world, SimHost host) {
         this.world = world;
@@ -77,7 +81,9 @@ final class HostReplicas {
             world.facts().onStart(group, of(group)); // a witness has no state machine that reports its start
         }
         try {
+            long beganNs = world.nowNs();
             running.startReplica(config, machine(group));
+            startedNs.put(group, beganNs);
             if (config.replicaId() == GroupConfig.JOINING && !runs(group)) {
                 return false; // it waits for an invitation
             }
@@ -153,6 +159,10 @@ final class HostReplicas {
         } catch (FlotillaException.UnknownGroup e) {
             return false;
         }
+    }
+
+    boolean hasStartedAfter(long group, long timeNs) {
+        return startedNs.getOrDefault(group, Long.MIN_VALUE) > timeNs;
     }
 
     StateMachineFactory machine(long group) {

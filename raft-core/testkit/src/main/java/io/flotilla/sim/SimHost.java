@@ -389,6 +389,11 @@ public final class SimHost {
         return replicas.start(group);
     }
 
+    /** Whether a start of the group's replica began after that time, and succeeded. */
+    public boolean hasStartedAfter(long group, long timeNs) {
+        return replicas.hasStartedAfter(group, timeNs);
+    }
+
     /** Checks that the replica's state machine is closed, if it was ever created. {@code done} names the cause. */
     public void mustBeClosed(long group, String done) {
         replicas.mustBeClosed(group, done);

@@ -144,13 +144,15 @@ public final class Operator {
             if (node == null || host.node() != node) {
                 return;
             }
-            if (delayNs >= SETTLES_WITHIN_NS && !host.isDisturbed(sinceNs)) {
+            // A fault may have restarted the replica meanwhile, which rebuilds an in-memory state.
+            boolean isRebuilt = !isDurable(node, group) && host.hasStartedAfter(group, sinceNs);
+            if (delayNs >= SETTLES_WITHIN_NS && !host.isDisturbed(sinceNs) && !isRebuilt) {
                 boolean goesOn =
                         node.info().groups().stream().anyMatch(info -> info.groupId() == group && !isQuarantined(info));
                 world.expect(
                         !goesOn,
                         Invariant.LOUD_DAMAGE,
-                        host + " goes on with group " + group + " although its machine threw");
+                        host + " goes on with group " + group + " although its machine threw: " + node.status());
                 if (isDurable(node, group)) {
                     recorded.put(group, replica);
                 }
