@@ -1,5 +1,7 @@
 package io.flotilla.host.replicas;
 
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord.ReadingRecord;
 import io.flotilla.engine.Engine;
@@ -85,7 +87,13 @@ public final class UnreadCommands {
             engine.await(save(entry, 0), RECORD_TIMEOUT);
         } catch (RuntimeException e) {
             MachineOpener.close(entry.key(), machine::close);
-            throw e;
+            throw e instanceof FlotillaException.DeadlineExceeded
+                    ? new FlotillaException.Unavailable(
+                            Outcome.NOT_APPLIED,
+                            entry.key()
+                                    + " cannot start, because the log store has not written its record; check the disk, and try again",
+                            e)
+                    : e;
         }
         entry.unreadIndex = 0;
     }
