@@ -6,7 +6,6 @@ import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.replica.Replica;
 import io.flotilla.spi.Transport;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 
 /** Passes connection changes and the messages of other hosts to the parts of a step worker. Owned by that worker. */
@@ -108,11 +107,8 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
         Long pin = peers.durablePin(host);
         if (pin != null && parts.number == 0) {
             parts.outbound.send(host, new HostMessage.Pinned(pin));
-            // A second-hand report of a host that is not dialled would circulate among the peers, and never expire.
-            Set<String> dialled = parts.context.transport().connections().keySet();
             peers.reports().all().stream()
                     .filter(report -> !report.hostId().equals(host))
-                    .filter(report -> dialled.contains(report.hostId()) || peers.hasHandshakeOf(report.hostId()))
                     .forEach(report -> parts.outbound.send(host, report));
         }
     }

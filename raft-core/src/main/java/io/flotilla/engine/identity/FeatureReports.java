@@ -72,11 +72,6 @@ public final class FeatureReports {
         return known == null || known.equals(saved) ? null : beginWrite(known);
     }
 
-    /** Whether to accept a report of a host that is not in the address book. A peer can report any name. */
-    public synchronized boolean hasCapacityFor(String hostId) {
-        return byHost.size() < AddressBook.MAX_UNKNOWN_HOSTS || byHost.containsKey(hostId);
-    }
-
     private @Nullable RecordWrite update(PeerFeatures features) {
         // Persist unchanged bits too: after a restart, the opening is needed to reject older reports.
         PeerFeatures before = byHost.put(features.hostId(), features);

@@ -157,11 +157,6 @@ public final class PeerIncarnations {
         stores = null;
     }
 
-    /** Whether a host's features are known from its own handshake. */
-    public boolean hasHandshakeOf(String hostId) {
-        return featuresByHost.containsKey(hostId);
-    }
-
     /** The hosts whose features are known, from their own handshake or from a report. */
     public synchronized Set<String> hostsWithFeatures() {
         Set<String> hosts = new TreeSet<>(featuresByHost.keySet());
