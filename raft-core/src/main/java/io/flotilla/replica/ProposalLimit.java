@@ -170,6 +170,10 @@ public final class ProposalLimit implements MemoryLimit {
         returnSparePortions();
     }
 
+    synchronized boolean isRetired() {
+        return retired;
+    }
+
     /** The bytes held by unreleased permits. */
     long bytes() {
         return state.get() & BYTES_MASK;

@@ -219,6 +219,10 @@ public final class ReplicaHandle {
 
     /** The error for a request of this many bytes that {@link #limit} has refused. */
     public FlotillaException busyError(long bytes) {
+        if (limit.isRetired()) {
+            return new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED, key() + " is stopping; try again, or use another host", null);
+        }
         long used = limit.bytes();
         String reached = used + Math.max(bytes, Limits.MAX_PAYLOAD_BYTES) > config.maxUncommittedBytes()
                 ? "the limit of the group is " + config.maxUncommittedBytes()

@@ -115,7 +115,7 @@ public final class HostSessions implements ManagedSessions {
             byte[] copy;
             try {
                 copy = requests.copyOf(groupId, payload);
-            } catch (FlotillaException.Busy e) {
+            } catch (FlotillaException e) {
                 completeExceptionally(e);
                 return;
             }

@@ -66,7 +66,7 @@ public final class RequestIntake {
             copy = isLarge(length)
                     ? copyLarge(groupId, length, () -> copy(length, payload, buffer, offset))
                     : copy(length, payload, buffer, offset);
-        } catch (FlotillaException.Busy e) {
+        } catch (FlotillaException e) {
             return refuse(e);
         }
         return countAndOffer(new Proposal(
@@ -96,7 +96,7 @@ public final class RequestIntake {
         byte[] copy;
         try {
             copy = copyOf(groupId, payload);
-        } catch (FlotillaException.Busy e) {
+        } catch (FlotillaException e) {
             return refuse(e);
         }
         return countAndOffer(new FencedProposal(
@@ -120,7 +120,7 @@ public final class RequestIntake {
     /**
      * Makes the copy of a large command under a permit, so that many callers at once cannot fill the heap with copies that are then refused.
      *
-     * @throws FlotillaException.Busy if the group has no memory for it
+     * @throws FlotillaException if the group has no memory for it, or its replica is stopping
      */
     byte[] copyLarge(long groupId, int length, Supplier<byte[]> copier) {
         MemoryLimit limit = limitOf(groupId);
