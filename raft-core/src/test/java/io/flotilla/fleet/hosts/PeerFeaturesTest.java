@@ -114,7 +114,7 @@ class PeerFeaturesTest {
     }
 
     @Test
-    void reportsOfUnknownHostsAreLimited() throws TransportException {
+    void reportsOfUnknownHostsAreIgnored() throws TransportException {
         stage.start("h1");
         ScriptedPeer peer = new ScriptedPeer(stage, "h2");
         List<PeerFeatures> reports = IntStream.range(0, 3_000)
@@ -127,7 +127,7 @@ class PeerFeaturesTest {
         assertThat(reports.stream()
                         .filter(report -> calls.lacksFeature(report.hostId(), 1))
                         .count())
-                .isBetween(1L, 1_024L);
+                .isZero();
         assertThat(calls.lacksFeature("h4", 1)).as("a configured host").isTrue();
     }
 

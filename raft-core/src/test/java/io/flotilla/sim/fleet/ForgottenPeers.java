@@ -44,6 +44,7 @@ final class ForgottenPeers {
         InMemoryDisk earlierDisk = createGroups();
         useClient();
         stage.crash(CLIENT);
+        stage.tell(CLIENT, SERVER_ADDRESSES);
 
         // The leaver is down and stays in group 2, so it is needed even where that group's replica is stopped.
         retry(() -> stage.host("h1").removeMember(1, LEAVER, Episode.TIMEOUT));
@@ -73,7 +74,8 @@ final class ForgottenPeers {
         List<String> initial = List.of("h1", "h2", LEAVER);
         initial.forEach(id -> stage.tell(id, Map.of("h1", "h1:1", "h2", "h2:1", LEAVER, "h3:1")));
         stage.tell("h4", Map.of());
-        stage.tell(CLIENT, SERVER_ADDRESSES);
+        // A client needs the address of every host that may lead.
+        stage.tell(CLIENT, Map.of("h1", "h1:1", "h2", "h2:1", LEAVER, "h3:1", "h4", "h4:1"));
         initial.forEach(episode::open);
         episode.open("h4");
         episode.create(1, 3, "h1", "h2", LEAVER);
