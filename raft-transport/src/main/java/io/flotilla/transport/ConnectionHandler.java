@@ -349,6 +349,10 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
                 text.append(": ").append(messageOf(cause));
             }
         }
+        if (text.indexOf("HANDSHAKE_FAILURE") >= 0 || text.indexOf("signature algorithm") >= 0) {
+            text.append(
+                    "; if a host's key is not RSA, P-256 or P-384, run its peers with -Dio.netty.handler.ssl.noOpenSsl=true");
+        }
         return text.toString();
     }
 

@@ -33,6 +33,11 @@ final class HandshakeSteps implements AutoCloseable {
     /** Whether the handshake thread is running a step, or is about to. */
     private boolean busy;
 
+    /** The connection whose step is running, and the thread that runs it; null between steps. */
+    private @Nullable Connection running;
+
+    private @Nullable Thread runningThread;
+
     HandshakeSteps(String hostId) {
         thread = Executors.newSingleThreadExecutor(new DefaultThreadFactory("flotilla-tls-" + hostId, true));
     }
@@ -79,6 +84,9 @@ final class HandshakeSteps implements AutoCloseable {
     }
 
     private synchronized void forget(Connection connection) {
+        if (connection.equals(running) && runningThread != null) {
+            runningThread.interrupt(); // see ManagerCalls
+        }
         if (connection.remote == null) {
             dialled.remove(connection);
         } else {
@@ -96,13 +104,26 @@ final class HandshakeSteps implements AutoCloseable {
 
     private void runNext() {
         try {
-            Connection next = next();
+            Connection next = beginStep();
             if (next != null) {
                 next.step.run();
             }
         } finally {
-            scheduleNext();
+            endStep();
         }
+    }
+
+    private synchronized void endStep() {
+        running = null;
+        runningThread = null;
+        Thread.interrupted(); // the interrupt was meant for that step
+        scheduleNext();
+    }
+
+    private synchronized @Nullable Connection beginStep() {
+        running = next();
+        runningThread = Thread.currentThread();
+        return running;
     }
 
     /** Returns the next connection to serve; null if all queued connections have closed. */

@@ -40,14 +40,14 @@ public record NettyTransportConfig(
     public record TlsFiles(Path ca, Path certificate, Path key) {}
 
     /**
-     * An application's own credentials. The managers are asked at each handshake, on a thread for handshakes, so they can renew
-     * certificates by themselves. The transport gives no warning before they expire.
+     * An application's own credentials. The managers are asked at each handshake, without an {@code SSLEngine}, so they can renew
+     * certificates by themselves. A call that blocks delays other handshakes, for the handshake timeout at most. The transport gives no warning before they expire.
      *
-     * @param keyManager supplies this host's key and certificate chain, for both directions
+     * @param keyManager supplies this host's key and certificate chain, for both directions. Certificates of other hosts are ignored
      * @param trustManager validates the chains of peers. The dialled address is not compared with the certificate, because the host
      *     id is
      * @param hostIdOf returns the host id of a trusted certificate. Return null for every certificate that is not one of this
-     *     deployment's hosts; null or an exception refuses the peer. Runs on the event loop, and must not block
+     *     deployment's hosts; null or an exception refuses the peer. Must be thread safe, and must not block
      * @since 0.6
      */
     public record TlsManagers(

@@ -6,13 +6,11 @@ import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.security.GeneralSecurityException;
-import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.List;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,7 +18,6 @@ import org.slf4j.LoggerFactory;
 /** Creates a host's client and server TLS handlers from its current credentials, and owns the handshake thread. Thread safe. */
 final class TlsContexts implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TlsContexts.class);
-    private static final List<String> KEY_TYPES = List.of("EC", "RSA", "EdDSA", "RSASSA-PSS");
 
     private final String hostId;
     private final PeerCertificate.HostIds hostIds;
@@ -28,6 +25,9 @@ final class TlsContexts implements AutoCloseable {
 
     /** Null if the application supplies its own managers. */
     private final @Nullable TlsCredentials credentials;
+
+    /** Null with PEM files. */
+    private final @Nullable ManagerCalls managerCalls;
 
     private final HandshakeSteps steps;
 
@@ -42,6 +42,7 @@ final class TlsContexts implements AutoCloseable {
         this.hostId = hostId;
         this.hostIds = certificate -> PeerCertificate.hostId(certificate, deployment);
         this.handshakeTimeoutMs = handshakeTimeoutMs;
+        this.managerCalls = null;
         this.credentials = new TlsCredentials(files, read -> use(files, read), InstantSource.system());
         this.steps = new HandshakeSteps(hostId);
     }
@@ -53,10 +54,17 @@ final class TlsContexts implements AutoCloseable {
         this.hostIds = PeerCertificate.hostIdsFrom(managers.hostIdOf());
         this.handshakeTimeoutMs = handshakeTimeoutMs;
         this.credentials = null;
+        this.managerCalls = new ManagerCalls(hostId, handshakeTimeoutMs);
         try {
-            replaceEndpoints(TlsEndpoints.of(managers, chooseProvider(managers.keyManager())));
+            ApplicationKeys keys = new ApplicationKeys(managers.keyManager(), hostIds, hostId, managerCalls);
+            String problem = keys.problem();
+            if (problem != null) {
+                throw new SSLException(problem);
+            }
+            replaceEndpoints(TlsEndpoints.of(keys, new ApplicationTrust(managers.trustManager(), managerCalls)));
         } catch (SSLException | RuntimeException e) {
-            throw new TransportException("the key manager or the trust manager cannot be used: " + e, e);
+            managerCalls.close();
+            throw new TransportException("the TLS managers cannot be used: " + e.getMessage(), e);
         }
         this.steps = new HandshakeSteps(hostId);
     }
@@ -81,22 +89,6 @@ final class TlsContexts implements AutoCloseable {
         }
     }
 
-    private TlsProvider chooseProvider(X509ExtendedKeyManager keys) throws TransportException {
-        for (String type : KEY_TYPES) {
-            String alias = keys.chooseEngineServerAlias(type, null, null);
-            X509Certificate[] chain = alias == null ? null : keys.getCertificateChain(alias);
-            PrivateKey key = alias == null ? null : keys.getPrivateKey(alias);
-            if (chain != null && chain.length > 0 && key != null) {
-                requireOwnCertificate("the key manager's certificate \"" + alias + "\"", chain[0]);
-                return TlsProvider.choose(key, chain[0]);
-            }
-        }
-        throw new TransportException(
-                "the key manager of host " + hostId + " has no server key of the types " + KEY_TYPES
-                        + "; give it a private key with its certificate chain",
-                null);
-    }
-
     private void requireOwnCertificate(String source, X509Certificate certificate) throws TransportException {
         try {
             String certified = hostIds.of(certificate);
@@ -117,7 +109,7 @@ final class TlsContexts implements AutoCloseable {
         TlsEndpoints previous = endpoints;
         endpoints = next;
         if (previous == null || !previous.provider().equals(next.provider())) {
-            LOG.info("host {} runs TLS with {}", hostId, next.provider().description());
+            LOG.info("host {} runs TLS with {}", hostId, next.provider());
         }
         if (previous != null) {
             previous.release();
@@ -144,7 +136,8 @@ final class TlsContexts implements AutoCloseable {
 
     private SslHandler prepare(Channel channel, SslHandler handler) {
         channel.attr(PeerCertificate.HOST_IDS).set(hostIds);
-        handler.setHandshakeTimeoutMillis(handshakeTimeoutMs);
+        // Netty's timeout would wait on the event loop for a step that waits for a manager. The connection has its own.
+        handler.setHandshakeTimeoutMillis(managerCalls == null ? handshakeTimeoutMs : 0);
         return handler;
     }
 
@@ -168,6 +161,9 @@ final class TlsContexts implements AutoCloseable {
     @Override
     public synchronized void close() {
         steps.close();
+        if (managerCalls != null) {
+            managerCalls.close();
+        }
         closed = true;
         if (endpoints != null) {
             endpoints.release();

@@ -5,58 +5,75 @@ import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslProvider;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
 import java.util.concurrent.Executor;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
  * The server and client contexts for one set of credentials. They may own native memory, which is freed once this object is
  * {@linkplain #release released} and its last connection has closed.
  *
+ * @param provider names the implementation, for the log
  * @param checksAddress whether a server's certificate must be valid for the dialled address
  */
-record TlsEndpoints(SslContext server, SslContext client, TlsProvider provider, boolean checksAddress) {
+record TlsEndpoints(SslContext server, SslContext client, String provider, boolean checksAddress) {
     static final String PROTOCOL = "TLSv1.3";
 
     /** A resumed session skips the validation of certificates, and connections last too long to gain from it. */
     private static final long SESSION_TIMEOUT_SECONDS = 1;
 
     static TlsEndpoints of(CertificateFiles files) throws GeneralSecurityException, IOException {
-        return build(
-                SslContextBuilder.forServer(files.key(), files.chain()).trustManager(files.trustManager()),
+        X509ExtendedTrustManager trust = files.trustManager();
+        return choose(
+                SslContextBuilder.forServer(files.key(), files.chain()).trustManager(trust),
                 SslContextBuilder.forClient()
                         .keyManager(files.key(), files.chain())
-                        .trustManager(new HostNameTrust(files.trustManager())),
-                TlsProvider.choose(files.key(), files.chain()[0]),
+                        .trustManager(new HostNameTrust(trust)),
+                files.authorities(),
                 true);
     }
 
-    static TlsEndpoints of(NettyTransportConfig.TlsManagers managers, TlsProvider provider) throws SSLException {
-        return build(
-                SslContextBuilder.forServer(managers.keyManager()).trustManager(managers.trustManager()),
-                SslContextBuilder.forClient().keyManager(managers.keyManager()).trustManager(managers.trustManager()),
-                provider,
+    /** This trust manager gets no engine, so the provider does not limit the algorithms of the CAs. */
+    static TlsEndpoints of(ApplicationKeys keys, ApplicationTrust trust) throws SSLException {
+        return choose(
+                SslContextBuilder.forServer(keys).trustManager(trust),
+                SslContextBuilder.forClient().keyManager(keys).trustManager(trust),
+                new X509Certificate[0],
                 false);
     }
 
+    private static TlsEndpoints choose(
+            SslContextBuilder server, SslContextBuilder client, X509Certificate[] authorities, boolean checksAddress)
+            throws SSLException {
+        return TlsProvider.choose(
+                (provider, description) -> build(server, client, provider, description, checksAddress), authorities);
+    }
+
     private static TlsEndpoints build(
-            SslContextBuilder server, SslContextBuilder client, TlsProvider provider, boolean checksAddress)
+            SslContextBuilder server,
+            SslContextBuilder client,
+            SslProvider provider,
+            String description,
+            boolean checksAddress)
             throws SSLException {
         SslContext accepting = build(server.clientAuth(ClientAuth.REQUIRE), provider);
         try {
             SslContext dialling =
                     build(client.endpointIdentificationAlgorithm(checksAddress ? "HTTPS" : null), provider);
-            return new TlsEndpoints(accepting, dialling, provider, checksAddress);
+            return new TlsEndpoints(accepting, dialling, description, checksAddress);
         } catch (SSLException | RuntimeException e) {
             ReferenceCountUtil.release(accepting);
             throw e;
         }
     }
 
-    private static SslContext build(SslContextBuilder builder, TlsProvider provider) throws SSLException {
-        return builder.sslProvider(provider.netty())
+    private static SslContext build(SslContextBuilder builder, SslProvider provider) throws SSLException {
+        return builder.sslProvider(provider)
                 .protocols(PROTOCOL)
                 .sessionTimeout(SESSION_TIMEOUT_SECONDS)
                 .build();

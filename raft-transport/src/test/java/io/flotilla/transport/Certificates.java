@@ -22,9 +22,13 @@ final class Certificates {
     private final X509Bundle authority;
 
     Certificates(Path directory, String name) throws Exception {
+        this(directory, name, CertificateBuilder.Algorithm.ecp256);
+    }
+
+    Certificates(Path directory, String name, CertificateBuilder.Algorithm algorithm) throws Exception {
         this.directory = Files.createDirectories(directory.resolve(name));
         this.authority = new CertificateBuilder()
-                .ecp256()
+                .algorithm(algorithm)
                 .subject("CN=" + name)
                 .notAfter(Instant.now().plus(AUTHORITY_DAYS, ChronoUnit.DAYS))
                 .setIsCertificateAuthority(true)

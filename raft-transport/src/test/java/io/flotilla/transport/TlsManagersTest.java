@@ -7,17 +7,23 @@ import io.flotilla.spi.Transport;
 import io.flotilla.spi.TransportException;
 import io.flotilla.testkit.RecordingListener;
 import io.flotilla.testkit.TestFrames;
+import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.nio.file.Path;
 import java.security.KeyStore;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -113,7 +119,7 @@ class TlsManagersTest {
     void keyManagerWithoutThisHostsKeyIsRefusedAtTheStart() throws Exception {
         assertThatThrownBy(() -> open("b", config(certificates, "x", TlsManagersTest::commonName), bListener))
                 .isInstanceOf(TransportException.class)
-                .hasMessageContaining("belongs to host x, this host is b");
+                .hasMessageContaining("no server key of host b; one certificate belongs to host x");
 
         KeyStore empty = KeyStore.getInstance("PKCS12");
         empty.load(null, null);
@@ -124,6 +130,69 @@ class TlsManagersTest {
         assertThatThrownBy(() -> open("b", config, bListener))
                 .isInstanceOf(TransportException.class)
                 .hasMessageContaining("has no server key");
+    }
+
+    @Test
+    void onlyThisHostsKeyIsTakenFromAKeyStoreWithSeveral() throws Exception {
+        KeyStore store = KeyStore.getInstance("PKCS12");
+        store.load(null, null);
+        for (String name : List.of("a", "other")) {
+            X509Bundle bundle = certificates.issue(Certificates.subject(name)
+                    .algorithm(
+                            name.equals("a")
+                                    ? CertificateBuilder.Algorithm.rsa2048
+                                    : CertificateBuilder.Algorithm.ecp256));
+            store.setKeyEntry(name, bundle.getKeyPair().getPrivate(), new char[0], bundle.getCertificatePath());
+        }
+        KeyManagerFactory keys = KeyManagerFactory.getInstance("PKIX");
+        keys.init(store, new char[0]);
+        NettyTransport b = open("b", config(certificates, "b", TlsManagersTest::commonName), bListener);
+        NettyTransport a = dial(
+                "a",
+                NettyTransportConfig.mutualTls(
+                        keys.getKeyManagers()[0], certificates.trustManager(), TlsManagersTest::commonName),
+                "b",
+                b);
+        b.setAddresses(Map.of("a", a.localAddress()));
+
+        Waiting.until(
+                "both connect", () -> info(a, "b").connected() && info(b, "a").connected());
+    }
+
+    @Test
+    void trustManagerThatHangsForOnePeerStopsNoOtherConnection() throws Exception {
+        CountDownLatch entered = new CountDownLatch(1);
+        X509TrustManager trusted = (X509TrustManager) certificates.trustManager();
+        X509TrustManager hanging = new X509TrustManager() {
+            @Override
+            public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
+                if (commonName(chain[0]).equals("slow")) {
+                    entered.countDown();
+                    new CompletableFuture<>().orTimeout(1, TimeUnit.MINUTES).join(); // ignores interrupts
+                }
+                trusted.checkClientTrusted(chain, authType);
+            }
+
+            @Override
+            public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
+                trusted.checkServerTrusted(chain, authType);
+            }
+
+            @Override
+            public X509Certificate[] getAcceptedIssuers() {
+                return trusted.getAcceptedIssuers();
+            }
+        };
+        KeyManager keys = keysOf(certificates.issue(Certificates.subject("b")));
+        NettyTransport b =
+                open("b", NettyTransportConfig.mutualTls(keys, hanging, TlsManagersTest::commonName), bListener);
+        NettyTransport slow = dial("slow", config(certificates, "slow", TlsManagersTest::commonName), "b", b);
+        Waiting.until("the manager is called", () -> entered.getCount() == 0);
+
+        slow.close();
+        NettyTransport a = dial("a", config(certificates, "a", TlsManagersTest::commonName), "b", b);
+
+        Waiting.until("a connects", () -> info(a, "b").connected());
     }
 
     private static NettyTransportConfig config(

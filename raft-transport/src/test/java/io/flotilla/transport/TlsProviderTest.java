@@ -7,7 +7,6 @@ import io.flotilla.spi.Transport;
 import io.flotilla.testkit.RecordingListener;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.handler.ssl.SslProvider;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.util.ReferenceCountUtil;
 import java.net.InetAddress;
@@ -31,15 +30,26 @@ class TlsProviderTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"ecp256, true", "ecp384, true", "rsa2048, true", "ed25519, false"})
-    void hostsConnectWithEachKindOfKey(CertificateBuilder.Algorithm algorithm, boolean supported) throws Exception {
+    @CsvSource({
+        "ecp256, ecp256, true",
+        "ecp384, rsa2048, true",
+        "rsa2048, ecp256, true",
+        "ed25519, ecp256, false",
+        "ecp256, ed25519, false"
+    })
+    void hostsConnectWithEachKindOfKey(
+            CertificateBuilder.Algorithm algorithm,
+            CertificateBuilder.Algorithm ofCa,
+            boolean supported,
+            @TempDir Path directory)
+            throws Exception {
+        Certificates authority = new Certificates(directory, "authority", ofCa);
         NettyTransportConfig ofA =
-                certificates.config("a", Certificates.proper(DEPLOYMENT, "a").algorithm(algorithm));
+                authority.config("a", Certificates.proper(DEPLOYMENT, "a").algorithm(algorithm));
         NettyTransportConfig ofB =
-                certificates.config("b", Certificates.proper(DEPLOYMENT, "b").algorithm(algorithm));
+                authority.config("b", Certificates.proper(DEPLOYMENT, "b").algorithm(algorithm));
         try (TlsContexts tls = contexts(ofA)) {
-            assertThat(tls.endpoints().provider().netty())
-                    .isEqualTo(IS_NATIVE && supported ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK);
+            assertThat(tls.endpoints().provider()).startsWith(IS_NATIVE && supported ? "BoringSSL" : "the JDK");
         }
 
         try (Transport a = open("a", ofA);
