@@ -102,14 +102,26 @@ public interface Groups {
      * Starts every recorded replica that is stopped or was {@linkplain #resume resumed}, with its recorded settings, and continues unfinished {@linkplain #rebuild rebuilds}. Blocks while the state machines
      * open. A replica that fails to start does not keep the others from starting.
      *
-     * <p>The replicas start one after another on the calling thread. If the restore of a snapshot hangs or is slow for
-     * {@code stuckAfterMs}, the host's threads start the remaining ones meanwhile. So do not hold a lock that {@code factories}
-     * or a state machine needs.
+     * <p>The replicas start one after another on the calling thread, so a slow restore delays the later ones. {@link
+     * #startAllAsync} avoids that.
      *
      * @param factories returns the factory of a group, or null to leave it stopped
      * @return the failures by group id, including replicas that are quarantined; empty if all went well
      */
     SortedMap<Long, FlotillaException> startAll(LongFunction<@Nullable StateMachineFactory> factories);
+
+    /**
+     * Like {@link #startAll}, but returns at once and starts the replicas on the host's threads for restores. A state machine that
+     * opens or restores slowly, or hangs, delays only its own group.
+     *
+     * @param factories returns the factory of a group, or null to leave it stopped. It and the factories are called concurrently
+     * @return the failures by group id, once every start has ended or the host has closed
+     * @since 0.6
+     */
+    default CompletableFuture<SortedMap<Long, FlotillaException>> startAllAsync(
+            LongFunction<@Nullable StateMachineFactory> factories) {
+        throw new UnsupportedOperationException();
+    }
 
     /**
      * Starts an initial member of a new group from an exported snapshot of any group. Call it with the same file and

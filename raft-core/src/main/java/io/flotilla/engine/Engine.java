@@ -36,6 +36,7 @@ import io.flotilla.request.MessageLimits;
 import io.flotilla.snapshot.FileSnapshotStorage;
 import io.flotilla.snapshot.HostSnapshots;
 import io.flotilla.snapshot.MeteredWork;
+import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.EngineAgent;
@@ -44,6 +45,7 @@ import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.RandomSource;
 import io.flotilla.spi.Transport;
 import io.flotilla.spi.TransportException;
+import io.flotilla.spi.WriteBatch;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -196,7 +198,7 @@ public final class Engine {
                 snapshotThreads,
                 BackgroundThreads.forHashes(clock),
                 BackgroundThreads.forCleanup(clock),
-                new StartWatch(TimeUnit.MILLISECONDS.toNanos(engine.stuckAfterMs())),
+                new StartWatch(),
                 transfers,
                 new Completions(config.completionExecutor()),
                 new StoreStall(engine.stepWorkers()),
@@ -365,8 +367,14 @@ public final class Engine {
         return transfers.submitRecovery(start);
     }
 
-    public StartWatch starts() {
-        return context.starts();
+    /** Reports the start in health while it makes no progress. */
+    public void beginStart(long groupId, SnapshotMeter meter) {
+        context.starts().begin(groupId, meter, context.clock().nanoTime());
+        workers.get(0).wake(); // a worker without replicas has no deadline
+    }
+
+    public void endStart(long groupId, SnapshotMeter meter) {
+        context.starts().end(groupId, meter);
     }
 
     /** Queues the hash of a consistency check; false if the queue is full or the host is closing. */
@@ -477,7 +485,7 @@ public final class Engine {
         long stalledNs = TimeUnit.MILLISECONDS.toNanos(context.config().stuckAfterMs());
         text.addAll(snapshotThreads.pool().describeStalledTasks(stalledNs));
         text.addAll(transfers.describeStuckTasks(stalledNs));
-        text.addAll(context.starts().describeStalledStarts());
+        text.addAll(context.starts().describeStalledStarts(stalledNs));
         return text;
     }
 
@@ -540,10 +548,12 @@ public final class Engine {
      * Transfers the leaderships, closes the state machines with {@code lastWork}, fails pending calls, and closes the
      * store. Blocks while state machines keep closing; a step that hangs is abandoned.
      *
+     * @param lastRecords the records of updates that have ended too late for the step workers to write them
      * @return false if a thread that uses the store did not stop; the store then stays open, and the directory must
      *     stay locked
      */
-    public boolean close(CompletableFuture<?> starts, List<Runnable> lastWork) {
+    public boolean close(
+            CompletableFuture<?> starts, List<Runnable> lastWork, Supplier<List<WriteBatch.RecordWrite>> lastRecords) {
         EngineShutdown shutdown =
                 new EngineShutdown(context, threads, ActiveReplicas.stoppedError("host " + identity.hostId()));
         shutdown.awaitStarts(starts);
@@ -559,6 +569,9 @@ public final class Engine {
             LOG.error("a thread did not stop in time; the log store stays open, and its directory locked, until"
                     + " the process exits");
             return false;
+        }
+        if (failure() == null) {
+            shutdown.saveRecords(store, lastRecords.get());
         }
         shutdown.closeStore(store);
         return true;

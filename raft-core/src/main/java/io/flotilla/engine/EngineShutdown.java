@@ -6,6 +6,7 @@ import io.flotilla.engine.runtime.Uninterruptible;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
+import io.flotilla.spi.WriteBatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -140,6 +141,23 @@ final class EngineShutdown {
     void failCalls(List<StepWorker> workers) {
         for (StepWorker worker : workers) {
             runStep("fail the calls of " + worker.roleName(), () -> worker.close(cause));
+        }
+    }
+
+    /** The log writer must have stopped. */
+    void saveRecords(LogDb store, List<WriteBatch.RecordWrite> records) {
+        if (records.isEmpty()) {
+            return;
+        }
+        WriteBatch batch = new WriteBatch();
+        batch.records().addAll(records);
+        try {
+            store.save(batch);
+        } catch (LogDbException | RuntimeException e) {
+            LOG.error(
+                    "cannot save {}; rebuild these replicas if their state machines have failed",
+                    records.stream().map(WriteBatch.RecordWrite::key).toList(),
+                    e);
         }
     }
 

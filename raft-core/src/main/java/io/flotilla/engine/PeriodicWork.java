@@ -15,6 +15,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
                 || parts.refusedAppends.count() > 0
                 || parts.userCode.bufferedCount() > 0
                 || parts.drainer.hasWaiters()
+                || parts.context.starts().isWatching()
                 || parts.hibernation.hasBacklog()
                 || parts.admission.waitingCount() > 0;
         boolean loaded = parts.counters.gauges().hasNonZeroValue()

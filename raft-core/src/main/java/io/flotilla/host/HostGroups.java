@@ -21,6 +21,7 @@ import io.flotilla.host.recovery.Rebuilds;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.host.replicas.ReplicaRegistry;
+import io.flotilla.host.replicas.StartQueue;
 import io.flotilla.model.Compression;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.MemberSpec;
@@ -35,10 +36,12 @@ import io.flotilla.request.Futures;
 import io.flotilla.request.ReadyRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.SnapshotRequest;
+import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +49,8 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -149,18 +154,68 @@ public final class HostGroups implements Groups {
     public SortedMap<Long, FlotillaException> startAll(LongFunction<@Nullable StateMachineFactory> factories) {
         EngineThreads.requireNonEngineThread("Groups.startAll");
         lifecycle.requireOpen();
-        SortedMap<Long, FlotillaException> failures = lifecycle.restarts.startAll(factories);
-        for (long groupId : rebuilds.unfinishedGroups()) {
+        SortedMap<Long, FlotillaException> failures = new TreeMap<>();
+        startsOf(factories).forEach((groupId, start) -> {
             try {
-                StateMachineFactory factory = factories.apply(groupId);
-                if (factory != null) {
-                    rebuilds.onStarted(groupId, factory);
-                }
+                start.accept(new SnapshotMeter());
             } catch (RuntimeException e) {
                 failures.put(groupId, Futures.toFlotillaException(e));
             }
-        }
+        });
         return failures;
+    }
+
+    @Override
+    public CompletableFuture<SortedMap<Long, FlotillaException>> startAllAsync(
+            LongFunction<@Nullable StateMachineFactory> factories) {
+        return catchIntoFuture(() -> {
+            lifecycle.requireOpen();
+            SortedMap<Long, FlotillaException> failures = new ConcurrentSkipListMap<>();
+            StartQueue queue = lifecycle.restarts.newQueue();
+            List<CompletableFuture<?>> ended = new ArrayList<>();
+            startsOf(factories)
+                    .forEach((groupId, start) -> ended.add(queue.add(start).exceptionally(failure -> {
+                        failures.put(groupId, Futures.toFlotillaException(failure));
+                        return null;
+                    })));
+            queue.submit();
+            return Futures.map(
+                    CompletableFuture.allOf(ended.toArray(CompletableFuture<?>[]::new)),
+                    nothing -> new TreeMap<>(failures));
+        });
+    }
+
+    /** By group: what starts its recorded replica, and continues its unfinished rebuild. */
+    private SortedMap<Long, Consumer<SnapshotMeter>> startsOf(LongFunction<@Nullable StateMachineFactory> factories) {
+        SortedMap<Long, Consumer<SnapshotMeter>> starts = new TreeMap<>();
+        for (ReplicaCatalog.Entry entry : catalog.all()) {
+            long groupId = entry.group.groupId();
+            starts.put(groupId, meter -> {
+                try {
+                    lifecycle.restarts.startRecorded(entry, factories, meter);
+                } catch (RuntimeException e) {
+                    lifecycle.onStartFailed(groupId, e);
+                    throw e;
+                }
+            });
+        }
+        for (long groupId : rebuilds.unfinishedGroups()) {
+            Consumer<SnapshotMeter> start = starts.getOrDefault(groupId, meter -> {});
+            starts.put(groupId, meter -> {
+                try {
+                    start.accept(meter);
+                } finally {
+                    continueRebuild(groupId, factories.apply(groupId));
+                }
+            });
+        }
+        return starts;
+    }
+
+    private void continueRebuild(long groupId, @Nullable StateMachineFactory factory) {
+        if (factory != null) {
+            rebuilds.onStarted(groupId, factory);
+        }
     }
 
     @Override

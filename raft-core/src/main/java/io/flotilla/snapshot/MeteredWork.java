@@ -1,5 +1,6 @@
 package io.flotilla.snapshot;
 
+import io.flotilla.FlotillaException;
 import org.jspecify.annotations.Nullable;
 
 /** A task that may save or restore a snapshot. Its pool judges it by its progress, because it may take long. */
@@ -11,4 +12,7 @@ public interface MeteredWork extends Runnable {
 
     /** Called when the task is slow or stuck, and another thread has replaced the one that runs it. */
     default void releaseThread() {}
+
+    /** Fails the task's requests, because it will not run or is no longer awaited. May overlap with {@link #run}. */
+    void abandon(FlotillaException cause);
 }

@@ -68,7 +68,7 @@ final class StillWorker {
                 new SnapshotThreads(1, clock),
                 BackgroundThreads.forHashes(clock),
                 BackgroundThreads.forCleanup(clock),
-                new StartWatch(Long.MAX_VALUE),
+                new StartWatch(),
                 new SnapshotTransfers(
                         SnapshotLimits.DEFAULT,
                         1 << 20,

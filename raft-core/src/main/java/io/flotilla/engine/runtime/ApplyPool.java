@@ -161,8 +161,8 @@ public final class ApplyPool {
         for (ApplyWorker worker : all) {
             if (!Uninterruptible.await(clock, Math.max(0, (untilNs - clock.nanoTime()) / 1_000_000), worker::stop)) {
                 inTime = false;
-                if (worker.current instanceof GroupWork ofGroup) {
-                    ofGroup.abandon(cause);
+                if (worker.current instanceof MeteredWork metered) {
+                    metered.abandon(cause);
                 }
             }
         }
@@ -180,12 +180,12 @@ public final class ApplyPool {
         }
     }
 
-    /** Fails the requests of a task that will not run. A task that only completes futures runs instead, and a restore is dropped. */
+    /** Fails the requests of a task that will not run. A task that only completes futures runs instead. */
     static void abandon(Runnable work, FlotillaException cause) {
         try {
-            if (work instanceof GroupWork ofGroup) {
-                ofGroup.abandon(cause);
-            } else if (!(work instanceof MeteredWork)) {
+            if (work instanceof MeteredWork metered) {
+                metered.abandon(cause);
+            } else {
                 work.run();
             }
         } catch (RuntimeException e) { // the callers of the remaining tasks must still be answered

@@ -6,75 +6,44 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Watches the progress of replicas that are starting. They run on their caller's thread, which no pool watches. Thread safe. */
+/** Watches the progress of replicas that are starting, on whichever thread. Thread safe. */
 public final class StartWatch {
-    /**
-     * One start.
-     *
-     * @param onSlowRestore runs once, on a step worker, if the restore of a snapshot is slow or hangs; must not block
-     */
-    public record Start(SnapshotMeter meter, Runnable onSlowRestore) {
-        /** A start for which no other start waits. */
-        public static Start alone() {
-            return new Start(new SnapshotMeter(), () -> {});
-        }
-    }
+    private final Map<Long, SnapshotPace> byGroup = new TreeMap<>();
+    private volatile boolean watching;
 
-    private static final class Watched {
-        final Start start;
-        final SnapshotPace pace;
-        boolean isSlow;
-
-        Watched(Start start, long nowNs) {
-            this.start = start;
-            this.pace = new SnapshotPace(start.meter, nowNs);
-        }
-
-        boolean isRestoring() {
-            return start.meter.bytes() > 0 || start.meter.isInStorage();
-        }
-    }
-
-    private final Map<Long, Watched> byGroup = new TreeMap<>();
-    private final long patienceNs;
-
-    /** @param patienceNs for how long a start may be slow, or make no progress, before this class acts */
-    public StartWatch(long patienceNs) {
-        this.patienceNs = patienceNs;
-    }
-
-    public synchronized void begin(long groupId, Start start, long nowNs) {
-        byGroup.put(groupId, new Watched(start, nowNs));
+    public synchronized void begin(long groupId, SnapshotMeter meter, long nowNs) {
+        byGroup.put(groupId, new SnapshotPace(meter, nowNs));
+        watching = true;
     }
 
     /** Ends the watch, unless a later start of the group has replaced it. */
-    public synchronized void end(long groupId, Start start) {
-        byGroup.computeIfPresent(groupId, (id, each) -> each.start.equals(start) ? null : each);
+    public synchronized void end(long groupId, SnapshotMeter meter) {
+        byGroup.computeIfPresent(groupId, (id, pace) -> pace.meter == meter ? null : pace);
+        watching = !byGroup.isEmpty();
+    }
+
+    /** Whether a step worker must keep calling {@link #sample}. */
+    public boolean isWatching() {
+        return watching;
     }
 
     /** Call several times a second. */
     public synchronized void sample(long nowNs) {
-        for (Watched each : byGroup.values()) {
-            each.pace.sample(nowNs);
-            if (!each.isSlow && each.isRestoring() && each.pace.slowNs() >= patienceNs) {
-                each.isSlow = true;
-                each.start.onSlowRestore.run();
-            }
-        }
+        byGroup.values().forEach(pace -> pace.sample(nowNs));
     }
 
-    /** Describes each start that makes no progress. */
-    public synchronized List<String> describeStalledStarts() {
+    /** Describes each start that has made no progress for {@code stalledNs}. */
+    public synchronized List<String> describeStalledStarts(long stalledNs) {
         List<String> text = new ArrayList<>(0);
-        byGroup.forEach((groupId, each) -> {
-            long stalledNs = each.pace.stalledNs();
-            if (stalledNs >= patienceNs) {
+        byGroup.forEach((groupId, pace) -> {
+            if (pace.stalledNs() >= stalledNs) {
+                boolean isRestoring = pace.meter.bytes() > 0 || pace.meter.isInStorage();
                 text.add("group " + groupId
-                        + (each.isRestoring()
+                        + (isRestoring
                                 ? " has made no progress in restoring a snapshot at its start for "
                                 : " has been opening for ")
-                        + stalledNs / 1_000_000 + " ms; it waits for "
-                        + (each.start.meter.isInStorage() ? "the snapshot storage" : "the state machine"));
+                        + pace.stalledNs() / 1_000_000 + " ms; it waits for "
+                        + (pace.meter.isInStorage() ? "the snapshot storage" : "the state machine"));
             }
         });
         return text;

@@ -334,7 +334,7 @@ public final class HostAssembly {
                     var unused = MachineOpener.release(handle);
                 });
             }
-            if (engine.close(lifecycle.startsEnded(), closing)) {
+            if (engine.close(lifecycle.startsEnded(), closing, lifecycle.starter::unsavedRecords)) {
                 release(directory);
             }
         } finally {

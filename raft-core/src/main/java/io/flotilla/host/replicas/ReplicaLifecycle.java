@@ -8,7 +8,6 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.identity.RecordKeys;
-import io.flotilla.engine.runtime.StartWatch;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.host.replicas.ReplicaSlot.State;
 import io.flotilla.model.Membership;
@@ -164,7 +163,7 @@ public final class ReplicaLifecycle {
     /** As the other start methods; a new group starts from {@code imported} if a file is given. */
     public void start(
             GroupConfig group, StateMachineFactory factory, @Nullable Path imported, @Nullable Membership registered) {
-        start(group, factory, imported, registered, StartWatch.Start.alone());
+        start(group, factory, imported, registered, new SnapshotMeter());
     }
 
     void start(
@@ -172,7 +171,7 @@ public final class ReplicaLifecycle {
             StateMachineFactory factory,
             @Nullable Path imported,
             @Nullable Membership registered,
-            StartWatch.Start progress) {
+            SnapshotMeter meter) {
         long groupId = group.groupId();
         requireOpen();
         starter.validate(group);
@@ -207,14 +206,14 @@ public final class ReplicaLifecycle {
             slots.put(groupId, slot);
             opened = slot.beginOpening();
         }
-        engine.starts().begin(groupId, progress, engine.clock().nanoTime());
+        engine.beginStart(groupId, meter);
         try {
             StopSignal stop = () -> isCancelled(slot);
             activate(
                     slot,
                     registered == null
-                            ? starter.prepare(group, factory, imported, progress.meter(), stop)
-                            : starter.prepareRegistered(group, registered, factory, imported, progress.meter(), stop));
+                            ? starter.prepare(group, factory, imported, meter, stop)
+                            : starter.prepareRegistered(group, registered, factory, imported, meter, stop));
         } catch (RuntimeException | Error e) {
             synchronized (lock) {
                 if (slot.state() != State.STOPPING) {
@@ -227,7 +226,7 @@ public final class ReplicaLifecycle {
             }
             throw e;
         } finally {
-            engine.starts().end(groupId, progress);
+            engine.endStart(groupId, meter);
             endOpening(slot, opened);
         }
     }

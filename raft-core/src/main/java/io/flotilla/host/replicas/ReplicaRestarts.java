@@ -4,15 +4,10 @@ import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.Engine;
-import io.flotilla.engine.runtime.StartWatch;
 import io.flotilla.replica.ReplicaHandle;
-import io.flotilla.request.Futures;
 import io.flotilla.rsm.WitnessMachine;
+import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.statemachine.StateMachineFactory;
-import java.time.Duration;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,9 +16,6 @@ import org.slf4j.LoggerFactory;
 /** Starts recorded replicas again: after a stop, after a quarantine, or once they can open their state machine. Thread safe. */
 public final class ReplicaRestarts {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaRestarts.class);
-
-    /** A start has no timeout, because a large state can take hours to open. */
-    private static final Duration UNLIMITED = Duration.ofDays(365);
 
     private final ReplicaLifecycle lifecycle;
     private final Engine engine;
@@ -63,31 +55,8 @@ public final class ReplicaRestarts {
         return true;
     }
 
-    /** Starts the recorded replicas for {@link io.flotilla.Groups#startAll}, and returns the failures. Blocks. */
-    public SortedMap<Long, FlotillaException> startAll(LongFunction<@Nullable StateMachineFactory> factories) {
-        StartQueue queue = new StartQueue(engine);
-        SortedMap<Long, CompletableFuture<?>> starts = new TreeMap<>();
-        for (ReplicaCatalog.Entry entry : catalog.all()) {
-            long groupId = entry.group.groupId();
-            starts.put(groupId, queue.add(progress -> {
-                try {
-                    startRecorded(entry, factories, progress);
-                } catch (RuntimeException e) {
-                    lifecycle.onStartFailed(groupId, e);
-                    throw e;
-                }
-            }));
-        }
-        queue.runOnCaller();
-        SortedMap<Long, FlotillaException> failures = new TreeMap<>();
-        starts.forEach((groupId, start) -> {
-            try {
-                engine.await(start, UNLIMITED);
-            } catch (RuntimeException e) {
-                failures.put(groupId, Futures.toFlotillaException(e));
-            }
-        });
-        return failures;
+    public StartQueue newQueue() {
+        return new StartQueue(engine);
     }
 
     /**
@@ -95,10 +64,8 @@ public final class ReplicaRestarts {
      *
      * @throws FlotillaException if the replica cannot be started, or is quarantined
      */
-    private void startRecorded(
-            ReplicaCatalog.Entry entry,
-            LongFunction<@Nullable StateMachineFactory> factories,
-            StartWatch.Start progress) {
+    public void startRecorded(
+            ReplicaCatalog.Entry entry, LongFunction<@Nullable StateMachineFactory> factories, SnapshotMeter meter) {
         long groupId = entry.group.groupId();
         boolean startable;
         String quarantine;
@@ -113,7 +80,7 @@ public final class ReplicaRestarts {
             return;
         }
         if (startable) {
-            lifecycle.start(entry.settings, factory, null, null, progress);
+            lifecycle.start(entry.settings, factory, null, null, meter);
             quarantine = entry.quarantine == null ? null : "quarantined: " + entry.quarantine;
         }
         if (quarantine != null) {
@@ -128,11 +95,11 @@ public final class ReplicaRestarts {
     /** Queues the restart of a replica that was started without its state machine, and can now open it; false if the queue is full. */
     public boolean reopen(long groupId) {
         StartQueue queue = new StartQueue(engine);
-        var unused = queue.add(progress -> reopen(groupId, progress));
-        return queue.runInBackground();
+        var unused = queue.add(meter -> reopen(groupId, meter));
+        return queue.submit();
     }
 
-    private void reopen(long groupId, StartWatch.Start progress) {
+    private void reopen(long groupId, SnapshotMeter meter) {
         ReplicaSlot slot;
         ReplicaHandle handle;
         synchronized (lifecycle.lock) {
@@ -144,7 +111,7 @@ public final class ReplicaRestarts {
             slot.resumed = true;
         }
         try {
-            lifecycle.start(handle.config(), slot.factory, null, null, progress);
+            lifecycle.start(handle.config(), slot.factory, null, null, meter);
         } catch (FlotillaException e) {
             LOG.error("{} cannot be restarted: {}", handle.key(), e.getMessage());
             lifecycle.onStartFailed(groupId, e);

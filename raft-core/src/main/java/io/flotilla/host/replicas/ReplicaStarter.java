@@ -94,6 +94,11 @@ public final class ReplicaStarter {
         }
     }
 
+    /** See {@link UnreadCommands#unsavedRecords}. */
+    public List<RecordWrite> unsavedRecords() {
+        return unread.unsavedRecords();
+    }
+
     /** Rejects a start that is impossible on this host, whatever is recorded. Does not block. */
     public void validate(GroupConfig group) {
         int heartbeatMs = config.engine().heartbeatIntervalMs();

@@ -1,7 +1,7 @@
 package io.flotilla.host.replicas;
 
+import io.flotilla.FlotillaException;
 import io.flotilla.engine.Engine;
-import io.flotilla.engine.runtime.StartWatch;
 import io.flotilla.request.EngineThreads;
 import io.flotilla.snapshot.MeteredWork;
 import io.flotilla.snapshot.SnapshotMeter;
@@ -12,11 +12,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts replicas in order. They run on the calling thread, whose locks and thread-local values a factory may need. Only if a
- * restore there is slow or hangs do the threads for restores take the starts that wait behind it. Thread safe.
+ * Starts replicas on the threads for restores, where one that is slow or hangs gives up its place. It keeps one task in the pool's
+ * queue, so that the installs of snapshots do not wait behind thousands of starts. Thread safe.
  */
-final class StartQueue {
-    private record Waiting(Consumer<StartWatch.Start> start, CompletableFuture<@Nullable Void> done) {}
+public final class StartQueue {
+    private record Waiting(Consumer<SnapshotMeter> start, CompletableFuture<@Nullable Void> done) {}
 
     private final Engine engine;
     private final Queue<Waiting> waiting = new ConcurrentLinkedQueue<>();
@@ -25,32 +25,31 @@ final class StartQueue {
         this.engine = engine;
     }
 
-    /** Adds a start, and returns its outcome. */
-    CompletableFuture<@Nullable Void> add(Consumer<StartWatch.Start> start) {
+    /** Adds a start, and returns its outcome. Call before {@link #submit}. */
+    public CompletableFuture<@Nullable Void> add(Consumer<SnapshotMeter> start) {
         Waiting added = new Waiting(start, new CompletableFuture<>());
         waiting.add(added);
         return added.done;
     }
 
-    /** Runs starts on the calling thread until none waits. Some may still run on other threads then. */
-    void runOnCaller() {
+    /** Begins to run the starts. Returns false, and fails those that wait, if the pool is full or the host is closing. */
+    public boolean submit() {
+        if (waiting.isEmpty() || engine.runRestore(new Task())) {
+            return true;
+        }
+        failWaiting(new FlotillaException.Busy("too many restores are queued, or the host is closing; try again"));
+        return false;
+    }
+
+    private void failWaiting(FlotillaException cause) {
         for (Waiting next = waiting.poll(); next != null; next = waiting.poll()) {
-            try {
-                next.start.accept(new StartWatch.Start(new SnapshotMeter(), this::runInBackground));
-                next.done.complete(null);
-            } catch (RuntimeException e) {
-                next.done.completeExceptionally(e);
-            }
+            next.done.completeExceptionally(cause);
         }
     }
 
-    /** Lets the threads for restores run the starts. Returns false if their queue is full, or the host is closing. */
-    boolean runInBackground() {
-        return waiting.isEmpty() || engine.runRestore(new BackgroundStart());
-    }
-
-    private final class BackgroundStart implements MeteredWork {
+    private final class Task implements MeteredWork {
         private final SnapshotMeter meter = new SnapshotMeter();
+        private volatile @Nullable Waiting running;
 
         @Override
         public SnapshotMeter meter() {
@@ -63,17 +62,27 @@ final class StartQueue {
             if (next == null) {
                 return;
             }
-            runInBackground(); // the pool replaces a slow thread only while a task is queued
+            running = next;
+            submit();
             // A start waits for step workers and apply threads, but for no thread of this pool.
             EngineThreads.unmarkCurrentThread();
             try {
-                next.start.accept(new StartWatch.Start(meter, () -> {}));
+                next.start.accept(meter);
                 next.done.complete(null);
             } catch (Throwable e) { // user code may throw anything
                 next.done.completeExceptionally(e);
             } finally {
                 EngineThreads.markCurrentThread();
             }
+        }
+
+        @Override
+        public void abandon(FlotillaException cause) {
+            Waiting own = running;
+            if (own != null) {
+                own.done.completeExceptionally(cause);
+            }
+            failWaiting(cause);
         }
     }
 }

@@ -10,7 +10,10 @@ import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.StateMachineKind;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +26,9 @@ public final class UnreadCommands {
 
     private final Engine engine;
     private final ReplicaCatalog catalog;
+
+    /** By group: the newest record, until it is durable. */
+    private final Map<Long, RecordWrite> unsaved = new ConcurrentSkipListMap<>();
 
     UnreadCommands(Engine engine, ReplicaCatalog catalog) {
         this.engine = engine;
@@ -101,7 +107,13 @@ public final class UnreadCommands {
     private CompletableFuture<@Nullable Void> save(ReplicaCatalog.Entry entry, long unreadIndex) {
         long groupId = entry.group.groupId();
         ReadingRecord record = new ReadingRecord(entry.group.groupUid(), entry.group.replicaId(), unreadIndex);
-        return engine.workers()
-                .saveRecord(groupId, new RecordWrite(RecordKeys.readingKey(groupId), RecordCodec.encode(record)));
+        RecordWrite write = new RecordWrite(RecordKeys.readingKey(groupId), RecordCodec.encode(record));
+        unsaved.put(groupId, write);
+        return engine.workers().saveRecord(groupId, write).thenRun(() -> unsaved.remove(groupId, write));
+    }
+
+    /** The records that a closing host must still write. It stops its step workers before it waits for the updates. */
+    List<RecordWrite> unsavedRecords() {
+        return List.copyOf(unsaved.values());
     }
 }

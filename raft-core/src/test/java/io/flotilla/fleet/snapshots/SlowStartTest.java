@@ -10,22 +10,23 @@ import io.flotilla.fleet.HostCounter;
 import io.flotilla.fleet.SoloHost;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
+import io.flotilla.testkit.InMemoryDisk;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A restore that hangs in {@code startAll} delays only its own group. The host has real threads. */
+/** A restore that hangs in {@code startAllAsync} delays only its own group. The host has real threads. */
 class SlowStartTest {
     private static final long GROUPS = 6;
 
     private final Map<Long, HostCounter> counters = new TreeMap<>();
-    private final SoloHost solo = new SoloHost(EngineConfig.DEFAULT.withStuckAfterMs(500), null);
+    private final InMemoryDisk disk = new InMemoryDisk();
+    private SoloHost solo = open();
 
     SlowStartTest() {
         for (long group = 1; group <= GROUPS; group++) {
@@ -34,8 +35,13 @@ class SlowStartTest {
             solo.start(group, counter.factory());
             solo.host.propose(group, Fleet.COMMAND, TIMEOUT).join();
             solo.host.snapshot(group, TIMEOUT).join();
-            solo.host.stopReplica(group).join();
         }
+        solo.close();
+        solo = open();
+    }
+
+    private SoloHost open() {
+        return new SoloHost(EngineConfig.DEFAULT.withStuckAfterMs(500), null, disk.factory());
     }
 
     private StateMachineFactory factoryOf(long group) {
@@ -52,7 +58,7 @@ class SlowStartTest {
         CountDownLatch released = new CountDownLatch(1);
         counters.forEach((group, counter) -> counter.beforeRecovery = group < GROUPS ? released::await : () -> {});
 
-        var failures = CompletableFuture.supplyAsync(() -> solo.host.groups().startAll(this::factoryOf));
+        var failures = solo.host.groups().startAllAsync(this::factoryOf);
         try {
             await().atMost(TIMEOUT)
                     .until(() -> solo.host.info().groups().stream().anyMatch(info -> info.groupId() == GROUPS));
@@ -71,7 +77,7 @@ class SlowStartTest {
     }
 
     @Test
-    void ordinaryStartsStayOnTheCallingThread() {
+    void startAllStaysOnTheCallingThread() {
         Set<Thread> threads = ConcurrentHashMap.newKeySet();
         counters.values().forEach(counter -> counter.beforeRecovery = () -> threads.add(Thread.currentThread()));
 

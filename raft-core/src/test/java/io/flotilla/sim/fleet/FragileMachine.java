@@ -43,7 +43,7 @@ final class FragileMachine
     /** What the state machines of all hosts share. The maps are by "host/group", or by host. */
     static final class Shared {
         private final Episode episode;
-        private final Thread scriptThread = Thread.currentThread();
+
         private final BiFunction<String, Long, Fault> faults;
         private final Map<String, State> applied = new TreeMap<>();
         private final Map<String, State> synced = new TreeMap<>();
@@ -111,11 +111,7 @@ final class FragileMachine
     }
 
     private void pause() {
-        if (Thread.currentThread().equals(shared.scriptThread)) {
-            shared.episode.stage.runFor(POLL_MS); // a start restores on the calling thread
-        } else {
-            shared.episode.stage.block(hostId, POLL_MS);
-        }
+        shared.episode.stage.block(hostId, POLL_MS);
     }
 
     @Override

@@ -248,28 +248,19 @@ final class SnapshotFaults {
         reopen("h2");
     }
 
-    /** Host h3 restarts. Its {@code startAll} returns only when the fault ends, which happens once the healthy groups run. */
+    /** Host h3 restarts, and must restore the affected groups first. */
     private void requireStartBesideSlowRestores() {
         episode.stage.crash("h3");
         machines.onCrash("h3");
-        long deadlineMs = episode.stage.nowMs() + STEP_MS;
-        episode.after(0, () -> endFaultOnceHealthyGroupsRun(deadlineMs));
-        episode.open("h3");
-        within(STEP_MS, () -> !lasts, "the healthy groups do not start");
-    }
-
-    private void endFaultOnceHealthyGroupsRun(long deadlineMs) {
-        long running = host("h3").info().groups().stream()
-                .filter(info -> HEALTHY.contains(info.groupId())
-                        && host("h3").leader(info.groupId()).isKnown())
-                .count();
-        if (running == HEALTHY.size()) {
-            lasts = false;
-        } else {
-            episode.require(
-                    episode.stage.nowMs() < deadlineMs, () -> "the healthy groups do not start" + describeHosts());
-            episode.after(250, () -> endFaultOnceHealthyGroupsRun(deadlineMs));
-        }
+        NodeHost restarted = episode.stage.start("h3");
+        var unused = restarted.groups().startAllAsync(group -> episode.machines.apply("h3"));
+        whileServing(
+                () -> restarted.info().groups().stream()
+                                .filter(info -> HEALTHY.contains(info.groupId())
+                                        && info.leader().isKnown())
+                                .count()
+                        == HEALTHY.size(),
+                "the healthy groups do not start");
     }
 
     /** The fault pauses, so that {@code startAll} returns. */

@@ -1,0 +1,88 @@
+package io.flotilla.fleet.failures;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.config.EngineConfig;
+import io.flotilla.fleet.Fleet;
+import io.flotilla.fleet.SoloHost;
+import io.flotilla.statemachine.CommandBatch;
+import io.flotilla.statemachine.OnDiskStateMachine;
+import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StopSignal;
+import io.flotilla.testkit.InMemoryDisk;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+
+/** An update fails after {@code close} has stopped the step workers. The host has real threads. */
+class FailureDuringCloseTest {
+    private final Set<Thread> earlierThreads = Thread.getAllStackTraces().keySet();
+    private final InMemoryDisk disk = new InMemoryDisk();
+    private final AtomicLong storedIndex = new AtomicLong();
+    private final CompletableFuture<Boolean> updating = new CompletableFuture<>();
+    private final StateMachineFactory factory = StateMachineFactory.onDisk((group, replica) -> new Machine());
+
+    @Test
+    void nextStartStillRefusesTheIncompleteCommand() {
+        try (SoloHost first = new SoloHost(EngineConfig.DEFAULT, null, disk.factory()).start(1, factory)) {
+            var unused = first.host.propose(1, Fleet.COMMAND, SoloHost.TIMEOUT);
+            assertThat(updating).succeedsWithin(SoloHost.TIMEOUT).isEqualTo(true);
+        }
+        assertThat(storedIndex).hasPositiveValue();
+
+        try (SoloHost second = new SoloHost(EngineConfig.DEFAULT, null, disk.factory())) {
+            assertThat(second.host.groups().startAll(group -> factory).get(1L))
+                    .hasMessageContaining("did not complete the command at index " + storedIndex);
+        }
+    }
+
+    /** Other tests may have left threads with such names. */
+    private List<Thread> ownStepWorkers() {
+        return Thread.getAllStackTraces().keySet().stream()
+                .filter(thread ->
+                        !earlierThreads.contains(thread) && thread.getName().contains("-step-"))
+                .toList();
+    }
+
+    private final class Machine implements OnDiskStateMachine<Long> {
+        @Override
+        public long open(StopSignal stop) {
+            return storedIndex.get();
+        }
+
+        @Override
+        public void update(CommandBatch batch) {
+            batch.next();
+            updating.complete(!ownStepWorkers().isEmpty());
+            Awaitility.await()
+                    .atMost(SoloHost.TIMEOUT)
+                    .until(() -> ownStepWorkers().isEmpty());
+            storedIndex.set(batch.lastIndex());
+            throw new IllegalStateException("a bug");
+        }
+
+        @Override
+        public Object lookup(Object query) {
+            return storedIndex.get();
+        }
+
+        @Override
+        public void sync() {}
+
+        @Override
+        public Long prepareSnapshot() {
+            return storedIndex.get();
+        }
+
+        @Override
+        public void saveSnapshot(Long view, OutputStream out, StopSignal stop) {}
+
+        @Override
+        public void recoverFromSnapshot(InputStream in, StopSignal stop) {}
+    }
+}
