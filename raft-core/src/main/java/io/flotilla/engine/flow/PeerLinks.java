@@ -102,6 +102,12 @@ public final class PeerLinks {
         return peer.forgotten;
     }
 
+    /** Whether that host has no link, or one that is about to be removed. */
+    public synchronized boolean isForgotten(String hostId) {
+        Peer peer = peers.get(hostId);
+        return peer == null || peer.forgotten;
+    }
+
     /** The hosts that have a link. */
     public List<String> hosts() {
         return List.copyOf(peers.keySet());

@@ -57,9 +57,10 @@ final class HostPulses {
     }
 
     private final int worker;
-    private final long firstEpoch;
     private final Outbound outbound;
     private final Map<String, Peer> peers = new TreeMap<>();
+    /** The epoch for a new peer. It is above those of all forgotten peers, so that none gets an epoch twice. */
+    private long firstEpoch;
     /** The pulse timeout. It is 0, and no pulses are sent, until the worker has had a replica. */
     private int timeoutMs;
 
@@ -161,12 +162,23 @@ final class HostPulses {
      * {@code nowNs} is on the engine's clock, because peers do not know when protocol time stops here.
      */
     void sendPulses(long nowNs, long periodNs) {
+        dropForgottenPeers();
         peers.forEach((host, peer) -> {
             if (timeoutMs > 0 && (peer.pulseAtNs == null || nowNs - peer.pulseAtNs >= 0)) {
                 peer.pulseAtNs = nowNs + TimeUnit.MILLISECONDS.toNanos(timeoutMs) / PULSES_PER_TIMEOUT - periodNs;
                 outbound.send(host, new HostMessage.Pulse(worker, peer.sentEpoch, false, 0, timeoutMs));
             }
         });
+    }
+
+    private void dropForgottenPeers() {
+        for (var entries = peers.entrySet().iterator(); entries.hasNext(); ) {
+            Map.Entry<String, Peer> entry = entries.next();
+            if (entry.getValue().sources.isEmpty() && outbound.links().isForgotten(entry.getKey())) {
+                firstEpoch = Math.max(firstEpoch, entry.getValue().sentEpoch + 1);
+                entries.remove();
+            }
+        }
     }
 
     /** Returns a lapse if a notice was missed or the sender has restarted; otherwise null. */
