@@ -48,8 +48,8 @@ final class LeaderLookup {
         boolean answered;
         /** Whether some peer has a replica of the group. */
         boolean groupExists;
-        /** Whether some peer was not connected, for example because this host has just started. */
-        boolean incomplete;
+        /** The peers that were not connected, for example because this host has just started. */
+        final TreeSet<String> unreachable = new TreeSet<>();
         /** The requests that have arrived since all peers were last asked. The answers may predate their group. */
         final List<Request> joined = new ArrayList<>(0);
 
@@ -134,10 +134,15 @@ final class LeaderLookup {
     /** Names the peers that have not answered the running lookup, with the remedy; empty if there are none. */
     String describeSilentPeers(long groupId) {
         Lookup lookup = lookups.get(groupId);
-        return lookup == null || lookup.unanswered.isEmpty()
-                ? ""
-                : "hosts " + lookup.unanswered + " are connected, but have not answered; "
-                        + peers.addresses().describeDialBack();
+        List<String> parts = new ArrayList<>();
+        if (lookup != null && !lookup.unreachable.isEmpty()) {
+            parts.add("hosts " + lookup.unreachable + " are not connected; check them and the network");
+        }
+        if (lookup != null && !lookup.unanswered.isEmpty()) {
+            parts.add("hosts " + lookup.unanswered + " are connected, but have not answered; "
+                    + peers.addresses().describeDialBack());
+        }
+        return String.join("; ", parts);
     }
 
     void end(long groupId) {
@@ -150,9 +155,9 @@ final class LeaderLookup {
         if (lookup == null) {
             return Result.PENDING;
         }
-        // If every peer is silent, nothing is known about the group. The peers may still be dialling back.
+        // Until a peer answers, nothing is known about the group. The peers may still be connecting.
         if (!lookup.groupExists
-                && (lookup.answered || lookup.unanswered.isEmpty())
+                && lookup.answered
                 && timers.nowNs() - lookup.startedNs
                         >= outbound.links().timings().responseTimeoutNs()) {
             return Result.UNKNOWN_GROUP;
@@ -167,7 +172,9 @@ final class LeaderLookup {
             lookup.unanswered.clear();
             Map<String, Transport.ConnectionInfo> connections =
                     peers.transport().connections();
-            lookup.incomplete = !connections.values().stream().allMatch(LeaderLookup::isConnected);
+            lookup.unreachable.clear();
+            lookup.unreachable.addAll(connections.keySet());
+            lookup.unreachable.removeIf(host -> isConnected(connections.get(host)));
             for (String host : peers.incarnations().leaderLookupPeers()) {
                 if (isConnected(connections.get(host))) {
                     lookup.unanswered.add(host);
@@ -206,7 +213,7 @@ final class LeaderLookup {
         if (lookup == null || !lookup.unanswered.remove(hostId)) {
             return Result.PENDING;
         }
-        lookup.incomplete = true;
+        lookup.unreachable.add(hostId);
         return resultOf(lookup);
     }
 
@@ -217,7 +224,7 @@ final class LeaderLookup {
         if (lookup.groupExists) {
             return Result.NO_LEADER;
         }
-        return lookup.incomplete ? Result.PENDING : Result.UNKNOWN_GROUP;
+        return lookup.unreachable.isEmpty() ? Result.UNKNOWN_GROUP : Result.PENDING;
     }
 
     /**

@@ -136,6 +136,16 @@ class UnconfiguredPeerTest {
                 .hasMessageContaining("[h1, h2, h3] are connected, but have not answered");
     }
 
+    @Test
+    void clientWithoutConnectionsIsToldSo() {
+        startClient();
+        stage.partition(List.of("h5"), SERVERS.keySet());
+        stage.runFor(2_000);
+        assertThat(failureOf(fleet.host(5).propose(1, COMMAND, TIMEOUT)))
+                .isInstanceOf(FlotillaException.DeadlineExceeded.class)
+                .hasMessageContaining("[h1, h2, h3, h4] are not connected");
+    }
+
     private Throwable failureOf(CompletableFuture<?> call) {
         return fleet.await(call.<Throwable>handle((value, cause) -> cause));
     }
