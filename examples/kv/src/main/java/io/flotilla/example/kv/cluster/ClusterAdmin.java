@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link AdminService} on a host. */
@@ -87,9 +88,21 @@ public final class ClusterAdmin implements AdminService {
                     .observe(NodeCalls.POLL_TIMEOUT)
                     .thenCompose(view -> NodeCalls.reports(host, view)
                             .thenApply(reports -> new ClusterState(
-                                    settings, host.placement().cached(), view, reports, host.addresses())));
+                                    settings,
+                                    host.placement().cached(),
+                                    view,
+                                    reports,
+                                    host.addresses(),
+                                    connectedNodes())));
         }
         return state;
+    }
+
+    private Set<String> connectedNodes() {
+        return host.info().connections().entrySet().stream()
+                .filter(entry -> entry.getValue().connected())
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
     }
 
     @Override

@@ -33,13 +33,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param config null if none is stored
  * @param reports completed futures, by node
+ * @param connected the nodes to which this one has a connection. The transport closes one that makes no progress for seconds
  */
 record ClusterState(
         KvConfig settings,
         @Nullable PlacementConfig config,
         ClusterView view,
         Map<String, CompletableFuture<NodeReport>> reports,
-        Map<String, String> addresses) {
+        Map<String, String> addresses,
+        Set<String> connected) {
     private static final long LAGGING_ENTRIES = 10_000;
     private static final int NAMED_GROUPS = 8;
 
@@ -256,14 +258,9 @@ record ClusterState(
         return 2 * Collections.frequency(voters, true) > voters.size();
     }
 
-    /** Whether a node has answered, or is only too slow to answer in time: this node still gets its heartbeats. */
+    /** Whether a node has answered, or is only too slow to answer in time: its connection still makes progress. */
     private boolean isAlive(String id) {
-        ClusterView.Host self = view.hosts().get(settings.hostId());
-        return isUp(id)
-                || (self != null
-                        && self.up()
-                        && addresses.containsKey(id)
-                        && !self.badLinks().contains(id));
+        return isUp(id) || connected.contains(id);
     }
 
     private String rebuildRemedy() {

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** The problems that the status derives from the nodes' reports. */
 class ClusterStateTest {
     private static final ClusterView SETTLED = Views.with(Views.voter("n3", ReplicaRole.FOLLOWER));
+
+    private final Set<String> connected = new TreeSet<>();
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit before each test
@@ -51,7 +54,7 @@ class ClusterStateTest {
                                         "0.4.0", "", "", 0, "", "", drained.contains(id), List.of(), 0, 0, Map.of()))
                                 : CompletableFuture.failedFuture(
                                         new FlotillaException.Unavailable(Outcome.NOT_APPLIED, "down", null))));
-        return new ClusterState(settings, config, view, reports, Map.of("n2", "n2:7001", "n3", "n3:7001"))
+        return new ClusterState(settings, config, view, reports, Map.of("n2", "n2:7001", "n3", "n3:7001"), connected)
                 .status().problems().stream()
                         .map(problem -> problem.severity() + ": " + problem.message() + " -> " + problem.remedy())
                         .toList();
@@ -66,20 +69,22 @@ class ClusterStateTest {
 
     @Test
     void restoreIsSuggestedOnlyWithoutAMajority() throws KvConfigException {
-        assertThat(problems(leaderless(Set.of("n3"), List.of("n3")), Set.of()))
+        assertThat(problems(leaderless(Set.of("n3")), Set.of()))
                 .anyMatch(problem -> problem.contains("have no leader"))
                 .noneMatch(problem -> problem.contains("restore") || problem.contains("repair"));
-        assertThat(problems(leaderless(Set.of("n2", "n3"), List.of()), Set.of()))
+        connected.addAll(List.of("n2", "n3"));
+        assertThat(problems(leaderless(Set.of("n2", "n3")), Set.of()))
                 .as("nodes that send heartbeats, but answer too late")
                 .noneMatch(problem -> problem.contains("restore") || problem.contains("repair"));
-        assertThat(problems(leaderless(Set.of("n2", "n3"), List.of("n2", "n3")), Set.of()))
+        connected.clear();
+        assertThat(problems(leaderless(Set.of("n2", "n3")), Set.of()))
+                .as("nodes that are silent, although no link to them is reported as bad")
                 .anyMatch(problem -> problem.contains("restore a backup"));
     }
 
     /** A group on n1 to n3 whose leader n1 does not know. */
-    private static ClusterView leaderless(Set<String> unanswered, List<String> unreachable) {
+    private static ClusterView leaderless(Set<String> unanswered) {
         TreeMap<String, ClusterView.Host> hosts = new TreeMap<>(SETTLED.hosts());
-        hosts.put("n1", new ClusterView.Host(true, true, Duration.ZERO, true, List.of(), false, unreachable));
         unanswered.forEach(id -> hosts.put(id, ClusterView.Host.down(Duration.ZERO)));
         List<ClusterView.Replica> replicas = Stream.of("n1", "n2", "n3")
                 .map(id -> Views.voter(id, unanswered.contains(id) ? null : ReplicaRole.FOLLOWER))
