@@ -30,7 +30,7 @@ import org.agrona.DirectBuffer;
  * i64 term, u8 worker, i64 epoch},
  * kind 18 {@link HostMessage.Condition} {@code i64 flushNs, i64 commitNs, u8 slow, u8 lagging, u8 blocked},
  * kind 19 {@link HostMessage.Leaving} {@code i64 processIncarnation},
- * kind 20 {@link HostMessage.BadLinks} {@code u8 count, name hostId × count}. Written by {@link FrameWriter}.
+ * kind 20 {@link HostMessage.BadLinks} three lists, each {@code u8 count, name hostId × count}. Written by {@link FrameWriter}.
  */
 public final class HostCodec {
     private static final int PINNED = 1;
@@ -132,12 +132,17 @@ public final class HostCodec {
     }
 
     private static HostMessage readBadLinks(PayloadReader body) throws BadFrameException {
+        HostMessage links = new HostMessage.BadLinks(readHostIds(body), readHostIds(body), readHostIds(body));
+        body.requireEnd();
+        return links;
+    }
+
+    private static List<String> readHostIds(PayloadReader body) throws BadFrameException {
         List<String> hostIds = new ArrayList<>();
         for (int left = body.readByte(); left > 0; left--) {
             hostIds.add(body.readName(Limits.MAX_NAME_BYTES));
         }
-        body.requireEnd();
-        return new HostMessage.BadLinks(hostIds);
+        return hostIds;
     }
 
     private static Support readSupport(PayloadReader body) throws BadFrameException {
@@ -222,8 +227,9 @@ public final class HostCodec {
         }
         if (message instanceof HostMessage.BadLinks links) {
             return RecordWalker.HEADER_LENGTH
-                    + Byte.BYTES
-                    + links.hostIds().stream()
+                    + links.lists().size() * Byte.BYTES
+                    + links.lists().stream()
+                            .flatMap(List::stream)
                             .mapToInt(id -> Short.BYTES + id.getBytes(StandardCharsets.UTF_8).length)
                             .sum();
         }
@@ -334,8 +340,10 @@ public final class HostCodec {
             frame.appendLong(leaving.processIncarnation());
             return LEAVING;
         } else if (message instanceof HostMessage.BadLinks links) {
-            frame.appendByte(links.hostIds().size());
-            links.hostIds().forEach(id -> frame.appendString(id, Limits.MAX_NAME_BYTES));
+            for (List<String> hostIds : links.lists()) {
+                frame.appendByte(hostIds.size());
+                hostIds.forEach(id -> frame.appendString(id, Limits.MAX_NAME_BYTES));
+            }
             return BAD_LINKS;
         }
         throw new AssertionError("no encoding for message type " + message.getClass());

@@ -82,15 +82,25 @@ public sealed interface HostMessage {
             implements HostMessage {}
 
     /**
-     * The peers that the sender cannot reach, or that have been unreachable repeatedly. Sent once a second while the sender
-     * or one of its peers has any.
+     * The members of the sender's groups that leaders should avoid. Sent once a second while the sender or one of its peers
+     * has any.
+     *
+     * @param down the peers that the sender does not hear now
+     * @param unstable the peers whose link has just been down, or keeps failing
+     * @param restarting the peers whose process keeps failing
      */
-    record BadLinks(List<String> hostIds) implements HostMessage {
-        /** The limit on the size of the list. */
+    record BadLinks(List<String> down, List<String> unstable, List<String> restarting) implements HostMessage {
+        /** The limit on the size of each list. */
         public static final int MAX_HOSTS = 255;
 
         public BadLinks {
-            hostIds = List.copyOf(hostIds);
+            down = List.copyOf(down);
+            unstable = List.copyOf(unstable);
+            restarting = List.copyOf(restarting);
+        }
+
+        List<List<String>> lists() {
+            return List.of(down, unstable, restarting);
         }
     }
 

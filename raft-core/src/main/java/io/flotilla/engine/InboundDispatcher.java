@@ -281,10 +281,7 @@ final class InboundDispatcher implements TransportListener {
                     .loads()
                     .onCondition(from, condition, engine.clock().nanoTime());
         } else if (message instanceof HostMessage.BadLinks links) {
-            engine.incarnations()
-                    .loads()
-                    .badLinks()
-                    .onAnnounced(from, links.hostIds(), engine.clock().nanoTime());
+            engine.incarnations().loads().onBadLinks(from, links, engine.clock().nanoTime());
         } else if (message instanceof HostMessage.Pulse pulse) {
             engine.links().silences(from).onPulse(pulse.timeoutMs());
             workers.postToAll(new WorkerEvent.Pulsed(pulse, from));

@@ -357,6 +357,11 @@ final class WorkerServices implements ReplicaServices {
     }
 
     @Override
+    public boolean isLinkDown(String oneHost, String otherHost) {
+        return context.incarnations().loads().downLinks().isBad(oneHost, otherHost, timers.nowNs());
+    }
+
+    @Override
     public boolean isLinkBad(String oneHost, String otherHost) {
         return context.incarnations().loads().badLinks().isBad(oneHost, otherHost, timers.nowNs());
     }

@@ -31,7 +31,9 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
      * @param stoppedGroups the groups whose replica it stores but does not run, in ascending order; at most the first
      *     {@value #MAX_STOPPED_GROUPS}
      * @param slow whether its commits are persistently much slower than its peers'
-     * @param badLinks the hosts that it cannot reach, or could not reach a short while ago, in ascending order
+     * @param downLinks the hosts that it cannot reach now, in ascending order
+     * @param badLinks those, the hosts that it could not reach a short while ago, and itself if it keeps restarting, in
+     *     ascending order
      */
     public record Host(
             boolean up,
@@ -40,6 +42,7 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
             boolean acceptsReplicas,
             List<Long> stoppedGroups,
             boolean slow,
+            List<String> downLinks,
             List<String> badLinks) {
         /** The limit on {@link #stoppedGroups}. */
         public static final int MAX_STOPPED_GROUPS = 4096;
@@ -49,6 +52,7 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
 
         public Host {
             stoppedGroups = List.copyOf(stoppedGroups);
+            downLinks = List.copyOf(downLinks);
             badLinks = List.copyOf(badLinks);
         }
 
@@ -60,7 +64,7 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
                 boolean acceptsReplicas,
                 List<Long> stoppedGroups,
                 boolean slow) {
-            this(up, acceptsLeaders, downFor, acceptsReplicas, stoppedGroups, slow, List.of());
+            this(up, acceptsLeaders, downFor, acceptsReplicas, stoppedGroups, slow, List.of(), List.of());
         }
 
         /** Creates a host that is not slow. */

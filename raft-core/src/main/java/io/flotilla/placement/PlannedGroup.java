@@ -51,9 +51,13 @@ final class PlannedGroup {
         return host.state.up();
     }
 
-    /** The number of the group's members to which that host has a bad link. */
-    long badLinkCount(PlannedHost host) {
-        List<String> bad = host.state.badLinks();
+    /** Whether {@code host} has no more links to the group's members that are down, or bad, than {@code other}. */
+    boolean reachesAsMany(PlannedHost host, PlannedHost other) {
+        return countMembers(host.state.downLinks()) <= countMembers(other.state.downLinks())
+                && countMembers(host.state.badLinks()) <= countMembers(other.state.badLinks());
+    }
+
+    private long countMembers(List<String> bad) {
         return bad.isEmpty()
                 ? 0
                 : observed.replicas().stream()

@@ -326,7 +326,7 @@ public final class Planner {
         List<String> usable = Stream.concat(
                         Stream.of(leader),
                         group.hosts.stream().filter(host -> host.isAvailable() && host.state.acceptsLeaders()))
-                .filter(host -> group.badLinkCount(host) <= group.badLinkCount(leader))
+                .filter(host -> group.reachesAsMany(host, leader))
                 .map(host -> host.id)
                 .toList();
         List<String> candidates = leaders.candidates(

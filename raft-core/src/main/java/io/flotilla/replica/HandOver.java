@@ -7,6 +7,7 @@ import io.flotilla.raft.RoleKind;
 import io.flotilla.request.TransferRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
@@ -195,9 +196,11 @@ public final class HandOver {
 
     private boolean canOthersElect(long candidate, long nowNs) {
         String host = replica.hostOf(candidate);
-        LongPredicate reaches =
-                voter -> services.isHeard(replica.hostOf(voter)) && !services.isLinkBad(replica.hostOf(voter), host);
-        return services.acceptsLeaders(host) && raft.serving().canOthersElect(candidate, reaches, nowNs);
+        // A host with a blocked store cannot persist a vote, and a draining one may stop before it is asked.
+        LongPredicate reaches = voter -> services.isHeard(replica.hostOf(voter))
+                && services.acceptsLeaders(replica.hostOf(voter))
+                && !services.isLinkDown(replica.hostOf(voter), host);
+        return raft.serving().canOthersElect(candidate, reaches, nowNs);
     }
 
     private void recordAttempt(long target, Cause why, long atNs) {
@@ -223,16 +226,18 @@ public final class HandOver {
         return raft.term() == term ? tried : tried.subList(tried.size() - 1, tried.size());
     }
 
-    /** The successors that were not tried, or else the one that was tried longest ago. Bad links and slow hosts come last. */
+    /** The successors that were not tried, or else the one that was tried longest ago. Among those, links that are down count first, then slowness, then other bad links. */
     private List<Long> best(List<Long> successors) {
         List<Long> recent = recentTargets();
         List<Long> untried = cheapest(successors, recent::indexOf);
-        return cheapest(cheapest(untried, this::badLinkCount), voter -> services.isSlow(replica.hostOf(voter)) ? 1 : 0);
+        List<Long> connected = cheapest(untried, voter -> countLinks(voter, services::isLinkDown));
+        List<Long> fast = cheapest(connected, voter -> services.isSlow(replica.hostOf(voter)) ? 1 : 0);
+        return cheapest(fast, voter -> countLinks(voter, services::isLinkBad));
     }
 
-    private int badLinkCount(long voter) {
+    private int countLinks(long voter, BiPredicate<String, String> counts) {
         return (int) raft.membership().members().values().stream()
-                .filter(member -> services.isLinkBad(replica.hostOf(voter), member.hostId()))
+                .filter(member -> counts.test(replica.hostOf(voter), member.hostId()))
                 .count();
     }
 

@@ -33,7 +33,10 @@ public interface PeerStatus {
     /** Whether that host, which may be this one, has announced that it is slow. */
     boolean isSlow(String hostId);
 
-    /** Whether one of two hosts has announced that it cannot rely on its link to the other. */
+    /** Whether one of two hosts has announced that it does not hear the other now. */
+    boolean isLinkDown(String oneHost, String otherHost);
+
+    /** Whether the link is down or in its wait. A host that keeps restarting has a bad link to itself. */
     boolean isLinkBad(String oneHost, String otherHost);
 
     /** Whether that host sends and answers lag reports. */

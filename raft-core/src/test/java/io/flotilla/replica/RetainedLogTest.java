@@ -204,6 +204,11 @@ class RetainedLogTest {
         }
 
         @Override
+        public boolean isLinkDown(String oneHost, String otherHost) {
+            return false;
+        }
+
+        @Override
         public boolean isLinkBad(String oneHost, String otherHost) {
             return false;
         }

@@ -6,10 +6,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The links that this host and its peers have announced as bad. A link is bad if either of its ends says so. All hosts judge
- * by the same announcements, so none returns a leadership that another has moved. Thread safe.
+ * by the same announcements, so none returns a leadership that another has moved. A host that keeps restarting
+ * has a bad link to itself if any host says so: that counts against it in all its groups, and against no other host.
+ * Thread safe.
  */
 public final class BadLinks {
     /**
@@ -26,29 +30,44 @@ public final class BadLinks {
         /** By peer. Includes the links that have just recovered. */
         final Map<String, Period> links = new TreeMap<>();
 
+        /** The peers that keep restarting, and those that have just recovered. */
+        final Map<String, Period> restarting = new TreeMap<>();
+
         long lastNs;
+
+        void update(Map<String, Period> periods, List<String> peers, long nowNs) {
+            for (String peer : peers) {
+                Period known = periods.get(peer);
+                periods.put(peer, new Period(known != null && known.lastNs == lastNs ? known.firstNs : nowNs, nowNs));
+            }
+            periods.values().removeIf(period -> nowNs - period.lastNs > PeerLoads.EXPIRES_NS + SKEW_NS);
+        }
+
+        /** For how long the announcement has lasted; -1 if it is not current. */
+        long ageNs(@Nullable Period period, long nowNs) {
+            return period != null && period.lastNs == lastNs && nowNs - lastNs < PeerLoads.EXPIRES_NS
+                    ? period.lastNs - period.firstNs
+                    : -1;
+        }
     }
 
     private final Map<String, Reports> byHost = new TreeMap<>();
 
     /** Records an announcement of a peer or of this host. */
-    public synchronized void onAnnounced(String hostId, List<String> peers, long nowNs) {
+    synchronized void onAnnounced(String hostId, List<String> peers, List<String> restarting, long nowNs) {
         byHost.values().removeIf(old -> nowNs - old.lastNs >= PeerLoads.EXPIRES_NS + SKEW_NS);
         Reports reports = byHost.computeIfAbsent(hostId, id -> new Reports());
-        for (String peer : peers) {
-            Period known = reports.links.get(peer);
-            long firstNs = known != null && known.lastNs == reports.lastNs ? known.firstNs : nowNs;
-            reports.links.put(peer, new Period(firstNs, nowNs));
-        }
+        reports.update(reports.links, peers, nowNs);
+        reports.update(reports.restarting, restarting, nowNs);
         reports.lastNs = nowNs;
-        reports.links.values().removeIf(period -> nowNs - period.lastNs > PeerLoads.EXPIRES_NS + SKEW_NS);
     }
 
     /** Whether any host currently announces a bad link. */
     public synchronized boolean isAnyBad(long nowNs) {
         return byHost.values().stream()
-                .anyMatch(reports ->
-                        reports.links.values().stream().anyMatch(period -> isCurrent(reports, period, nowNs)));
+                .anyMatch(
+                        reports -> Stream.concat(reports.links.values().stream(), reports.restarting.values().stream())
+                                .anyMatch(period -> reports.ageNs(period, nowNs) >= 0));
     }
 
     /** Whether that host currently announces its bad links, even if it has none. An older release never does. */
@@ -64,6 +83,7 @@ public final class BadLinks {
     /** The hosts to which that host has a bad link, in ascending order. */
     public synchronized List<String> peersOf(String hostId, long nowNs) {
         Set<String> peers = new TreeSet<>(byHost.keySet());
+        peers.add(hostId);
         Reports own = byHost.get(hostId);
         if (own != null) {
             peers.addAll(own.links.keySet());
@@ -96,19 +116,21 @@ public final class BadLinks {
 
     /** For how long a host has been announcing its link to a peer; -1 if it does not now. */
     private long ageNs(String hostId, String peer, long nowNs) {
+        if (hostId.equals(peer)) {
+            return byHost.values().stream()
+                    .mapToLong(reports -> reports.ageNs(reports.restarting.get(peer), nowNs))
+                    .max()
+                    .orElse(-1);
+        }
         Reports reports = byHost.get(hostId);
-        Period period = reports == null ? null : reports.links.get(peer);
-        return reports != null && period != null && isCurrent(reports, period, nowNs)
-                ? period.lastNs - period.firstNs
-                : -1;
+        return reports == null ? -1 : reports.ageNs(reports.links.get(peer), nowNs);
     }
 
     private boolean wasAnnounced(String hostId, String peer) {
+        if (hostId.equals(peer)) {
+            return byHost.values().stream().anyMatch(reports -> reports.restarting.containsKey(peer));
+        }
         Reports reports = byHost.get(hostId);
         return reports != null && reports.links.containsKey(peer);
-    }
-
-    private static boolean isCurrent(Reports reports, Period period, long nowNs) {
-        return period.lastNs == reports.lastNs && nowNs - reports.lastNs < PeerLoads.EXPIRES_NS;
     }
 }

@@ -1,9 +1,11 @@
 package io.flotilla.engine.identity;
 
 import io.flotilla.codec.HostMessage;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What the hosts have recently announced about their leaderships and their condition. Thread safe. */
@@ -24,10 +26,26 @@ public final class PeerLoads {
     private final Map<String, Long> drainingAtNs = new TreeMap<>();
     private final Map<String, Count> counts = new TreeMap<>();
 
+    private final BadLinks downLinks = new BadLinks();
     private final BadLinks badLinks = new BadLinks();
 
+    /** The links that are down now. */
+    public BadLinks downLinks() {
+        return downLinks;
+    }
+
+    /** The links that are down or in their wait, and the hosts that keep restarting. */
     public BadLinks badLinks() {
         return badLinks;
+    }
+
+    /** Records an announcement of a peer or of this host. */
+    public void onBadLinks(String hostId, HostMessage.BadLinks links, long nowNs) {
+        downLinks.onAnnounced(hostId, links.down(), List.of(), nowNs);
+        List<String> peers = Stream.concat(links.down().stream(), links.unstable().stream())
+                .distinct()
+                .toList();
+        badLinks.onAnnounced(hostId, peers, links.restarting(), nowNs);
     }
 
     public synchronized void onDraining(String hostId, boolean draining, long nowNs) {

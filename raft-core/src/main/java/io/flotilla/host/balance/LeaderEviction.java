@@ -38,6 +38,7 @@ final class LeaderEviction {
     private final RequestIntake requests;
     private final PeerLinks links;
     private final PeerLoads loads;
+    private final BadLinks downLinks;
     private final BadLinks badLinks;
     private final String self;
     /** The transfers of the last batch, and the earlier ones that are in flight, by group. */
@@ -50,13 +51,16 @@ final class LeaderEviction {
         this.requests = requests;
         this.links = engine.links();
         this.loads = engine.incarnations().loads();
+        this.downLinks = loads.downLinks();
         this.badLinks = loads.badLinks();
         this.self = engine.identity().hostId();
     }
 
     /** Whether this host may have to give up leaderships. A host that is down for all causes no search. */
     boolean isDue(long nowNs) {
-        return loads.isSlow(self, nowNs) || badLinks.isAnyReachedByOthers(self, nowNs);
+        return loads.isSlow(self, nowNs)
+                || downLinks.isAnyReachedByOthers(self, nowNs)
+                || badLinks.isAnyReachedByOthers(self, nowNs);
     }
 
     /**
@@ -101,36 +105,44 @@ final class LeaderEviction {
     /** Whether that host has no more bad links to the group's members than this one, so that it may get the leadership. */
     boolean reachesAsMany(String host, Membership membership, long nowNs) {
         Collection<String> members = membership.all().values();
-        return badLinks.count(host, members, nowNs) <= badLinks.count(self, members, nowNs);
+        return downLinks.count(host, members, nowNs) <= downLinks.count(self, members, nowNs)
+                && badLinks.count(host, members, nowNs) <= badLinks.count(self, members, nowNs);
     }
 
-    /** The hosts that should lead the group instead of this one; empty if it may stay. */
+    /**
+     * The hosts that should lead the group instead of this one; empty if it may stay. Links that are down count first, then
+     * slowness, then links in their wait: a slow host fails writes now, and a link in its wait only may.
+     */
     private List<String> betterHosts(long groupId, Membership membership, Predicate<String> takesLeaders, long nowNs) {
         List<String> voters = membership.voters().values().stream()
                 .filter(host -> host.equals(self)
                         || !links.isSilent(host, links.timings().attemptTimeoutNs(), nowNs))
                 .toList();
         List<String> available = voters.stream()
-                .filter(host -> host.equals(self)
-                        || (takesLeaders.test(host)
-                                && loads.acceptsLeaders(host, nowNs)
-                                && reachesAsMany(host, membership, nowNs)))
+                .filter(host -> host.equals(self) || (takesLeaders.test(host) && loads.acceptsLeaders(host, nowNs)))
                 .toList();
         // A voter that announces nothing runs an older release, and would give the leadership back.
-        if (voters.stream().allMatch(host -> badLinks.isAnnouncing(host, nowNs))) {
-            List<String> best = bestConnected(available, membership, nowNs);
-            if (!best.contains(self)) {
-                return candidates(groupId, best, nowNs);
-            }
-        }
-        List<String> candidates = loads.isSlow(self, nowNs) ? candidates(groupId, available, nowNs) : List.of(self);
-        return candidates.contains(self) ? List.of() : candidates;
+        boolean allAnnounce = voters.stream().allMatch(host -> badLinks.isAnnouncing(host, nowNs));
+        List<String> connected = bestConnected(downLinks, available, membership, allAnnounce, nowNs);
+        List<String> preferred = candidates(groupId, connected, nowNs);
+        List<String> fast = connected.stream()
+                .filter(host -> !loads.isSlow(host, nowNs) || preferred.contains(host))
+                .toList();
+        List<String> best = bestConnected(badLinks, fast, membership, allAnnounce, nowNs);
+        return best.contains(self) ? List.of() : candidates(groupId, best, nowNs);
     }
 
-    private List<String> bestConnected(List<String> hosts, Membership membership, long nowNs) {
+    /** Drops the hosts that are worse than this one while it is among them, and if all announce, those that are worse than another. */
+    private List<String> bestConnected(
+            BadLinks bad, List<String> hosts, Membership membership, boolean allAnnounce, long nowNs) {
         Collection<String> members = membership.all().values();
-        return hosts.stream()
-                .filter(host -> hosts.stream().noneMatch(other -> badLinks.reachesMore(other, host, members, nowNs)))
+        int limit = hosts.contains(self) ? bad.count(self, members, nowNs) : Integer.MAX_VALUE;
+        List<String> eligible = hosts.stream()
+                .filter(host -> bad.count(host, members, nowNs) <= limit)
+                .toList();
+        return eligible.stream()
+                .filter(host -> !allAnnounce
+                        || eligible.stream().noneMatch(other -> bad.reachesMore(other, host, members, nowNs)))
                 .toList();
     }
 

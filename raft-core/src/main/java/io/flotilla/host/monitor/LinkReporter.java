@@ -8,12 +8,12 @@ import io.flotilla.engine.identity.PeerLoads;
 import io.flotilla.host.replicas.ReplicaRegistry;
 import io.flotilla.model.Member;
 import io.flotilla.replica.ReplicaHandle;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,28 +51,45 @@ final class LinkReporter {
         hosts.removeAll(unheard);
         peers.keySet().retainAll(hosts);
         recovering.retainAll(hosts);
-        List<String> bad = new ArrayList<>();
+        Set<String> bad = new TreeSet<>();
         for (String host : hosts) {
-            if (isBad(host, nowNs)) {
+            if (observe(host, nowNs)) {
                 bad.add(host);
             }
             if (links.isSilent(host, PROBE_AFTER_NS, nowNs)) {
                 quiet.add(host);
             }
         }
-        // An empty list tells a peer with a bad link that this host has none.
-        boolean due = !bad.isEmpty() || loads.badLinks().isAnyBad(nowNs);
-        Set<String> unheardMembers = due || ++reports % REPORTS_PER_SEARCH == 0 ? membersAmong(unheard) : Set.of();
-        bad.addAll(unheardMembers);
+        // Empty lists tell a peer with a bad link that this host has none.
+        boolean due = loads.badLinks().isAnyBad(nowNs);
+        if (due || !bad.isEmpty() || ++reports % REPORTS_PER_SEARCH == 0) {
+            bad.addAll(unheard);
+        }
+        Set<String> members = membersAmong(bad);
         // A host that has yet to start its replicas does not know which links it needs.
-        if ((due || !bad.isEmpty()) && !replicas.sample(1).isEmpty()) {
-            HostMessage.BadLinks message =
-                    new HostMessage.BadLinks(bad.subList(0, Math.min(bad.size(), HostMessage.BadLinks.MAX_HOSTS)));
-            loads.badLinks().onAnnounced(engine.identity().hostId(), message.hostIds(), nowNs);
+        if ((due || !members.isEmpty()) && !replicas.sample(1).isEmpty()) {
+            HostMessage.BadLinks message = new HostMessage.BadLinks(
+                    select(members, host -> links.isSilent(host, Outages.DOWN_NS, nowNs)),
+                    select(
+                            members,
+                            host -> peers.containsKey(host) && peers.get(host).isUnstable(nowNs)),
+                    select(
+                            members,
+                            host -> peers.containsKey(host) && peers.get(host).keepsRestarting(nowNs)));
+            loads.onBadLinks(engine.identity().hostId(), message, nowNs);
             engine.workers().broadcast(message);
             // Two followers may never have dialled each other.
-            unheardMembers.forEach(host -> engine.workers().send(host, message));
+            members.stream()
+                    .filter(unheard::contains)
+                    .forEach(host -> engine.workers().send(host, message));
         }
+    }
+
+    private static List<String> select(Set<String> hosts, Predicate<String> condition) {
+        return hosts.stream()
+                .filter(condition)
+                .limit(HostMessage.BadLinks.MAX_HOSTS)
+                .toList();
     }
 
     /** Those of the hosts that have a member of a local group. The others need no link. */
@@ -85,12 +102,16 @@ final class LinkReporter {
                         members.add(member.hostId());
                     }
                 }
+                if (members.size() == hosts.size()) {
+                    break;
+                }
             }
         }
         return members;
     }
 
-    private boolean isBad(String host, long nowNs) {
+    /** Returns whether leaders should avoid that host or the link to it. */
+    private boolean observe(String host, long nowNs) {
         Silences silences = links.silences(host);
         long longestNs = silences.takeLongestNs();
         long limitNs = silences.pulseTimeoutNs() > 0
@@ -102,7 +123,9 @@ final class LinkReporter {
                 longestNs >= limitNs ? longestNs : 0,
                 silences.process(),
                 loads.isDraining(host, nowNs));
-        boolean bad = peers.computeIfAbsent(host, id -> new Outages(nowNs)).observe(peer, nowNs);
+        Outages outages = peers.computeIfAbsent(host, id -> new Outages(nowNs));
+        outages.observe(peer, nowNs);
+        boolean bad = peer.down() || outages.isUnstable(nowNs) || outages.keepsRestarting(nowNs);
         if (bad && !peer.down() && !peer.silent() && recovering.add(host)) {
             LOG.info(
                     "the link to host {} works again, but leaders avoid it until it has been stable for a while", host);

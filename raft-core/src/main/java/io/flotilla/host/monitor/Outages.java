@@ -1,8 +1,8 @@
 package io.flotilla.host.monitor;
 
 /**
- * Decides whether the link to one peer is bad: it is down, has just been down, or keeps failing. It gets one observation a
- * second. Not thread safe.
+ * Decides for how long leaders avoid a peer or its link after outages. An outage that ends with a new process counts against
+ * the peer, and any other against the link. It gets one observation a second. Not thread safe.
  */
 final class Outages {
     private static final long SECOND_NS = 1_000_000_000L;
@@ -27,52 +27,81 @@ final class Outages {
      */
     record Observation(boolean down, boolean silent, long endedNs, long process, boolean draining) {}
 
-    private long process;
-    private boolean wasDraining;
-    private boolean hadOutage;
-    private long beganNs;
-    private long endedNs;
-    /** The wait after the last outage; 0 if that was no repeat. */
-    private long waitNs;
+    /** The outages that have the same cause, and the wait after them. */
+    private static final class Series {
+        boolean hadOutage;
+        long endedNs;
+        /** The wait after the last outage; 0 if that was no repeat. */
+        long waitNs;
 
-    private long badUntilNs;
+        long untilNs;
 
-    Outages(long nowNs) {
-        badUntilNs = nowNs;
+        Series(long nowNs) {
+            untilNs = nowNs;
+        }
+
+        boolean isRepeat(long startNs) {
+            return hadOutage && startNs - endedNs < waitNs + REPEAT_NS;
+        }
+
+        boolean waits(boolean inNewOutage, long nowNs) {
+            return nowNs - untilNs < 0 || (inNewOutage && isRepeat(nowNs));
+        }
     }
 
-    /** Returns whether the link is bad. */
-    boolean observe(Observation peer, long nowNs) {
+    private final Series silences;
+    private final Series restarts;
+    /** The series of the last outage. */
+    private Series last;
+
+    private long process;
+    private boolean wasDraining;
+    private boolean inNewOutage;
+    private long beganNs;
+
+    Outages(long nowNs) {
+        silences = new Series(nowNs);
+        restarts = new Series(nowNs);
+        last = silences;
+    }
+
+    void observe(Observation peer, long nowNs) {
         boolean restarted = peer.process != process;
         if (peer.endedNs > 0 && !(restarted && wasDraining)) {
             onSilenceEnded(nowNs - peer.endedNs, restarted, nowNs);
         }
         process = peer.process;
         wasDraining = peer.draining || (wasDraining && !restarted && (peer.silent || peer.down));
-        boolean failsAgain = peer.silent && !wasDraining && isRepeat(nowNs) && !isContinued(nowNs - DOWN_NS / 2);
-        return peer.down || failsAgain || nowNs - badUntilNs < 0;
+        inNewOutage = peer.silent && !wasDraining && !isContinued(nowNs - DOWN_NS / 2);
+    }
+
+    /** Whether the link has just been down, or keeps failing. Either end may be the cause. */
+    boolean isUnstable(long nowNs) {
+        return silences.waits(inNewOutage, nowNs);
+    }
+
+    /** Whether the peer's process keeps failing. That says nothing about the link, or about this host. */
+    boolean keepsRestarting(long nowNs) {
+        return restarts.waits(inNewOutage, nowNs);
     }
 
     private void onSilenceEnded(long startNs, boolean restarted, long nowNs) {
         if (!isContinued(startNs)) {
-            waitNs = isRepeat(startNs) ? Math.min(MAX_WAIT_NS, Math.max(FIRST_WAIT_NS, 2 * waitNs)) : 0;
+            last = restarted ? restarts : silences;
+            last.waitNs = last.isRepeat(startNs) ? Math.min(MAX_WAIT_NS, Math.max(FIRST_WAIT_NS, 2 * last.waitNs)) : 0;
             beganNs = startNs;
         }
         if (restarted) {
             beganNs = nowNs; // the process was down, which says nothing about the link
         }
-        hadOutage = true;
-        endedNs = nowNs;
-        long untilNs = nowNs + Math.max(waitNs, nowNs - beganNs >= DOWN_NS ? RECOVERY_NS : 0);
-        badUntilNs = untilNs - badUntilNs > 0 ? untilNs : badUntilNs;
+        last.hadOutage = true;
+        last.endedNs = nowNs;
+        long untilNs = nowNs + Math.max(last.waitNs, nowNs - beganNs >= DOWN_NS ? RECOVERY_NS : 0);
+        last.untilNs = untilNs - last.untilNs > 0 ? untilNs : last.untilNs;
     }
 
     /** Whether a silence belongs to the previous outage. A connection or a process often falters while it recovers. */
     private boolean isContinued(long startNs) {
-        return hadOutage && startNs - endedNs < DOWN_NS / 2;
-    }
-
-    private boolean isRepeat(long startNs) {
-        return hadOutage && startNs - endedNs < waitNs + REPEAT_NS;
+        return last.hadOutage && startNs - last.endedNs < DOWN_NS / 2;
     }
 }

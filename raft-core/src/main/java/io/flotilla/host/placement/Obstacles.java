@@ -69,6 +69,7 @@ final class Obstacles {
                         state.acceptsReplicas() && !replicas.isPaused(id, nowNs),
                         state.stoppedGroups(),
                         state.slow(),
+                        state.downLinks(),
                         state.badLinks())
                 : ClusterView.Host.down(Duration.ofNanos(nowNs - downSinceNs.computeIfAbsent(id, key -> nowNs))));
         return new ClusterView(hosts, groups);

@@ -201,6 +201,7 @@ final class Survey {
                         report.storeProblem.isEmpty() && report.applicationVersion >= requiredVersion,
                         report.stoppedGroups,
                         loads.isSlow(host, nowNs),
+                        loads.downLinks().peersOf(host, nowNs),
                         loads.badLinks().peersOf(host, nowNs))));
         return new ClusterView(
                 hosts,

@@ -36,6 +36,37 @@ class UnreachableHostTest {
         assertThat(ledBy("h3")).isEqualTo(2);
     }
 
+    @Test
+    void repeatedCrashesCountOnlyAgainstTheHostThatCrashed() {
+        for (int i = 0; i < 4; i++) {
+            crashAndReturn();
+        }
+        fleet.host(2).close();
+        fleet.restart(2);
+        fleet.stage.runFor(30_000);
+        assertThat(List.of(ledBy("h1"), ledBy("h2"), ledBy("h3"))).containsExactly(3L, 3L, 0L);
+    }
+
+    @Test
+    void slowHostIsWorseThanALinkInItsWait() {
+        for (int i = 0; i < 4; i++) {
+            fleet.stage.partition(List.of("h2"), List.of("h3"));
+            fleet.stage.runFor(3_000);
+            fleet.stage.heal();
+            fleet.stage.runFor(12_000);
+        }
+        assertThat(ledBy("h1")).isEqualTo(GROUPS);
+
+        fleet.stage.world().network().setBandwidth(1, 3000);
+        for (int i = 0; i < 400; i++) {
+            var unused = fleet.host(2).propose(1 + i % GROUPS, new byte[30_000], Fleet.TIMEOUT);
+            fleet.stage.runFor(50);
+        }
+        assertThat(LongStream.rangeClosed(1, GROUPS)
+                        .mapToObj(group -> fleet.host(2).leader(group).hostId()))
+                .isSubsetOf("h2", "h3");
+    }
+
     private void crashAndReturn() {
         fleet.crash(3);
         fleet.stage.runFor(8_000);

@@ -47,7 +47,8 @@ class RecoveryWaitTest {
 
     private boolean observe(long endedSilenceNs) {
         nowNs += SECOND_NS;
-        return outages.observe(new Outages.Observation(false, false, endedSilenceNs, 1, false), nowNs);
+        outages.observe(new Outages.Observation(false, false, endedSilenceNs, 1, false), nowNs);
+        return outages.isUnstable(nowNs);
     }
 
     private int secondsSlowAfter(int healthySeconds) {
