@@ -235,8 +235,8 @@ public final class NodeHost implements AutoCloseable {
      * forwarded to it. Its replicas keep voting and serving. Until {@link #undrain} or a restart, the host is given no
      * leaderships and transfers away any that it wins.
      *
-     * @return the ids of the groups that it still leads, because no other voter could take over before the timeout.
-     *     Fails with {@link FlotillaException.Stopped} if {@link #close} was called before
+     * @return the ids of the groups in which no other voter has taken over before the timeout: this host still leads
+     *     them, or has stepped down and knows no successor. Fails with {@link FlotillaException.Stopped} if {@link #close} was called before
      */
     public CompletableFuture<List<Long>> drain(Duration timeout) {
         return host.drain(Request.timeoutNs(timeout));

@@ -293,6 +293,11 @@ final class Progress {
         return isReplicating() ? next - 1 : match;
     }
 
+    /** The highest index that the member may have got from this leader. Entries that were presumed lost may have arrived. */
+    long highestPossibleIndex() {
+        return Math.max(match, highestSent);
+    }
+
     /** Whether the member is sent entries, from memory or from the store. */
     boolean isReplicating() {
         return state == State.REPLICATE || state == State.READING;

@@ -53,6 +53,9 @@ final class Raft {
     @Nullable
     WithheldCandidacy withheld;
 
+    /** See {@link Serving#isLastLeader}. */
+    boolean isLastLeader;
+
     private final Durability durability;
     private final RaftLog log;
     private final ElectionTimer timer;
@@ -286,6 +289,7 @@ final class Raft {
 
     /** Becomes the leader and appends a no-op entry, so that earlier entries can commit (thesis §3.6.2, §6.4). */
     void becomeLeader() {
+        isLastLeader = true;
         leaderId = config.key().replicaId();
         Leader leader = new Leader(this);
         enterRole(leader);
@@ -312,6 +316,7 @@ final class Raft {
         leaderHeardNs = nowNs;
         hasDeferredElection = false;
         withheld = null;
+        isLastLeader = false;
         timer.restart(nowNs);
         leaseClock.onLeaderHeard();
     }

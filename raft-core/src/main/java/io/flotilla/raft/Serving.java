@@ -64,7 +64,10 @@ public final class Serving {
      * Whether {@code candidate} can serve, and the other voters would elect it if this leader stepped down. The leader's
      * own vote does not count, because its log is longer. False if it has stepped down for them before, and they elected nobody.
      *
-     * @param reachesCandidate whether the host of a voter is up, and can reach that of the candidate
+     * <p>Entries in flight may still arrive. A full voter that overtakes the candidate can win in its place. A witness
+     * would refuse every candidate, so it counts only if the candidate has acknowledged all that the witness was sent.
+     *
+     * @param reachesCandidate whether the host of a voter can store a vote, and can reach that of the candidate
      */
     public boolean canOthersElect(long candidate, LongPredicate reachesCandidate, long nowNs) {
         Progress winner = progress(candidate);
@@ -79,11 +82,18 @@ public final class Serving {
             votes[i] = voter != null
                     && voter.hasAnswered()
                     && voter.wasHeardSince(sinceNs, raft.log().lastIndex())
-                    && voter.match() <= winner.match()
+                    && (replicas.isWitness(voter.id())
+                            ? voter.isReplicating() && voter.highestPossibleIndex() <= winner.match()
+                            : voter.match() <= winner.match())
                     && reachesCandidate.test(voter.id());
         }
         return votes[replicas.positionOf(candidate)]
                 && Quorum.isQuorumActive(votes, replicas.incoming(), replicas.outgoing());
+    }
+
+    /** Whether this replica leads, or has led and has followed no leader since. The others may then need its log. */
+    public boolean isLastLeader() {
+        return raft.isLastLeader;
     }
 
     /** Whether this leader is leaving the group, and the change cannot finish until a new voter leads. */

@@ -72,7 +72,7 @@ public final class Drainer {
         poll();
     }
 
-    /** Ends the drain. Callers that still wait get the groups that are led here. */
+    /** Ends the drain. Callers that still wait get the groups that are not handed over. */
     public void cancel() {
         draining = false;
         groups.all().forEach(Replica::resetHandOver);
@@ -105,11 +105,34 @@ public final class Drainer {
         if (waiters.isEmpty()) {
             return;
         }
-        if (startTransfers() || queueSleepingLeaders() || server.isServing() || server.receivedCount() != received) {
+        if (startTransfers()
+                || queueSleepingLeaders()
+                || server.isServing()
+                || server.receivedCount() != received
+                || awaitsElection()) {
             busyAtNs = timers.nowNs();
             received = server.receivedCount();
         }
         answerWaiters(timers.nowNs() - busyAtNs >= QUIET_NS);
+    }
+
+    /** Whether a former leader follows no successor yet, and some host could provide one. */
+    private boolean awaitsElection() {
+        Map<String, ConnectionInfo> connections = peers.transport().connections();
+        return groups.all().stream()
+                .anyMatch(replica -> isNotHandedOver(replica) && !leads(replica) && hasCandidate(replica, connections));
+    }
+
+    /** Stepping down is not enough: until another voter has won, the group may need this replica's log. */
+    private static boolean isNotHandedOver(Replica replica) {
+        return leads(replica)
+                || (replica.failure() == null
+                        && replica.raft().serving().isLastLeader()
+                        && !replica.raft().isDestroyed()
+                        && replica.raft()
+                                .membership()
+                                .voters()
+                                .containsKey(replica.key().replicaId()));
     }
 
     private void answerWaiters(boolean all) {
@@ -117,7 +140,7 @@ public final class Drainer {
             if (all || waiter.deadlineNs - timers.nowNs() <= 0) {
                 waiters.remove(waiter);
                 waiter.done.complete(groups.all().stream()
-                        .filter(Drainer::leads)
+                        .filter(Drainer::isNotHandedOver)
                         .map(leader -> leader.key().groupId())
                         .toList());
             }

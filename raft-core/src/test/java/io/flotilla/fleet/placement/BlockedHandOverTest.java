@@ -5,6 +5,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.fleet.Fleet;
+import io.flotilla.model.MemberSpec;
 import io.flotilla.statemachine.StateMachineKind;
 import java.time.Duration;
 import java.util.List;
@@ -58,12 +59,53 @@ class BlockedHandOverTest {
         assertLeaderStays();
     }
 
+    @Test
+    void leaderStaysIfAVoterCannotStoreItsVote() {
+        fleet.stage.hangStore("h3", true);
+        for (int i = 0; i < 30; i++) {
+            fleet.write(1);
+            fleet.stage.runFor(1_000);
+        }
+        assertLeaderStays();
+    }
+
+    @Test
+    void leaderStaysIfTheWitnessIsAheadOfTheOtherVoter() {
+        fleet.await(fleet.host(1).removeMember(1, "h3", TIMEOUT));
+        fleet.await(fleet.host(1).groups().setMember(1, "h4", MemberSpec.witness(""), TIMEOUT));
+        fleet.stage.runFor(2_000);
+        var unused = drainWithBacklog();
+        assertNoStepDown();
+
+        fleet.stage.runFor(1_000);
+        assertThat(fleet.await(fleet.host(1).drain(TIMEOUT))).isEmpty();
+        fleet.crash(1);
+        fleet.write(2);
+    }
+
+    @Test
+    void drainListsAGroupThatElectsNoSuccessor() {
+        CompletableFuture<List<Long>> drain = drainWithBacklog();
+        fleet.mute(2, 3);
+        fleet.until(() -> !fleet.host(1).leader(1).hostId().equals("h1"));
+        fleet.stage.runFor(500);
+        assertThat(drain).isNotDone();
+        assertThat(fleet.await(fleet.host(1).drain(Fleet.SHORT))).containsExactly(1L);
+
+        assertThat(fleet.await(drain)).isEmpty();
+        assertThat(fleet.host(1).leader(1).hostId()).isIn("h2", "h3");
+    }
+
     private void assertLeaderStays() {
         CompletableFuture<List<Long>> drain = drainWithBacklog();
+        assertNoStepDown();
+        assertThat(fleet.await(drain)).isEmpty();
+    }
+
+    private void assertNoStepDown() {
         assertThat(fleet.stage.runUntil(() -> !fleet.host(1).leader(1).hostId().equals("h1"), HELD_MS - 1_000))
                 .as("stepped down")
                 .isFalse();
-        assertThat(fleet.await(drain)).isEmpty();
     }
 
     private CompletableFuture<List<Long>> drainWithBacklog() {

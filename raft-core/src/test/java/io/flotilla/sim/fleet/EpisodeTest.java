@@ -58,6 +58,11 @@ class EpisodeTest {
     }
 
     @Test
+    void groupsWithAWitnessOutliveADrainedHost() {
+        forEachSeed(WitnessDrain::run);
+    }
+
+    @Test
     void onlyUnneededPeersAreForgotten() {
         forEachSeed(ForgottenPeers::run);
     }

@@ -152,6 +152,8 @@ public final class FleetSimulation {
             cluster.log("episode " + kind);
             cluster.reach("episode " + kind);
             LinkEpisode.run(seed, kind);
+            cluster.log("episode with a witness and a drain");
+            WitnessDrain.run(seed);
         } else if (Math.floorMod(turn, 8) == 6) {
             cluster.log("episode with forgotten peers");
             cluster.reach("episode with forgotten peers");

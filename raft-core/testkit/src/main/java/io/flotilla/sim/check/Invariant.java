@@ -81,6 +81,8 @@ public enum Invariant {
     CONVERGES("after faults end, replicas and placement converge without any request"),
     SERVING_LEADERS("a replica that cannot serve is not ready, and neither gets nor keeps leadership"),
     LEADERS_AVOID_BAD_LINKS("leaders leave a throttled, cut or flapping link in bounded time, and do not oscillate"),
+    DRAINED_HOST_NOT_NEEDED(
+            "after a successful drain and the stop of that host, every group with a majority elects a leader"),
     FAULT_CONTAINED("one faulty host or stuck move does not stop groups that have a healthy quorum"),
     HONEST_HEALTH("health reports a host that cannot serve, and a move that cannot proceed, with the reason"),
     DIRECTORIES_WHOLE(
