@@ -128,7 +128,7 @@ class InboundDispatcherRaceTest {
         await().atMost(Duration.ofSeconds(30)).until(() -> engine.gauges().isEmpty());
         assertThat(transport.byRequest.values()).allMatch(count -> count.get() == 1);
         assertThat(transport.byRequest).hasSizeGreaterThan(1_000);
-        assertThat(engine.close(CompletableFuture.completedFuture(null), List.of()))
+        assertThat(engine.close(CompletableFuture.completedFuture(null), List.of(), List::of))
                 .isTrue();
     }
 

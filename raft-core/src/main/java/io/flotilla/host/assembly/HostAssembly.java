@@ -156,7 +156,7 @@ public final class HostAssembly {
             startAgents(clock);
         } catch (LogDbException | TransportException | RuntimeException | Error e) {
             if (running != null) {
-                running.close(CompletableFuture.completedFuture(null), List.of());
+                running.close(CompletableFuture.completedFuture(null), List.of(), List::of);
                 throw e;
             }
             if (created != null) {
