@@ -7,7 +7,8 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 
-/** An application's trust manager. It gets only the chain, because the caller holds the lock of the engine. Thread safe. */
+/** An application's trust manager. An extended one gets null for the engine, because the caller holds the engine's lock. It is still
+ * called through the overloads for an engine, which may be the only ones that check. Thread safe. */
 final class ApplicationTrust extends X509ExtendedTrustManager {
     private final X509TrustManager manager;
     private final ManagerCalls calls;
@@ -20,7 +21,11 @@ final class ApplicationTrust extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
         calls.call(() -> {
-            manager.checkClientTrusted(chain, authType);
+            if (manager instanceof X509ExtendedTrustManager extended) {
+                extended.checkClientTrusted(chain, authType, (SSLEngine) null);
+            } else {
+                manager.checkClientTrusted(chain, authType);
+            }
             return true;
         });
     }
@@ -28,7 +33,11 @@ final class ApplicationTrust extends X509ExtendedTrustManager {
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
         calls.call(() -> {
-            manager.checkServerTrusted(chain, authType);
+            if (manager instanceof X509ExtendedTrustManager extended) {
+                extended.checkServerTrusted(chain, authType, (SSLEngine) null);
+            } else {
+                manager.checkServerTrusted(chain, authType);
+            }
             return true;
         });
     }

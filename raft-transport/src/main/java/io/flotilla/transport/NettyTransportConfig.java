@@ -40,7 +40,7 @@ public record NettyTransportConfig(
     public record TlsFiles(Path ca, Path certificate, Path key) {}
 
     /**
-     * An application's own credentials. The managers are asked at each handshake, without an {@code SSLEngine}, so they can renew
+     * An application's own credentials. The managers are asked at each handshake, with null for the {@code SSLEngine}, so they can renew
      * certificates by themselves. A call that blocks delays other handshakes, for the handshake timeout at most. The transport gives no warning before they expire.
      *
      * @param keyManager supplies this host's key and certificate chain, for both directions. Certificates of other hosts are ignored

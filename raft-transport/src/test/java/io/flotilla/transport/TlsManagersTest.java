@@ -9,6 +9,7 @@ import io.flotilla.testkit.RecordingListener;
 import io.flotilla.testkit.TestFrames;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.CertificateException;
@@ -23,6 +24,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -92,6 +95,50 @@ class TlsManagersTest {
                 b);
 
         Waiting.until("b refuses it", () -> b.closeCounts().getOrDefault(CloseReason.TLS, 0L) > 0);
+        assertThat(bListener.lastCertifiedHostId()).isNull();
+    }
+
+    @Test
+    void extendedTrustManagerIsCalledThroughItsOverloadsForAnEngine() throws Exception {
+        X509ExtendedTrustManager refusing = new X509ExtendedTrustManager() {
+            @Override
+            public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+                    throws CertificateException {
+                throw new CertificateException("refused for an engine");
+            }
+
+            @Override
+            public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+                    throws CertificateException {
+                throw new CertificateException("refused for an engine");
+            }
+
+            @Override
+            public void checkServerTrusted(X509Certificate[] chain, String authType) {}
+
+            @Override
+            public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket) {}
+
+            @Override
+            public void checkClientTrusted(X509Certificate[] chain, String authType) {}
+
+            @Override
+            public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket) {}
+
+            @Override
+            public X509Certificate[] getAcceptedIssuers() {
+                return new X509Certificate[0];
+            }
+        };
+        KeyManager keys = keysOf(certificates.issue(Certificates.subject("b")));
+        NettyTransport b =
+                open("b", NettyTransportConfig.mutualTls(keys, refusing, TlsManagersTest::commonName), bListener);
+        NettyTransport a = dial("a", config(certificates, "a", TlsManagersTest::commonName), "b", b);
+        Waiting.until("b refuses a client", () -> b.closeCounts().getOrDefault(CloseReason.TLS, 0L) > 0);
+
+        b.setAddresses(Map.of("a", a.localAddress()));
+
+        Waiting.until("b refuses a server", () -> info(b, "a").lastProblem().contains("refused for an engine"));
         assertThat(bListener.lastCertifiedHostId()).isNull();
     }
 
