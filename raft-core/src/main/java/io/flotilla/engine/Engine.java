@@ -565,14 +565,15 @@ public final class Engine {
         shutdown.stopUserCode(lastWork);
         shutdown.failCalls(workers.all());
         ended &= shutdown.stopAgents(storeRuns);
+        if (ended && failure() == null) {
+            ended = shutdown.saveRecords(store, lastRecords.get());
+        }
         if (!ended) {
             LOG.error("a thread did not stop in time; the log store stays open, and its directory locked, until"
                     + " the process exits");
             return false;
         }
-        if (failure() == null) {
-            shutdown.saveRecords(store, lastRecords.get());
-        }
+
         shutdown.closeStore(store);
         return true;
     }

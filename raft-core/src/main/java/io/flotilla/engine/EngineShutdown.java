@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.engine.runtime.ApplyPool;
 import io.flotilla.engine.runtime.Uninterruptible;
 import io.flotilla.spi.AgentRunner;
+import io.flotilla.spi.EngineAgent;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.WriteBatch;
@@ -144,20 +145,49 @@ final class EngineShutdown {
         }
     }
 
-    /** The log writer must have stopped. */
-    void saveRecords(LogDb store, List<WriteBatch.RecordWrite> records) {
+    /** Call once the log writer has stopped. Returns false if the write hangs, and so may still use the store. */
+    boolean saveRecords(LogDb store, List<WriteBatch.RecordWrite> records) {
         if (records.isEmpty()) {
-            return;
+            return true;
         }
-        WriteBatch batch = new WriteBatch();
-        batch.records().addAll(records);
-        try {
-            store.save(batch);
-        } catch (LogDbException | RuntimeException e) {
-            LOG.error(
-                    "cannot save {}; rebuild these replicas if their state machines have failed",
-                    records.stream().map(WriteBatch.RecordWrite::key).toList(),
-                    e);
+        LastWrite write = new LastWrite(store, records);
+        AgentRunner.Running thread = threads.start(write, (agent, failure) -> write.ended.complete(null));
+        boolean ended = await(write.ended, STOP_TIMEOUT_MS);
+        return ended ? stopThread(thread::stop) : thread.stop(0);
+    }
+
+    /** Writes records on a thread of its own, which the closing thread can abandon. */
+    private static final class LastWrite implements EngineAgent {
+        final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+        private final LogDb store;
+        private final List<WriteBatch.RecordWrite> records;
+
+        LastWrite(LogDb store, List<WriteBatch.RecordWrite> records) {
+            this.store = store;
+            this.records = records;
+        }
+
+        @Override
+        public int doWork() {
+            if (!ended.isDone()) {
+                WriteBatch batch = new WriteBatch();
+                batch.records().addAll(records);
+                try {
+                    store.save(batch);
+                } catch (LogDbException | RuntimeException e) {
+                    LOG.error(
+                            "cannot save {}; rebuild these replicas if their state machines have failed",
+                            records.stream().map(WriteBatch.RecordWrite::key).toList(),
+                            e);
+                }
+                ended.complete(null);
+            }
+            return 0;
+        }
+
+        @Override
+        public String roleName() {
+            return "last-write";
         }
     }
 

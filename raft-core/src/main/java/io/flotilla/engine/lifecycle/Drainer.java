@@ -8,6 +8,7 @@ import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.LeaderCounts;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
+import io.flotilla.model.Membership;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.replica.HandOver;
 import io.flotilla.replica.Replica;
@@ -116,31 +117,37 @@ public final class Drainer {
         answerWaiters(timers.nowNs() - busyAtNs >= QUIET_NS);
     }
 
-    /** Whether a former leader follows no successor yet, and some host could provide one. */
+    /** Whether a needed replica follows no leader yet, and some host could provide one. */
     private boolean awaitsElection() {
         Map<String, ConnectionInfo> connections = peers.transport().connections();
         return groups.all().stream()
-                .anyMatch(replica -> isNotHandedOver(replica) && !leads(replica) && hasCandidate(replica, connections));
+                .anyMatch(replica ->
+                        isNotHandedOver(replica, connections) && !leads(replica) && hasCandidate(replica, connections));
     }
 
-    /** Stepping down is not enough: until another voter has won, the group may need this replica's log. */
-    private static boolean isNotHandedOver(Replica replica) {
-        return leads(replica)
-                || (replica.failure() == null
-                        && replica.raft().serving().isLastLeader()
-                        && !replica.raft().isDestroyed()
-                        && replica.raft()
-                                .membership()
-                                .voters()
-                                .containsKey(replica.key().replicaId()));
+    /**
+     * Stepping down is not enough: until another voter has won, the group may need this replica's log. With a witness, any voter may
+     * hold the only copy of an entry, so each counts until it follows a leader.
+     */
+    private static boolean isNotHandedOver(Replica replica, Map<String, ConnectionInfo> connections) {
+        Membership members = replica.raft().membership();
+        if (replica.failure() != null
+                || replica.raft().isDestroyed()
+                || !members.voters().containsKey(replica.key().replicaId())) {
+            return leads(replica);
+        }
+        ConnectionInfo toLeader = connections.get(replica.leaderHost());
+        return replica.raft().serving().isLastLeader()
+                || (!members.witnesses().isEmpty() && (toLeader == null || !toLeader.connected()));
     }
 
     private void answerWaiters(boolean all) {
         for (Waiter waiter : List.copyOf(waiters)) {
             if (all || waiter.deadlineNs - timers.nowNs() <= 0) {
                 waiters.remove(waiter);
+                Map<String, ConnectionInfo> connections = peers.transport().connections();
                 waiter.done.complete(groups.all().stream()
-                        .filter(Drainer::isNotHandedOver)
+                        .filter(replica -> isNotHandedOver(replica, connections))
                         .map(leader -> leader.key().groupId())
                         .toList());
             }

@@ -84,6 +84,22 @@ class BlockedHandOverTest {
     }
 
     @Test
+    void restartedVoterDrainsOnlyOnceTheOtherHasTheEntriesOfTheWitness() {
+        fleet.await(fleet.host(1).removeMember(1, "h3", TIMEOUT));
+        fleet.await(fleet.host(1).groups().setMember(1, "h4", MemberSpec.witness(""), TIMEOUT));
+        fleet.crash(2);
+        fleet.write(1);
+        fleet.restart(1);
+        fleet.start(2);
+        fleet.stage.runFor(300);
+
+        assertThat(fleet.await(fleet.host(1).drain(TIMEOUT))).isEmpty();
+
+        fleet.crash(1);
+        fleet.write(2);
+    }
+
+    @Test
     void drainListsAGroupThatElectsNoSuccessor() {
         CompletableFuture<List<Long>> drain = drainWithBacklog();
         fleet.mute(2, 3);

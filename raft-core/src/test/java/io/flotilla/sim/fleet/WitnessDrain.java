@@ -36,7 +36,7 @@ final class WitnessDrain {
                 var unused = leader.propose(episode.numbers.below(groups), command, Episode.TIMEOUT);
             };
             if (episode.numbers.chance(50)) {
-                stage.world().network().setBandwidth((int) episode.numbers.pick(1, 2), 3000);
+                stage.world().network().setBandwidth(episode.numbers.pick(1, 2), 3000);
             } else {
                 long untilNs = stage.world().nowNs() + episode.numbers.pick(3000, 8000) * 1_000_000;
                 stage.world().network().link(1, 2).holdData(untilNs);
