@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # benchmark.sh write|read|idle [--name=value ...]: runs one workload on three hosts in one JVM; prints one JSON line.
 #   --round-trip-ms, --bandwidth-mbit and --flush-ms slow its links and log stores.
+#   --production, right after the workload, selects TLS, sessions, metrics and the G1 collector.
 # benchmark.sh build: builds without running.
 # benchmark.sh save [--name=value ...]: compares log store commits with a plain LMDB layout; one JSON line per case.
 # benchmark.sh snapshots [--name=value ...]: measures how snapshots affect concurrent writes; one JSON line.
@@ -29,8 +30,13 @@ if [ "${1:-}" = jmh ]; then
   exec "$java" "${flags[@]}" "${extra[@]}" -cp "$classpath" io.flotilla.example.benchmark.jmh.SmallBenchmarks "$@"
 fi
 
+collector=-XX:+UseParallelGC
+if [ "${2:-}" = --production ]; then
+  collector=-XX:+UseG1GC
+  set -- "$1" --tls=true --metrics=true "--sessions=$([ "$1" = write ] && echo true || echo false)" "${@:3}"
+fi
 # Without MetaspaceSize, loading classes triggers a full collection of 100 to 200 ms during some runs.
-heap=("-Xms${HEAP:-4g}" "-Xmx${HEAP:-4g}" -XX:+UseParallelGC -XX:MetaspaceSize=128m)
+heap=("-Xms${HEAP:-4g}" "-Xmx${HEAP:-4g}" "$collector" -XX:MetaspaceSize=128m)
 [ -z "${HEAP:-}" ] || heap+=(-XX:+AlwaysPreTouch)
 main=Benchmark
 case "${1:-}" in

@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# compare.sh --peers=DIR [--rows=a,b] [--runs=3] [--systems=default,flotilla,jraft,pebble,tan,etcd] [--results=DIR]
+# compare.sh [--rows=a,b] [--runs=3] [--systems=default,production,jraft,ratis,aeron,pebble,tan,etcd] [--results=DIR]
 #   Runs Flotilla and other Raft systems in turn and writes one JSON line per run to examples/benchmark/results/ROW.jsonl.
 #   Then updates the table in examples/benchmark/SPEED.md, or prints it if --results is given.
-#   examples/benchmark/rows.txt defines the rows; all run by default. "default" is Flotilla with default settings,
-#   "flotilla" with the state machine on the protocol thread.
+#   examples/benchmark/rows.txt defines the rows; all run by default. "default" is Flotilla with default settings, and
+#   "production" adds TLS, sessions, metrics and G1. "flotilla" runs the state machine on the protocol thread.
 # compare.sh --table
-#   Regenerates the table and the chart from existing results.
+#   Regenerates the table and the charts from existing results.
 #
-# --peers is a writable copy of the other systems' drivers (run.sh, dragonboat.sh, kvload.sh) on the disk under test.
-# Systems that cannot be built are skipped and listed at the end. WARMUP (20) and SECONDS_MEASURED (10) set the length of
-# a run in seconds. HEAP (4g) is Flotilla's heap size, PEER_HEAP (6g) that of SOFAJRaft. NATIVE_WARMUP (WARMUP) applies to
+# The other systems' drivers are in examples/benchmark/peers; --peers=DIR is accepted and ignored. A system whose toolchain
+# is missing is skipped and listed at the end. WARMUP (20) and SECONDS_MEASURED (10) set the length of a run in seconds.
+# HEAP (4g) is Flotilla's heap size, PEER_HEAP (6g) that of the other JVM libraries. NATIVE_WARMUP (WARMUP) applies to
 # dragonboat and the key-value rows, which run no optimizing JIT compiler.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -17,10 +17,10 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 module=$here/benchmark
 rows_file=$module/rows.txt
 
-peers=
+peers=$module/peers/run.sh
 rows=all
 runs=3
-systems=default,flotilla,jraft,pebble,tan,etcd
+systems=default,production,jraft,ratis,aeron,pebble,tan,etcd
 results=$module/results
 table_only=false
 warmup=${WARMUP:-20}
@@ -37,7 +37,7 @@ say() { printf '%s\n' "$*" >&2; }
 
 for argument in "$@"; do
   case $argument in
-    --peers=*) peers=${argument#*=} ;;
+    --peers=*) say "--peers is ignored: the drivers are in examples/benchmark/peers" ;;
     --rows=*) rows=${argument#*=} ;;
     --runs=*) runs=${argument#*=} ;;
     --systems=*) systems=${argument#*=} ;;
@@ -58,29 +58,28 @@ other_kind="not of this kind"
 unfit() {
   local system=$1 workload=$2 groups=$3
   case $workload:$system in
-    kv-*:flotilla) [ -x "$peers/kvload.sh" ] || echo "no kvload.sh in the peers' directory"; return ;;
-    kv-*:etcd)
-      [ -x "$peers/kvload.sh" ] || { echo "no kvload.sh in the peers' directory"; return; }
-      command -v etcd >/dev/null || echo "etcd is not installed"
-      return ;;
+    kv-*:default | kv-*:flotilla | kv-*:etcd) needs_go "its clients"; return ;;
     kv-*:* | *:etcd) echo "$other_kind"; return ;; # a library and a key-value store have no row in common
   esac
   case $system in
-    flotilla | default) ;;
-    jraft)
-      [ -x "$peers/run.sh" ] || { echo "no run.sh in the peers' directory"; return; }
-      [ "$workload" != idle ] || echo "cannot start 1,000 groups on a machine of this size" ;;
+    flotilla | default | production) ;;
+    jraft | ratis) [ "$groups" -lt 500 ] || echo "cannot start that many groups on a machine of this size" ;;
+    aeron) [ "$groups:$workload" = 1:write ] || echo "$other_kind" ;;
     pebble | tan)
-      [ -x "$peers/dragonboat.sh" ] || { echo "no dragonboat.sh in the peers' directory"; return; }
-      command -v go >/dev/null || [ -x "${DRAGONBOAT_BIN:-}" ] || { echo "needs Go"; return; }
-      [ "$system" = pebble ] || [ "$groups" -lt 500 ] || { echo "needs over 75 GB of disk from 500 groups on"; return; }
-      [ "$system" = pebble ] || [ "$workload" = write ] || echo "$workload does not touch its log store" ;;
+      if [ "$system" = tan ] && [ "$workload" != write ]; then
+        echo "$other_kind" # only writes touch the log store
+      elif [ "$system" = tan ] && [ "$groups" -ge 500 ]; then
+        echo "needs over 75 GB of disk from 500 groups on"
+      elif [ "$groups" -ge 2000 ]; then
+        echo "gives no result within 90 s from 2,000 groups on"
+      else
+        needs_go dragonboat
+      fi ;;
     *) echo "no such system" ;;
   esac
 }
 
-# All systems get the same warm-up for idle groups, so that the steady state is measured.
-idle_warmup=$warmup
+needs_go() { command -v go >/dev/null || echo "Go is not installed, and is needed to build $1: https://go.dev/dl"; }
 
 # True once a node answers at $1; false after a minute.
 answers() {
@@ -92,15 +91,22 @@ answers() {
   return 1
 }
 
-# Runs kvload.sh against three nodes: puts, puts without a warm-up, or reads of earlier puts.
+# Runs the clients against three nodes: puts, puts without a warm-up, or reads of earlier puts.
 run_kv() {
   local system=$1 op=${2#kv-} data=$module/target/kv from=$native_warmup for=$seconds addresses members n pids=()
   rm -rf "$data"
   mkdir -p "$data"
   if [ "$system" = etcd ]; then
     addresses=127.0.0.1:17102,127.0.0.1:17104,127.0.0.1:17106
-    "$peers/kvload.sh" etcd "$data" 17101 >&2 &
-    pids=($!)
+    members=e1=http://127.0.0.1:17101,e3=http://127.0.0.1:17103,e5=http://127.0.0.1:17105
+    "$peers" etcd --version >&2 # builds it
+    for n in 1 3 5; do
+      local peer=http://127.0.0.1:$((17100 + n)) client=http://127.0.0.1:$((17101 + n))
+      "$peers" etcd "--name=e$n" "--data-dir=$data/e$n" "--initial-cluster=$members" --log-level=error \
+        "--listen-peer-urls=$peer" "--initial-advertise-peer-urls=$peer" \
+        "--listen-client-urls=$client" "--advertise-client-urls=$client" >&2 &
+      pids+=($!)
+    done
   else
     addresses=127.0.0.1:17002,127.0.0.1:17012,127.0.0.1:17022
     members=n1=127.0.0.1:17001,n2=127.0.0.1:17011,n3=127.0.0.1:17021
@@ -109,15 +115,13 @@ run_kv() {
       pids+=($!)
     done
   fi
-  local load=("$peers/kvload.sh" "-kind=${system/flotilla/http}" "-addrs=$addresses" "-size=$4" "-c=$5")
+  local load=("$peers" kvload "--system=$system" "--addresses=$addresses" "--payload=$4" "--clients=$5")
   for n in ${addresses//,/ }; do answers "$n/$([ "$system" = etcd ] && echo health || echo readyz)" || break; done
   case $op in
     start) op=put from=0 for=12 ;;
-    get | stale) "${load[@]}" -op=put -w=0 -s=3 >&2 ;;
+    get | stale) "${load[@]}" --operation=put --warmup=0 --seconds=3 >&2 ;;
   esac
-  # Renames the fields to those that the table uses.
-  "${load[@]}" "-op=$op" "-w=$from" "-s=$for" \
-    | sed -E 's/^\{(.*"p50_ms":([0-9]+)(\.([0-9]{1,3}))?[^0-9].*"per_s":([0-9]+).*)/{"ops_per_s":\5,"p50_us":\2.\4e3,\1/' || true
+  "${load[@]}" "--operation=$op" "--warmup=$from" "--seconds=$for" || true
   kill "${pids[@]}"
   wait "${pids[@]}" || true
   rm -rf "$data"
@@ -125,37 +129,32 @@ run_kv() {
 
 run_etcd() { run_kv etcd "$@"; }
 
+# Arguments: the workload, groups, payload and window, and then options that must precede the others.
 run_flotilla() {
   if [[ $1 = kv-* ]]; then
     run_kv flotilla "$@"
     return
   fi
-  local settings=(--warmup="$warmup")
-  [ "$1" != idle ] || settings=(--warmup="$idle_warmup")
   HEAP=${HEAP:-4g} JOPTS="-XX:+UseTransparentHugePages ${JOPTS:-}" \
-    "$here/benchmark.sh" "$1" --groups="$2" --payload="$3" --window="$4" --seconds="$seconds" "${settings[@]}" "${@:5}"
+    "$here/benchmark.sh" "$1" "${@:5}" --groups="$2" --payload="$3" --window="$4" --warmup="$warmup" --seconds="$seconds"
 }
 
-run_default() { run_flotilla "$@" --apply-with-step=false --apply-workers=2 --machine=memory; }
+defaults=(--apply-with-step=false --apply-workers=2 --machine=memory)
+run_default() { run_flotilla "$@" "${defaults[@]}"; }
+run_production() { run_flotilla "$@" --production "${defaults[@]}"; }
 
-# Settings as in the peers' README: fewer send threads for two cores, a smaller memtable for larger payloads.
-run_jraft() {
-  local memtable=()
-  [ "$3" -lt 1024 ] || memtable=(--memtablemb=16)
-  HEAP=${PEER_HEAP:-6g} \
-    JOPTS="-Djraft.append.entries.threads.send=2 -XX:+AlwaysPreTouch -XX:+UseTransparentHugePages" \
-    "$peers/run.sh" PeerBench --peer=jraft --mode="$1" --groups="$2" --payload="$3" --window="$4" \
-    --warmup="$warmup" --seconds="$seconds" "${memtable[@]}"
+run_on_jvm() {
+  HEAP=${PEER_HEAP:-6g} "$peers" "$1" "$2" --groups="$3" --payload="$4" --window="$5" --warmup="$warmup" --seconds="$seconds"
 }
+
+run_jraft() { run_on_jvm jraft "$@"; }
+run_ratis() { run_on_jvm ratis "$@"; }
+run_aeron() { run_on_jvm aeron "$@"; }
 
 run_dragonboat() {
-  local store=$1
-  shift
-  local settings=(--workers 4 --shards 4 --driver ring --store "$store" --logdb default --warmup "$native_warmup")
-  # The same timeouts with a tenth of the ticks, which otherwise take all the CPU.
-  [ "$2" -lt 500 ] || settings+=(--rtt 50 --election 20 --heartbeat 2)
-  [ "$1" != idle ] || settings=(--workers 4 --shards 4 --store "$store" --logdb tiny --rtt 50 --election 20 --heartbeat 2 --warmup "$idle_warmup")
-  (cd "$peers" && ./dragonboat.sh --mode "$1" --groups "$2" --payload "$3" --window "$4" --seconds "$seconds" "${settings[@]}")
+  local from=$native_warmup
+  [ "$2" != idle ] || from=$warmup # all systems get the same time to settle
+  "$peers" dragonboat --store="$1" --workload="$2" --groups="$3" --payload="$4" --window="$5" --warmup="$from" --seconds="$seconds"
 }
 
 run_pebble() { run_dragonboat pebble "$@"; }
@@ -164,7 +163,8 @@ run_tan() { run_dragonboat tan "$@"; }
 label() {
   case $1 in
     jraft) echo sofa-jraft ;;
-    default) echo flotilla-default ;;
+    aeron) echo aeron-cluster ;;
+    default | production) echo "flotilla-$1" ;;
     pebble | tan) echo "dragonboat-$1" ;;
     *) echo "$1" ;;
   esac
@@ -220,12 +220,6 @@ table() {
 "$here/benchmark.sh" build
 mkdir -p "$results"
 if ! $table_only; then
-  if [ -n "$peers" ]; then
-    peers=$(cd "$peers" && pwd)
-  elif [[ ! $systems =~ ^((flotilla|default),?)+$ ]]; then
-    say "the other systems' drivers are missing: pass --peers=DIR, or --systems=flotilla to run without them"
-    exit 2
-  fi
   [ "$rows" != all ] || rows=$(all_rows | paste -sd,)
   for row in ${rows//,/ }; do compare_row "$row"; done
 fi

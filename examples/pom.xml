@@ -36,4 +36,12 @@
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
   </dependencies>
+  <profiles>
+    <profile>
+      <!-- The other systems of the comparison are built only when examples/compare.sh needs them, or with -Ppeers. -->
+      <id>peers</id>
+      <activation><property><name>flotilla.launch</name><value>benchmark/peers</value></property></activation>
+      <modules><module>benchmark/peers</module></modules>
+    </profile>
+  </profiles>
 </project>

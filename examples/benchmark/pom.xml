@@ -18,6 +18,9 @@
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-ondisk</artifactId><version>${project.version}</version></dependency>
     <!-- The small benchmarks: protocol step and save path. -->
     <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId></dependency>
+    <!-- The certificates and the recommended provider for runs with TLS. -->
+    <dependency><groupId>io.netty</groupId><artifactId>netty-pkitesting</artifactId></dependency>
+    <dependency><groupId>io.netty</groupId><artifactId>netty-tcnative-boringssl-static</artifactId><scope>runtime</scope></dependency>
     <!-- Writes and reads the results. -->
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
   </dependencies>

@@ -2,6 +2,7 @@ package io.flotilla.example.benchmark;
 
 import io.flotilla.config.EngineConfig;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -55,8 +56,9 @@ public final class Benchmark {
                 .withWorkers(options.stepWorkers, options.applyWorkers)
                 .withApplyWithStep(options.applyWithStep)
                 .withHostOnEventLoop(options.eventLoop);
+        Wiring wiring = Wiring.real().withFlushMs(options.infrastructure.flushMs);
         try (Cluster cluster =
-                Cluster.start(options, engine, Wiring.real().withFlushMs(options.infrastructure.flushMs))) {
+                Cluster.start(options, engine, options.tls ? wiring.withTls(options.directory) : wiring)) {
             line.put("start_ms", millisSince(begin));
             boolean led = Leaders.await(cluster, options.groups, LEADERS_MS);
             line.put("all_leaders_ms", led ? millisSince(begin) : null);
@@ -139,6 +141,10 @@ public final class Benchmark {
                 .put("machine", options.onDisk() ? "disk" : "memory")
                 .put("sessions", options.sessions)
                 .put("metrics", options.metrics)
+                .put("tls", options.tls)
+                .put(
+                        "collector",
+                        ManagementFactory.getGarbageCollectorMXBeans().get(0).getName())
                 .put("lease", options.lease)
                 .put("round_trip_ms", options.infrastructure.roundTripMs)
                 .put("bandwidth_mbit", options.infrastructure.bandwidthMbit)

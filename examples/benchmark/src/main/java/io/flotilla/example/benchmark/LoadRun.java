@@ -126,6 +126,7 @@ final class LoadRun {
                 .put("gc_ms", after.gcMillis() - before.gcMillis())
                 .put("dev_flushes", after.deviceFlushesSince(before))
                 .put("dev_write_mb", (after.deviceWrittenBytes() - before.deviceWrittenBytes()) / 1048576.0);
+        after.threadCosts().putSince(before.threadCosts(), after.cpuNanos() - before.cpuNanos(), ops, line);
     }
 
     private static long measuredRequests(Load load) {

@@ -1,7 +1,6 @@
 package io.flotilla.example.benchmark;
 
 import com.sun.management.OperatingSystemMXBean;
-import com.sun.management.ThreadMXBean;
 import java.io.IOException;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
@@ -17,13 +16,18 @@ import java.util.Objects;
  *
  * @param nanos the time of the sample
  * @param cpuNanos CPU time of all threads of this process
- * @param allocatedBytes heap allocation of the live threads
+ * @param threadCosts CPU time and heap allocation of the live threads
  * @param gcMillis time spent in garbage collection
  * @param deviceFlushes flushes of the directory's block device, by any process
  * @param deviceWrittenBytes bytes written to that device, by any process
  */
 record Meter(
-        long nanos, long cpuNanos, long allocatedBytes, long gcMillis, long deviceFlushes, long deviceWrittenBytes) {
+        long nanos,
+        long cpuNanos,
+        ThreadCosts threadCosts,
+        long gcMillis,
+        long deviceFlushes,
+        long deviceWrittenBytes) {
     private static final int SECTOR_BYTES = 512;
     /** Zero-based field positions in /sys/dev/block/M:m/stat; see Linux's Documentation/admin-guide/iostats.rst. */
     private static final int SECTORS_WRITTEN = 6;
@@ -42,12 +46,16 @@ record Meter(
         return new Meter(
                 System.nanoTime(),
                 ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getProcessCpuTime(),
-                allocated(),
+                ThreadCosts.read(),
                 ManagementFactory.getGarbageCollectorMXBeans().stream()
                         .mapToLong(GarbageCollectorMXBean::getCollectionTime)
                         .sum(),
                 device[0],
                 device[1]);
+    }
+
+    long allocatedBytes() {
+        return threadCosts.totalAllocatedBytes();
     }
 
     double secondsSince(Meter earlier) {
@@ -102,15 +110,6 @@ record Meter(
     /** The number of threads in this process, including the JVM's own. */
     static long threads() {
         return procStatusValue("Threads:");
-    }
-
-    private static long allocated() {
-        ThreadMXBean threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
-        long sum = 0;
-        for (long bytes : threads.getThreadAllocatedBytes(threads.getAllThreadIds())) {
-            sum += Math.max(0, bytes);
-        }
-        return sum;
     }
 
     private static long procStatusValue(String key) {

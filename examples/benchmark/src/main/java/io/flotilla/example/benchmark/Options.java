@@ -88,6 +88,14 @@ final class Options {
     boolean metrics;
 
     @Option(
+            names = "--tls",
+            arity = "0..1",
+            paramLabel = "BOOL",
+            showDefaultValue = ALWAYS,
+            description = "Connect the hosts with mutual TLS.")
+    boolean tls;
+
+    @Option(
             names = "--lease",
             arity = "1",
             paramLabel = "BOOL",

@@ -49,13 +49,13 @@ final class ResultChart {
 
     private static List<RowResults.Figure> bars(RowResults found) {
         OptionalDouble plain = found.median(RowResults.DEFAULT, Metric.OPS);
-        OptionalDouble tuned = found.median(RowResults.OURS, Metric.OPS);
+        OptionalDouble production = found.median(RowResults.PRODUCTION, Metric.OPS);
         RowResults.Figure peer = found.bestPeer(Metric.OPS);
-        return plain.isEmpty() || tuned.isEmpty() || peer == null
+        return plain.isEmpty() || production.isEmpty() || peer == null
                 ? List.of()
                 : List.of(
                         new RowResults.Figure("Flotilla, default", plain.getAsDouble()),
-                        new RowResults.Figure("Flotilla, tuned", tuned.getAsDouble()),
+                        new RowResults.Figure("Flotilla, production", production.getAsDouble()),
                         peer);
     }
 

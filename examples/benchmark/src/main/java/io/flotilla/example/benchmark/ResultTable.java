@@ -37,7 +37,7 @@ public final class ResultTable {
     /** Renders the Markdown table, with a line per metric of each measured row, followed by the hardware. */
     static String render(List<Row> rows, Path results) throws IOException {
         StringBuilder out = new StringBuilder(
-                        "| Workload | Figure | Default | Tuned | Best peer | Default ÷ peer | Tuned ÷ peer |\n")
+                        "| Workload | Figure | Default | Production | Best peer | Default ÷ peer | Production ÷ peer |\n")
                 .append("| --- | --- | ---: | ---: | ---: | ---: | ---: |\n");
         Set<String> machines = new TreeSet<>();
         for (Row row : rows.stream().filter(each -> !GroupsChart.shows(each)).toList()) {
@@ -70,7 +70,7 @@ public final class ResultTable {
         String title = row.title() + (found.invalidRuns() == 0 ? "" : " (**" + found.invalidRuns() + " runs failed**)");
         for (Metric metric : row.metrics()) {
             List<OptionalDouble> ours =
-                    List.of(found.median(RowResults.DEFAULT, metric), found.median(RowResults.OURS, metric));
+                    List.of(found.median(RowResults.DEFAULT, metric), found.median(RowResults.PRODUCTION, metric));
             RowResults.Figure peer = found.bestPeer(metric);
             StringJoiner line = new StringJoiner(" | ", "| ", " |\n").add(title).add(metric.title());
             ours.forEach(each -> line.add(each.isEmpty() ? "–" : metric.format(each.getAsDouble())));

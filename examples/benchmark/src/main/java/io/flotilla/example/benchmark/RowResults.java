@@ -12,10 +12,11 @@ import org.jspecify.annotations.Nullable;
 
 /** All runs of one row, in chronological order. */
 record RowResults(List<RunLine> runs) {
-    /** Flotilla with the state machine on the protocol thread, which is also how the key-value store runs. */
+    /** The names of all of Flotilla's settings start with this. */
     static final String OURS = "flotilla";
 
     static final String DEFAULT = "flotilla-default";
+    static final String PRODUCTION = "flotilla-production";
 
     /** Reads the runs of a row; there are none if it has no file. */
     static RowResults read(Path directory, Row row) throws IOException {
@@ -70,7 +71,7 @@ record RowResults(List<RunLine> runs) {
     SortedSet<String> machines() {
         SortedSet<String> machines = new TreeSet<>();
         for (RunLine run : runs) {
-            if (run.system().equals(OURS) && run.number("cores").isPresent()) {
+            if (run.system().startsWith(OURS) && run.number("cores").isPresent()) {
                 machines.add("Measured on " + (int) run.number("cores").getAsDouble() + " cores (" + run.text("cpu")
                         + "), " + run.text("os") + ", JDK " + run.text("jdk") + ".");
             }
@@ -81,8 +82,7 @@ record RowResults(List<RunLine> runs) {
     private TreeSet<String> peers() {
         TreeSet<String> systems = new TreeSet<>();
         runs.forEach(run -> systems.add(run.system()));
-        systems.remove(OURS);
-        systems.remove(DEFAULT);
+        systems.removeIf(system -> system.startsWith(OURS));
         return systems;
     }
 }

@@ -7,6 +7,7 @@ import io.flotilla.spi.Transport;
 import io.flotilla.spi.TransportFactory;
 import io.flotilla.transport.NettyTransport;
 import io.flotilla.transport.NettyTransportConfig;
+import java.nio.file.Path;
 import java.util.List;
 
 /** The log store and transport that a benchmark runs on. */
@@ -23,6 +24,10 @@ public record Wiring(LogDbFactory logDb, TransportFactory transport) {
             created.add(next);
             return next;
         });
+    }
+
+    Wiring withTls(Path directory) {
+        return new Wiring(logDb, TlsTransports.factory(directory));
     }
 
     Wiring withFlushMs(int flushMs) {

@@ -20,9 +20,9 @@ final class ResultTableTest {
     void medianIsComparedWithTheBestPeer(@TempDir Path results) throws IOException {
         write(
                 results,
-                line("flotilla", 60_000, 900),
-                line("flotilla", 10, 9_000),
-                line("flotilla", 70_000, 1_000),
+                line("flotilla-production", 60_000, 900),
+                line("flotilla-production", 10, 9_000),
+                line("flotilla-production", 70_000, 1_000),
                 line("flotilla-default", 30_000, 1_800),
                 line("tan", 1_500, 30_000),
                 line("pebble", 5_000, 9_000));
@@ -65,7 +65,10 @@ final class ResultTableTest {
 
     @Test
     void runWhoseReplicasDifferDoesNotCount(@TempDir Path results) throws IOException {
-        write(results, line("flotilla", 1, 1).replace("}", ",\"replicas_agree\":false}"), line("pebble", 5_000, 9_000));
+        write(
+                results,
+                line("flotilla-production", 1, 1).replace("}", ",\"replicas_agree\":false}"),
+                line("pebble", 5_000, 9_000));
         assertThat(ResultTable.render(ROWS, results))
                 .contains("| ops/s | – | – | 5,000")
                 .contains("**1 runs failed**");

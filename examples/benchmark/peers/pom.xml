@@ -1,0 +1,54 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.flotilla</groupId><artifactId>flotilla-examples</artifactId><version>0.6.0</version><relativePath>../../pom.xml</relativePath>
+  </parent>
+  <artifactId>flotilla-example-benchmark-peers</artifactId>
+  <name>Flotilla example: other systems for the benchmark</name>
+  <description>Runs SOFAJRaft, Ratis and Aeron Cluster under the benchmark's load</description>
+  <properties>
+    <flotilla.module>io.flotilla.example.benchmark.peers</flotilla.module>
+    <!-- The versions that SOFAJRaft and Aeron need. Flotilla itself does not run here. -->
+    <netty.version>4.1.118.Final</netty.version>
+    <agrona.version>2.0.1</agrona.version>
+    <ratis.version>3.3.0</ratis.version>
+  </properties>
+
+  <dependencies>
+    <!-- The load, its options and its result line. -->
+    <dependency>
+      <groupId>io.flotilla</groupId><artifactId>flotilla-example-benchmark</artifactId><version>${project.version}</version>
+      <exclusions><exclusion><groupId>io.netty</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
+    <!-- The parent POM of 1.4.1 is not published, so this is the newest release that resolves. -->
+    <dependency><groupId>com.alipay.sofa</groupId><artifactId>jraft-core</artifactId><version>1.3.15.bugfix</version></dependency>
+    <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-server</artifactId><version>${ratis.version}</version></dependency>
+    <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-netty</artifactId><version>${ratis.version}</version></dependency>
+    <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-metrics-default</artifactId><version>${ratis.version}</version></dependency>
+    <dependency><groupId>io.aeron</groupId><artifactId>aeron-cluster</artifactId><version>1.47.4</version></dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <!-- Copies the dependencies for the script's class path. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>lib</id>
+            <phase>package</phase>
+            <goals><goal>copy-dependencies</goal></goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <outputDirectory>${project.build.directory}/lib</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+</project>
