@@ -36,7 +36,7 @@ import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 import org.lmdbjava.Txn;
 
-/** Directories that are not what a store needs: each is refused with a typed error in words, and nothing in it changes. */
+/** Each unsuitable directory is refused with a typed error and a message, and is left unchanged. */
 class BadDirectoryTest {
     private static final int DISK_MB = 24;
 
@@ -57,7 +57,7 @@ class BadDirectoryTest {
     }
 
     @Test
-    void theRootOfADiskOfItsOwnWillDo() throws IOException, LogDbException {
+    void directoryWithOnlyLostAndFoundIsAccepted() throws IOException, LogDbException {
         Files.createDirectory(directory.resolve("lost+found"));
 
         LmdbLogDb.factory().open(directory).close();
@@ -65,7 +65,7 @@ class BadDirectoryTest {
     }
 
     @Test
-    void aNetworkFileSystemIsRefusedInWords() {
+    void networkFileSystemIsRefusedWithAReason() {
         assertThat(StoreDisk.rejectionReason("nfs4")).contains("network file system (nfs4)", "a local disk");
         assertThat(StoreDisk.rejectionReason("ext4")).isNull();
     }
@@ -177,7 +177,7 @@ class BadDirectoryTest {
     }
 
     @Test
-    void aDataFileThatWasNotFinishedWhenThePowerWentIsMadeAnew() throws Exception {
+    void dataFileLeftIncompleteByPowerLossIsRecreated() throws Exception {
         Path unfinished = Files.write(directory.resolve("new.mdb"), new byte[5000]);
         try (LogDb db = open()) {
             db.save(batch(append(KEY, 1, large(KEY, 1, 1, 10))));
@@ -189,7 +189,7 @@ class BadDirectoryTest {
     }
 
     @Test
-    void anEnvironmentOfSomebodyElseIsForeignAndStaysAsItIs() {
+    void foreignLmdbEnvironmentIsRefusedAndUnchanged() {
         try (Env<DirectBuffer> env = environment()) {
             put(env, "theirs", "value");
         }

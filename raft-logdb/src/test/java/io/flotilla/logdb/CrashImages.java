@@ -16,8 +16,8 @@ import java.util.Map;
 import java.util.Random;
 
 /**
- * Opens images of a store's files, as a host finds them after its power was cut, and compares: every acknowledged batch of the series is there, byte for
- * byte; of the batch that was under way everything is there, or nothing.
+ * Opens images of a store's files as a host would find them after a power loss, and checks them: every acknowledged
+ * batch of the series is present byte for byte, and the in-flight batch is either complete or absent.
  */
 final class CrashImages {
     private static final int GOES_ON_ONE_IN = 16;

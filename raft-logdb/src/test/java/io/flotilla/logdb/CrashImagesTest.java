@@ -18,9 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * LMDB's order of writes and flushes, put to the test: a process saves, every write and flush of its data file is traced, and at every flush images are made of
- * what the disk can hold then, with pages that were not flushed missing, torn or garbage. Each image is opened. A life begins where an earlier one ended: by a
- * power failure, by being killed, or because a meta page could not be written.
+ * Tests LMDB's order of writes and flushes. A process saves batches while every write and flush of its data file is
+ * traced. At every flush, possible disk images are built with unflushed pages missing, torn or garbage, and each image
+ * is opened. Each process starts from the state in which an earlier one ended: by a power failure, a kill, or a failed
+ * write of a meta page.
  */
 @Tag("long")
 @Tag("release")
@@ -43,7 +44,7 @@ class CrashImagesTest {
     }
 
     @Test
-    void whateverOfTheUnflushedPagesIsLostEveryAcknowledgedBatchIsThereAndNoneInPart() throws Exception {
+    void batchesAreDurableAndAtomicWhenUnflushedPagesAreLost() throws Exception {
         System.out.println(
                 "again: " + Replay.command("raft-logdb", "CrashImagesTest") + " -Dflotilla.logdb.seed=" + seed);
         CrashImages images = new CrashImages(scratch.resolve("image"), seed);

@@ -21,7 +21,7 @@ class CrashTest {
     private static final int KILLS = Integer.getInteger("flotilla.logdb.kills", 5);
 
     @Test
-    void whatAKilledProcessSaidWasDurableIsThereAndNoBatchIsThereInPart(@TempDir Path directory) throws Exception {
+    void batchesAreDurableAndAtomicAcrossKills(@TempDir Path directory) throws Exception {
         long seed = Long.getLong("flotilla.logdb.seed", System.nanoTime());
         System.out.println("again: " + Replay.command("raft-logdb", "CrashTest") + " -Dflotilla.logdb.seed=" + seed);
         Random random = new Random(seed);
@@ -36,7 +36,7 @@ class CrashTest {
 
     /** A fault of LMDB's takes the whole process with it, in the middle of writing pages: the signal comes with such a call. */
     @Test
-    void aProcessThatCrashesInLmdbLosesNothingItSaidWasDurable(@TempDir Path directory) throws Exception {
+    void crashInsideLmdbLosesNoAcknowledgedBatch(@TempDir Path directory) throws Exception {
         Strace.require(CrashTest.class);
         Path store = directory.resolve("store");
         List<String> crash = new ArrayList<>(SavingChild.reportingTo(directory));
@@ -59,7 +59,7 @@ class CrashTest {
         }
     }
 
-    /** Kills the process as soon as it has said that batch {@code until} is durable; the batches after that are under way then. */
+    /** Kills the process as soon as it reports batch {@code until} as durable; later batches are then in flight. */
     private static long runAndKill(Path store, long until) throws Exception {
         Process child = SavingChild.start(List.of(), store, Long.MAX_VALUE);
         long acknowledged = 0;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a process that saves asks of the kernel, seen by strace; and what it does when the kernel says that a flush failed. */
+/** Uses strace to check the system calls of a process that saves, and its reaction to a failed flush. */
 @Tag("long")
 class FlushTraceTest {
     private static final int BATCHES = 60;
@@ -53,14 +53,14 @@ class FlushTraceTest {
         assertThat(steps).matches(".*(CFA){" + BATCHES / 2 + "}");
     }
 
-    /** The process before may have been killed: what it wrote and did not flush is seen, and could still be lost. */
+    /** The previous process may have been killed: its unflushed writes are visible but could still be lost. */
     @Test
-    void whatAnOpenedStoreHoldsIsFlushedBeforeItIsBelieved(@TempDir Path directory) throws Exception {
+    void existingStoreIsFlushedOnOpen(@TempDir Path directory) throws Exception {
         steps(directory, NEVER);
         assertThat(steps(directory, NEVER)).isEqualTo("F");
     }
 
-    /** What a process does to its store that saves up to batch {@link #BATCHES}. */
+    /** Returns the I/O steps of a process that saves up to batch {@link #BATCHES}. */
     private static String steps(Path directory, int directCommits) throws IOException, InterruptedException {
         Path trace = directory.resolve("trace");
         List<String> strace = List.of(

@@ -17,7 +17,7 @@ final class PowerLossDirectory {
 
     PowerLossDirectory() {}
 
-    /** As it is now: what was not flushed is still in the cache. */
+    /** The current state, with unflushed writes still in the cache. */
     PowerLossDirectory(PowerLossDirectory other) {
         other.files.forEach((name, file) -> files.put(name, new PowerLossDisk(file)));
         newNames.addAll(other.newNames);

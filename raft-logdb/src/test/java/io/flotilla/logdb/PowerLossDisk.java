@@ -8,11 +8,11 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /**
- * A file in a page cache over a disk: what was written, what of it is durable, and what the disk can hold when the power is cut in between. A
- * page may have been written back at any time, whole or in part; a sector is old or new and nothing between.
+ * Models a file in a page cache over a disk: its written content, its durable content, and its possible contents after
+ * a power loss. A page may have been written back at any time, whole or in part; sector writes are atomic.
  */
 final class PowerLossDisk {
-    /** What happened to the pages that were not flushed. */
+    /** The fate of the unflushed pages. */
     enum Loss {
         /** All of them reached the disk. */
         NONE,
@@ -42,7 +42,7 @@ final class PowerLossDisk {
         size = durable.length;
     }
 
-    /** As it is now: what was not flushed is still in the cache. */
+    /** The current state, with unflushed writes still in the cache. */
     PowerLossDisk(PowerLossDisk other) {
         durable = other.durable.clone();
         durableSize = other.durableSize;

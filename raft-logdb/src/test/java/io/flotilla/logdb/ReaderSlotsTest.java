@@ -75,7 +75,7 @@ class ReaderSlotsTest {
     }
 
     @Test
-    void anOpenStoreKeepsItsSlotsWhoeverTakesTheRest() throws Exception {
+    void openStoreKeepsItsSlotsWhenAToolTakesTheRest() throws Exception {
         try (LogDb db = open()) {
             db.save(batch(append(KEY, 1, BLOCK)));
             try (Tool tool = Tool.start(directory, ALL)) {
@@ -88,7 +88,7 @@ class ReaderSlotsTest {
     }
 
     @Test
-    void aStoreWhoseSlotsAreAllTakenIsRefusedInWordsAndWholeAfterwards() throws Exception {
+    void openFailsWhileAllSlotsAreTakenAndSucceedsAfterwards() throws Exception {
         try (LogDb db = open()) {
             db.save(batch(append(KEY, 1, BLOCK)));
         }
@@ -151,7 +151,7 @@ class ReaderSlotsTest {
         }
     }
 
-    /** What a reader may see is not written over, which has to end with the reader. */
+    /** Pages visible to a reader are not reused, so they must be released when the reader dies. */
     @Test
     void aReaderThatWasKilledDoesNotMakeTheFileGrow() throws Exception {
         LmdbStore store = new LmdbStore(directory, LmdbStore.MAP_BYTES);

@@ -40,7 +40,7 @@ class ReadersTest {
 
     /** Between its look at where the blocks are and its view of the store nothing is freed, however quick the writer is. */
     @Test
-    void whatAReaderWasToldIsThereInItsView() throws Exception {
+    void readSucceedsWhileItsEntriesAreCompacted() throws Exception {
         InterruptedStore store = new InterruptedStore();
         LogDb db = new JournalLogDb(store, new Compactor.Effort(0, 1), () -> {});
         db.save(batch(append(KEY, 1, block(KEY, 1, 4, 1))));
@@ -58,7 +58,7 @@ class ReadersTest {
 
     /** A store of LMDB that is closed beside a commit ends the process. */
     @Test
-    void theEndWaitsForASaveAndWhatComesLaterIsRefused() throws Exception {
+    void closeWaitsForASaveAndLaterSavesAreRefused() throws Exception {
         List<String> order = Collections.synchronizedList(new ArrayList<>());
         InterruptedStore store = new InterruptedStore();
         LogDb db = new JournalLogDb(store, Compactor.Effort.DEFAULT, () -> order.add("closed"));
@@ -87,7 +87,7 @@ class ReadersTest {
     }
 
     @Test
-    void theEndWaitsForViews(@TempDir Path directory) throws Exception {
+    void closeWaitsForOpenViews(@TempDir Path directory) throws Exception {
         LmdbStore store = new LmdbStore(directory, 1 << 20);
         OrderedStore.Read view = store.beginRead();
         Thread closing = new Thread(store::close);

@@ -19,9 +19,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A process that saves batch after batch and says on standard output which are durable: {@code saved n}. What batch n holds follows from n, so that
- * another process can tell what must be there. Arguments: its directory, the number of batches to save, after how many the store gets WAL files. It goes on
- * where the store ends.
+ * A process that saves batches in sequence and prints {@code saved n} for each durable one. The content of batch n is
+ * derived from n, so that another process can verify it. Arguments: the directory, the number of batches to save, and
+ * after how many the store gets WAL files. It continues from the store's last batch.
  */
 final class SavingChild {
     private static final int GROUPS = 8;
@@ -63,7 +63,7 @@ final class SavingChild {
                 Integer.toString(directCommits));
     }
 
-    /** The prefix of a process that LMDB may end: what the JVM has to say about that is left in {@code directory}. */
+    /** The command prefix for a process that LMDB may crash: the JVM's crash report goes to {@code directory}. */
     static List<String> reportingTo(Path directory) {
         return List.of("env", "--chdir=" + directory, "JAVA_TOOL_OPTIONS=-XX:-CreateCoredumpOnCrash");
     }

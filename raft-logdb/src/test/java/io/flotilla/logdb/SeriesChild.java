@@ -10,14 +10,15 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A process that saves a {@link BatchSeries} from where its store ends, and says on standard output which batches are durable: {@code saved n}, and {@code
- * opened n} when it has opened the store and believes what it found. It closes and opens the store now and then.
+ * A process that saves a {@link BatchSeries}, continuing from its store's last batch. It prints {@code saved n} for
+ * each durable batch, and {@code opened n} once it has opened the store and trusts its contents. It reopens the store
+ * periodically.
  */
 final class SeriesChild {
     /** Compacts all the time, so that pages are freed and used again. */
     static final Compactor.Effort EFFORT = new Compactor.Effort(0, 20_000);
 
-    /** WAL files soon, so small that what is in them is taken in all the time. */
+    /** WAL files are created early, and are so small that checkpoints are frequent. */
     static final WalStore.Limits LIMITS = new WalStore.Limits(6, 128 << 10, 96 << 10, 24 << 10);
 
     private static final int REOPENS_AFTER = 45;

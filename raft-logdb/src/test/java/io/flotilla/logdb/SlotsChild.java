@@ -11,8 +11,8 @@ import org.lmdbjava.EnvFlags;
 import org.lmdbjava.Txn;
 
 /**
- * A tool of somebody's that reads a store beside its host, past the store's own lock. It takes as many reader slots as its second argument says, or all that are
- * left, and keeps them: {@code slots n}.
+ * Simulates an external tool that reads a store while its host runs, bypassing the store's own lock. It takes as many
+ * reader slots as its second argument gives, or all that are left, holds them and prints {@code slots n}.
  */
 final class SlotsChild {
     private SlotsChild() {}

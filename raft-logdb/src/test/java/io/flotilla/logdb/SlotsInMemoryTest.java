@@ -55,7 +55,7 @@ class SlotsInMemoryTest {
     }
 
     @Test
-    void theFileIsMadeAnewWhenTheMachineHasForgottenIt() throws IOException {
+    void missingSlotFileIsRecreated() throws IOException {
         Files.delete(SlotsInMemory.createIfAbsent(store, memory));
         assertThat(SlotsInMemory.createIfAbsent(store, memory)).exists();
     }
@@ -73,7 +73,7 @@ class SlotsInMemoryTest {
     }
 
     @Test
-    void theyGoWhenNobodyHasTheEnvironmentOpen() throws Exception {
+    void slotsAreRemovedOnlyWhenNoProcessHasTheEnvironmentOpen() throws Exception {
         Path slots = SlotsInMemory.createIfAbsent(store, memory);
         environment(store).close();
         Process tool = SavingChild.start(List.of(), SlotsChild.class, store.toString(), "1");
@@ -91,7 +91,7 @@ class SlotsInMemoryTest {
     }
 
     @Test
-    void aLinkOfSomebodyElseIsNone() throws IOException {
+    void foreignLinkIsNotRecognised() throws IOException {
         Path theirs = Files.createDirectories(memory.resolve("theirs")).resolve("file");
         for (Path target : List.of(theirs, memory.resolve("flotilla-1/../theirs/file"), memory.resolve("flotilla-1"))) {
             Files.deleteIfExists(link);
@@ -101,7 +101,7 @@ class SlotsInMemoryTest {
     }
 
     @Test
-    void withoutSuchMemoryTheFileStaysAsItIs() throws IOException {
+    void fileIsUnchangedWithoutAMemoryDirectory() throws IOException {
         Files.writeString(link, "slots");
         assertThatThrownBy(() -> SlotsInMemory.createIfAbsent(store, directory.resolve("none")))
                 .isInstanceOf(IOException.class);

@@ -17,7 +17,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is done to a host's directory while it does not run, on real files. Groups of one voter. */
+/** Tests offline operations on a host's directory, with real files and single-voter groups. */
 class StoppedHostTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -42,7 +42,7 @@ class StoppedHostTest {
     }
 
     @Test
-    void aGroupIsExportedAndBeginsAnewInAnotherDirectory() {
+    void groupIsExportedAndImportedIntoAnotherDirectory() {
         Path file = directory.resolve("exported");
         try (NodeHost host = NodeHost.open(config("a"))) {
             assertThat(proposeTo(host, founding("a"))).isEqualTo(1);
@@ -66,7 +66,7 @@ class StoppedHostTest {
     }
 
     @Test
-    void whatOneCallHasDoneTheNextOneSees() {
+    void discardIsVisibleToLaterCallsAndAfterARestart() {
         try (NodeHost host = NodeHost.open(config("a"))) {
             proposeTo(host, founding("a"));
         }

@@ -2,7 +2,7 @@ package io.flotilla.logdb;
 
 import java.nio.file.Path;
 
-/** What a process did to the files of a store, and what it said, in order. */
+/** A file operation or output line of a process that uses a store, in order of occurrence. */
 sealed interface StoreEvent {
     /** Bytes were written; {@code flushed} if they were durable when the call returned. */
     @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
@@ -23,9 +23,11 @@ sealed interface StoreEvent {
     /** The names in a directory are durable. */
     record DirectoryFlushed(Path directory) implements StoreEvent {}
 
-    /** The process said that it opened the store and found batches up to {@code number}: it may act on that from now on. */
+    /**
+     * The process reported that it opened the store and found batches up to {@code number}; it may now rely on them.
+     */
     record Opened(int number) implements StoreEvent {}
 
-    /** The process said that batch {@code number} is durable. */
+    /** The process reported batch {@code number} as durable. */
     record Said(int number) implements StoreEvent {}
 }

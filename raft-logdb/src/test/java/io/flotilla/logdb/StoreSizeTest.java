@@ -35,7 +35,7 @@ class StoreSizeTest {
 
     /** Every group keeps its newest entries, of different number, as machines that sync at different times do. */
     @Test
-    void prefixesThatAreGivenUpMakeRoomForWhatComes() throws LogDbException {
+    void spaceOfCompactedPrefixesIsReused() throws LogDbException {
         try (LogDb db = LmdbLogDb.factory().open(directory)) {
             long rounds = (long) MEGABYTES * 1_000_000 / ENTRY_BYTES / GROUPS;
             for (long round = 0; round < rounds; round++) {
@@ -50,9 +50,9 @@ class StoreSizeTest {
         }
     }
 
-    /** What the silent ones still need lies among what the busy ones have given up: it has to be moved together. */
+    /** Live entries of idle groups are interleaved with compacted entries of busy ones, and must be moved together. */
     @Test
-    void groupsThatFellSilentDoNotKeepTheChunksOfTheBusyOnes() throws LogDbException {
+    void idleGroupsDoNotRetainTheChunksOfBusyGroups() throws LogDbException {
         try (LogDb db = LmdbLogDb.factory().open(directory)) {
             for (int round = 0; round < 150; round++) {
                 WriteBatch batch = new WriteBatch();

@@ -14,7 +14,7 @@ import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Runs a process that saves under strace, and tells what it did to the files of its store. */
+/** Runs a saving process under strace, and returns its operations on the store's files. */
 final class StoreTrace {
     /** Everything by which a file can be changed, renamed or made durable; a change by a call that is not understood here fails the test. */
     private static final String CALLS = "trace="
@@ -176,7 +176,7 @@ final class StoreTrace {
         }
     }
 
-    /** What is stored through a map is seen by no trace: the file must be mapped for reading alone. */
+    /** Writes through a memory map are invisible to strace, so the file must be mapped read-only. */
     private void mapped(TracedCall call) {
         List<String> arguments = call.arguments();
         boolean data = arguments.get(4).matches("\\d+") && files.containsKey(Integer.valueOf(arguments.get(4)));

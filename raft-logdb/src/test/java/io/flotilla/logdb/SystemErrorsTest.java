@@ -21,7 +21,7 @@ class SystemErrorsTest {
     private static final Path FULL = Path.of("/dev/full");
 
     @Test
-    void theWordsOfANumberAreWhatAFailedWriteSays() throws IOException {
+    void errnoMessageMatchesThatOfAFailedWrite() throws IOException {
         assumeTrue(Files.isWritable(FULL), "this system has no " + FULL);
         try (FileChannel full = FileChannel.open(FULL, StandardOpenOption.WRITE)) {
             IOException failure = catchThrowableOfType(IOException.class, () -> full.write(ByteBuffer.allocate(1)));
@@ -32,7 +32,7 @@ class SystemErrorsTest {
     }
 
     @Test
-    void aQuotaIsKnownByItsWords() {
+    void quotaErrorIsRecognisedByItsMessage() {
         String words = SystemErrors.message(SystemErrors.EDQUOT);
         assertThat(SystemErrors.hasErrno(new IOException(words), SystemErrors.EDQUOT))
                 .isTrue();

@@ -22,9 +22,9 @@ import java.util.Set;
 final class TracedProcess {
     /** How a life ends. */
     enum End {
-        /** By a power failure: what was not flushed may be lost. */
+        /** Power failure: unflushed writes may be lost. */
         POWER_FAILURE,
-        /** It is killed: what it wrote is in the cache, and the next process sees it, flushed or not. */
+        /** Killed: its writes are in the cache, and the next process sees them, flushed or not. */
         KILL,
         /**
          * The disk says that it could not write a meta page, which it wrote nevertheless. LMDB then writes the old one into the cache, without a flush, and gives up; the next process

@@ -8,7 +8,10 @@ import java.util.Arrays;
 import java.util.NavigableMap;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** Makes the checksums right of values that a test has changed, so that what they guard is reached. What is too short to have one stays as it is. */
+/**
+ * Recomputes the checksums of values that a test has changed, so that the checks after them are reached. Values too
+ * short for a checksum are left unchanged.
+ */
 final class Checksums {
     private Checksums() {}
 

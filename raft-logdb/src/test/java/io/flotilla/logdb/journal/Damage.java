@@ -13,9 +13,12 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** Does one random harm to what a store holds, as disks do, or a program that is not this one. Values are replaced and never changed themselves. */
+/**
+ * Applies one random corruption to a store's content, as a disk or another program might. Values are replaced, never
+ * modified in place.
+ */
 public final class Damage {
-    /** What may happen. */
+    /** The kinds of corruption. */
     enum Kind {
         /** A bit of a value is turned. */
         TURNED,
@@ -54,14 +57,14 @@ public final class Damage {
         this.earlier = earlier;
     }
 
-    /** What a store holds, to be harmed on its own. */
+    /** Copies a store's content, so that it can be corrupted independently. */
     public static NavigableMap<byte[], byte[]> copyOf(NavigableMap<byte[], byte[]> content) {
         NavigableMap<byte[], byte[]> copy = new TreeMap<>(Arrays::compareUnsigned);
         copy.putAll(content);
         return copy;
     }
 
-    /** Harms {@code content} if it can be harmed in this way; says where. */
+    /** Corrupts {@code content} if this kind applies to it, and returns the location. */
     String inflict(Kind kind, NavigableMap<byte[], byte[]> content) throws LogDbException {
         Map.Entry<byte[], byte[]> one = any(content);
         Map.Entry<byte[], byte[]> other = any(one.getKey()[0], content);
@@ -160,7 +163,7 @@ public final class Damage {
         }
     }
 
-    /** Of each kind as often: most of what a store holds are chunks. */
+    /** Picks each kind equally often, because most of a store's content is chunks. */
     private Map.Entry<byte[], byte[]> any(NavigableMap<byte[], byte[]> content) {
         List<Byte> kinds =
                 content.keySet().stream().map(key -> key[0]).distinct().toList();

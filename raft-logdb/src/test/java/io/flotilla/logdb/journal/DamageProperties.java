@@ -23,8 +23,9 @@ import net.jqwik.api.statistics.Statistics;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * One thing is wrong with what a store holds, after a random history. Opening and reading it says so, or gives exactly what was saved: never other entries, and
- * never a shorter log. What is missing is noticed at the opening: before anybody votes with it.
+ * After a random history, one corruption is applied to the store. Opening and reading it must either report the
+ * corruption or return exactly the saved data: never other entries, and never a shorter log. Missing data is detected
+ * on open, before a replica can vote.
  */
 class DamageProperties {
     private static final int MAX_BATCHES = 60;
@@ -38,7 +39,7 @@ class DamageProperties {
     private static final long VOTERS_WRITES = 1_000_000;
 
     @Property(tries = 200, shrinking = ShrinkingMode.OFF)
-    void whatIsHarmedIsNoticedOrDoesNotMatter(@ForAll long drawn) {
+    void damageIsDetectedOrHarmless(@ForAll long drawn) {
         StoreSeeds.run(DamageProperties.class, drawn, seed -> {
             Random random = new Random(seed);
             InMemoryOrderedStore store = new InMemoryOrderedStore();
@@ -66,7 +67,7 @@ class DamageProperties {
     }
 
     @Property(tries = 80, shrinking = ShrinkingMode.OFF)
-    void whatContradictsItselfIsRefusedThoughAllChecksumsAreRight(@ForAll long drawn) {
+    void inconsistentStoreIsRefusedDespiteValidChecksums(@ForAll long drawn) {
         StoreSeeds.run(DamageProperties.class, drawn, seed -> {
             Random random = new Random(seed);
             InMemoryOrderedStore store = new InMemoryOrderedStore();

@@ -66,7 +66,7 @@ class DirectoryRecordProperties {
     }
 
     @Example
-    void whatNoReleaseWroteIsNotARecord() {
+    void bytesThatNoReleaseWroteAreNotARecord() {
         DirectoryRecord record = any(new Random(1));
         record.type = 0;
         assertThat(reads(record)).isFalse();

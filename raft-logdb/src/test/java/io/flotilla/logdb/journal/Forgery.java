@@ -28,7 +28,9 @@ final class Forgery {
         this.content = content;
     }
 
-    /** Does it, and says what. {@code newest} is the key of a state that is the newest record of its replica. */
+    /**
+     * Applies the forgery and describes it. {@code newest} is the key of a state that is its replica's newest record.
+     */
     String commit(byte[] newest) {
         List<Map.Entry<byte[], byte[]>> chunks = content.entrySet().stream()
                 .filter(entry -> Checksums.isChunk(new UnsafeBuffer(entry.getValue())))

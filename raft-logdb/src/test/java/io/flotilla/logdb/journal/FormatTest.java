@@ -49,21 +49,21 @@ class FormatTest {
             () -> false);
 
     @Test
-    void whatIsWrittenAreTheGoldenBytes() throws LogDbException, IOException {
+    void writtenBytesMatchTheGoldenBytes() throws LogDbException, IOException {
         FormatFixture.write(store, false);
 
         assertThat(dump()).isEqualTo(golden(GOLDEN));
     }
 
     @Test
-    void whatIsWrittenWithCommitFilesAreTheGoldenBytes() throws LogDbException, IOException {
+    void writtenBytesWithWalFilesMatchTheGoldenBytes() throws LogDbException, IOException {
         FormatFixture.write(disk.open(() -> {}), false);
 
         assertThat(dump() + dumpOfFiles()).isEqualTo(golden(GOLDEN_WITH_FILES));
     }
 
     @Test
-    void theGoldenBytesOfCommitFilesAreTakenIn() throws LogDbException, IOException {
+    void goldenWalFilesAreRecovered() throws LogDbException, IOException {
         String golden = golden(GOLDEN_WITH_FILES);
         load(golden.lines().filter(line -> !line.startsWith(FILE)).toList());
         disk.files.create();
@@ -121,7 +121,7 @@ class FormatTest {
     }
 
     @Test
-    void theGoldenBytesAreReadAsWhatWasSaved() throws LogDbException, IOException {
+    void goldenBytesDecodeToTheSavedData() throws LogDbException, IOException {
         load(golden(GOLDEN).lines().toList());
 
         try (LogDb db = new JournalLogDb(store, Compactor.Effort.DEFAULT, () -> {})) {
@@ -141,7 +141,7 @@ class FormatTest {
     }
 
     @Test
-    void aLogOfTheGoldenBytesCanBeginAnew() throws LogDbException, IOException {
+    void logFromTheGoldenBytesCanBeReset() throws LogDbException, IOException {
         load(golden(GOLDEN).lines().toList());
         ReplicaKey busy = FormatFixture.BUSY;
         ReplicaKey moved = FormatFixture.MOVED;

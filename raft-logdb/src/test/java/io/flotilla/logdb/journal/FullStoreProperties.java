@@ -14,7 +14,10 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 
-/** A store on a disk of a certain size takes what fits, makes room where there is some to be made, and goes on when its logs are given up. */
+/**
+ * A store on a disk of limited size accepts batches that fit, frees space where it can, and continues after its logs
+ * are compacted.
+ */
 class FullStoreProperties {
     private static final int MEGABYTE = 1 << 20;
     private static final int BATCHES = 100;
@@ -22,7 +25,7 @@ class FullStoreProperties {
     /** Of those that stand together in a chunk, some of which are given up and some not. */
     private static final int ENTRY_BYTES = 60_000;
 
-    /** What a transaction needs beside the blocks of its batch. */
+    /** A transaction's overhead beyond the blocks of its batch. */
     private static final int ROOM_BESIDE = 128 * 1024;
 
     /** Enough to move what is in a chunk. */
@@ -32,7 +35,7 @@ class FullStoreProperties {
     private static final int MAX_TRIES = 300;
 
     @Property(tries = 80, shrinking = ShrinkingMode.OFF)
-    void whatFitsIsTaken(@ForAll long drawn) {
+    void batchThatFitsIsAccepted(@ForAll long drawn) {
         StoreSeeds.run(FullStoreProperties.class, drawn, seed -> new TightStore(new Random(seed)).run());
     }
 

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How much the journal moves, and what of: each batch has brought a large block of one replica and a small one of another, and the large ones are given up. */
+/**
+ * Tests which data the journal moves, and how much. Each batch has a large block of one replica and a small block of
+ * another, and the large blocks are compacted away.
+ */
 class JournalCompactionTest {
     private static final ReplicaKey LARGE = new ReplicaKey(10, 1);
     private static final ReplicaKey SMALL = new ReplicaKey(11, 1);
@@ -64,7 +67,7 @@ class JournalCompactionTest {
 
     /** It is the emptiest of all and every transaction moves one chunk only: tried again and again it would keep all others from their turn. */
     @Test
-    void aDamagedChunkTakesNoOtherChunksTurn() throws LogDbException {
+    void damagedChunkDoesNotBlockCompactionOfOthers() throws LogDbException {
         ReplicaKey damaged = new ReplicaKey(9, 2);
         ReplicaKey gone = new ReplicaKey(9, 3);
         LogDb db = open(new Compactor.Effort(0, 1));
@@ -79,7 +82,7 @@ class JournalCompactionTest {
     }
 
     @Test
-    void theChunksOfALogThatBeganAnewAreFreed() throws LogDbException {
+    void chunksOfAResetLogAreFreed() throws LogDbException {
         LogDb db = open(new Compactor.Effort(0, 4_000));
         fill(db);
         writeId++;
@@ -136,7 +139,7 @@ class JournalCompactionTest {
         assertThat(chunks()).isLessThan(before / 2);
     }
 
-    /** The more comes in the more may become waste: what is moved keeps up with it. */
+    /** Larger batches can create more garbage, so the amount moved grows with the batch size. */
     @Test
     void aLargeBatchMovesMuch() throws LogDbException {
         LogDb db = open(new Compactor.Effort(0, 1));
@@ -149,9 +152,9 @@ class JournalCompactionTest {
         assertThat(chunks()).isLessThan(before / 2);
     }
 
-    /** What might be moved along with it would take twice as much again. */
+    /** The data that could be moved with the batch would need twice as much space again. */
     @Test
-    void aBatchThatFitsIsTakenAlthoughWhatCouldBeMovedWithItDoesNotFit() throws LogDbException {
+    void batchThatFitsIsAcceptedEvenIfFullCompactionDoesNotFit() throws LogDbException {
         int batchBytes = 2 << 20;
         LogDb db = open(new Compactor.Effort(0, LARGE_BYTES));
         for (int i = 1; i <= BATCHES; i++) {
@@ -171,7 +174,7 @@ class JournalCompactionTest {
     }
 
     @Test
-    void whatWasThereAtTheOpeningIsFreedToo() throws LogDbException {
+    void chunksWrittenBeforeOpeningAreFreedToo() throws LogDbException {
         fill(open(Compactor.Effort.DEFAULT));
         LogDb db = open(Compactor.Effort.DEFAULT);
         writeId++;

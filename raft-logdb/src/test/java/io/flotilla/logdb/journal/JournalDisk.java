@@ -28,7 +28,7 @@ final class JournalDisk implements LogDisk {
     private static final int TURNS_ONE_IN = 300;
     private static final int LIES_ONE_IN = 50;
 
-    /** Files that are hardly ever taken in, all the time, or never made. */
+    /** WAL files that are rarely checkpointed, constantly checkpointed, or never created. */
     private static final List<WalStore.Limits> LIMITS = List.of(
             new WalStore.Limits(4, 512 << 10, 192 << 10, 100 << 10),
             new WalStore.Limits(1, 64 << 10, 80 << 10, 8 << 10),
@@ -54,7 +54,7 @@ final class JournalDisk implements LogDisk {
         this.disk = disk;
     }
 
-    /** A disk that now and then loses what it said is durable. */
+    /** A disk that occasionally loses writes that it reported as durable. */
     static JournalDisk lying(long seed) {
         JournalDisk lying = new JournalDisk(seed, new StoreTally());
         lying.disk.behind.loseCommits(LIES_ONE_IN);
@@ -76,7 +76,10 @@ final class JournalDisk implements LogDisk {
         return new JournalDisk(disk.copy());
     }
 
-    /** A transaction is durable when its commit returns, and none is open between two steps of a simulation; but what is taken in may be under way. */
+    /**
+     * A transaction is durable when its commit returns, and none is open between two steps of a simulation; but a
+     * checkpoint may be in progress.
+     */
     @Override
     public void crash() {
         disk.failNoCommit();

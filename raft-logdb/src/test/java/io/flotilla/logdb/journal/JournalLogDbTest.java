@@ -56,7 +56,7 @@ class JournalLogDbTest extends LogDbContract {
     }
 
     @Test
-    void aFullStoreRefusesTheBatchKeepsWhatItHasAndTakesTheBatchLater() throws LogDbException {
+    void fullStoreRefusesABatchKeepsItsDataAndAcceptsItLater() throws LogDbException {
         LogDb db = open();
         db.save(batch(append(KEY, 1, block(KEY, 1, 3, 1))));
         store.setFull(true);
@@ -86,7 +86,7 @@ class JournalLogDbTest extends LogDbContract {
                 .hasMessageContaining("expected");
     }
 
-    /** It is the caller's mistake, and costs nobody the store. */
+    /** This is a caller error, and the store stays usable. */
     @Test
     void aRecordWithAKeyThatIsTooLongIsRefusedAndNothingIsSaved() throws LogDbException {
         LogDb db = open();
@@ -209,7 +209,7 @@ class JournalLogDbTest extends LogDbContract {
     }
 
     @Test
-    void ofARemovedReplicaNothingIsLeftInTheEnd() throws LogDbException {
+    void removedReplicaEventuallyLeavesNoData() throws LogDbException {
         LogDb db = new JournalLogDb(store, new Compactor.Effort(-1L << 40, 20_000), () -> {});
         ReplicaKey other = new ReplicaKey(10, 2);
         db.save(batch(append(KEY, 1, block(KEY, 1, 3, 1)), append(other, 1, block(other, 1, 2, 1))));
@@ -278,7 +278,7 @@ class JournalLogDbTest extends LogDbContract {
                 .hasMessageContaining("found the end");
     }
 
-    /** What a disk that lost a write, or wrote it to the wrong place, gives: a value that is sound and another's. */
+    /** A lost or misdirected write leaves a value that is valid but belongs to another key. */
     @Test
     void aChunkUnderTheKeyOfAnotherIsRefused() throws LogDbException {
         LogDb db = open();
@@ -307,7 +307,7 @@ class JournalLogDbTest extends LogDbContract {
     }
 
     @Test
-    void anotherMapIsForeignAndANewerVersionSaysBothSides() throws LogDbException {
+    void foreignDataIsRefusedAndANewerFormatNamesBothVersions() throws LogDbException {
         store.content().put(new byte[] {'x'}, new byte[] {1});
         assertReason(Reason.FOREIGN, this::open);
         store.content().clear();

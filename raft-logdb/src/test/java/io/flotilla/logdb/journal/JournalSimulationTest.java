@@ -48,7 +48,7 @@ class JournalSimulationTest {
     }
 
     @Test
-    void aDiskThatLosesWhatTheJournalCommittedIsNoticed() throws InterruptedException {
+    void diskThatLosesCommittedWritesIsDetected() throws InterruptedException {
         try (Quiet quiet = new Quiet()) {
             Setup lying = Setup.USUAL.withDisks(JournalDisk::lying);
             Campaign campaign = new Campaign(seed -> Simulation.run(Scenario.ofSeed(seed, EVENTS), lying), THREADS);

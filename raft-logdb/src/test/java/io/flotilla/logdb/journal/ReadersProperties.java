@@ -15,15 +15,15 @@ import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 
 /**
- * A reader stands still between its look at where the blocks are and its view of the store, and the writer does meanwhile what it can: gives up what the reader
- * was told of, moves it, and frees it.
+ * A reader pauses between looking up its blocks and opening its view of the store. Meanwhile the writer tries to
+ * compact, move and free those blocks.
  */
 class ReadersProperties {
     private static final int READS = 20;
     private static final int ENTRY_BYTES = 2_000;
 
     @Property(tries = 25, shrinking = ShrinkingMode.OFF)
-    void whatAReaderWasToldIsThereInItsView(@ForAll long drawn) {
+    void readSucceedsWhileItsEntriesAreCompacted(@ForAll long drawn) {
         StoreSeeds.run(ReadersProperties.class, drawn, seed -> {
             Random random = new Random(seed);
             InterruptedStore store = new InterruptedStore();

@@ -17,7 +17,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** What the journal takes and gives back, after random histories: a little at a time, and all of it in the end. */
+/** After random histories, the journal frees space incrementally, and eventually all of it. */
 class SpaceProperties {
     private static final int BATCHES = 100;
 
@@ -47,7 +47,7 @@ class SpaceProperties {
     /** Makes compaction move everything again and again. */
     private static final long EVERYTHING_IS_WASTE = 1L << 40;
 
-    /** A store, and what it may do in one transaction. */
+    /** A store and its compaction budget per transaction. */
     private static final class Ground {
         private final StoreTally tally = new StoreTally();
         private final InMemoryOrderedStore store;
@@ -80,7 +80,7 @@ class SpaceProperties {
     }
 
     @Property(tries = 80, shrinking = ShrinkingMode.OFF)
-    void whatIsGivenUpIsFreedALittleAtATime(@ForAll long drawn) {
+    void compactedSpaceIsFreedIncrementally(@ForAll long drawn) {
         StoreSeeds.run(SpaceProperties.class, drawn, seed -> {
             Random random = new Random(seed);
             Ground ground = new Ground(random, new Compactor.Effort(0, random.nextInt(3) != 0 ? 1 : 5_000));
@@ -109,7 +109,7 @@ class SpaceProperties {
 
     /** Were a removal remembered for ever, each replica that a host ever had would cost it something. */
     @Property(tries = 40, shrinking = ShrinkingMode.OFF)
-    void ofRemovedReplicasNothingIsLeftInTheEnd(@ForAll long drawn) {
+    void removedReplicasEventuallyLeaveNoData(@ForAll long drawn) {
         StoreSeeds.run(SpaceProperties.class, drawn, seed -> {
             Random random = new Random(seed);
             Ground ground = new Ground(random, new Compactor.Effort(-EVERYTHING_IS_WASTE, 20_000));

@@ -14,8 +14,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An ordered store in memory that fails on command: the journal's ground in tests and simulations. A transaction is whole or not there at all; what a commit
- * that failed had written is lost, or is there after all.
+ * An in-memory ordered store with fault injection, which backs the journal in tests and simulations. Transactions are
+ * atomic; the writes of a failed commit are either lost or kept.
  */
 public final class InMemoryOrderedStore implements OrderedStore {
     private static final int PAGE = 4096;
@@ -30,7 +30,7 @@ public final class InMemoryOrderedStore implements OrderedStore {
 
     private final StoreTally tally;
 
-    /** What is committed. Guarded by this; replaced where a view would see it change. */
+    /** The committed content. Guarded by this; replaced when a view would otherwise see it change. */
     private NavigableMap<byte[], byte[]> committed = new TreeMap<>(Arrays::compareUnsigned);
 
     /** Views that are open. Guarded by this. */
@@ -44,7 +44,7 @@ public final class InMemoryOrderedStore implements OrderedStore {
     private int turnsOneIn;
     private int lostOneIn;
 
-    /** A store that says at once that it is full. */
+    /** A store that reports a full disk immediately. */
     public InMemoryOrderedStore() {
         chance = null;
         tally = new StoreTally();
@@ -56,7 +56,7 @@ public final class InMemoryOrderedStore implements OrderedStore {
         this.tally = tally;
     }
 
-    /** Another store with what is committed here now; nothing goes wrong in it by itself. */
+    /** Returns a copy of the committed content as a new store without random faults. */
     public synchronized InMemoryOrderedStore copy() {
         InMemoryOrderedStore copy = new InMemoryOrderedStore();
         copy.committed.putAll(committed);
@@ -73,7 +73,7 @@ public final class InMemoryOrderedStore implements OrderedStore {
         room = bytes;
     }
 
-    /** At most what a full disk has for transactions that make space. */
+    /** Sets the most space that a full disk offers to transactions that free space. */
     public void setReserve(long bytes) {
         reserve = bytes;
     }
@@ -99,7 +99,7 @@ public final class InMemoryOrderedStore implements OrderedStore {
         lostOneIn = oneIn;
     }
 
-    /** What is committed, as it is: for tests that damage it. */
+    /** The committed content itself, for tests that corrupt it. */
     public NavigableMap<byte[], byte[]> content() {
         return committed;
     }
@@ -212,7 +212,7 @@ public final class InMemoryOrderedStore implements OrderedStore {
         }
     }
 
-    /** What is changed lies beside what is committed until it is committed itself. */
+    /** Changes are kept apart from the committed content until they are committed. */
     private final class Change implements Write {
         private final NavigableMap<byte[], byte[]> base;
         private final NavigableMap<byte[], byte @Nullable []> changes = new TreeMap<>(Arrays::compareUnsigned);

@@ -2,7 +2,7 @@ package io.flotilla.logdb.store;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** What happened to stores in memory: shows that simulations come to the places that they are to try. Any thread. */
+/** Event counters of in-memory stores, which show that simulations reach the intended cases. Thread-safe. */
 public final class StoreTally {
     final LongAdder commits = new LongAdder();
 

@@ -67,7 +67,7 @@ public final class InMemoryWalFiles implements WalFiles {
         needsRoom = true;
     }
 
-    /** What is in a file, as it is: for tests that damage it. */
+    /** The content of a file itself, for tests that corrupt it. */
     public byte[] content(int file) {
         return content[file];
     }

@@ -3,17 +3,17 @@ package io.flotilla.logdb.wal;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** A background in one thread: a task runs at once, or when somebody waits for it, or when it is told to. */
+/** Simulates background work on one thread: a task runs at once, when it is awaited, or on demand. */
 public final class LateTask implements Background {
     private final BooleanSupplier isLate;
     private @Nullable Runnable task;
 
-    /** @param isLate says of each task whether it does not run at once */
+    /** @param isLate decides for each task whether it is deferred */
     LateTask(BooleanSupplier isLate) {
         this.isLate = isLate;
     }
 
-    /** Runs the task that is under way, if there is one. */
+    /** Runs the pending task, if there is one. */
     void run() {
         Runnable now = task;
         task = null;

@@ -16,10 +16,10 @@ public final class WalDisk {
 
     private final BooleanSupplier isLate;
 
-    /** What is being taken in. */
+    /** The checkpoint in progress. */
     public LateTask background;
 
-    /** @param isLate says of each task in the background whether it does not run at once */
+    /** @param isLate decides for each background task whether it is deferred */
     public WalDisk(
             InMemoryOrderedStore behind,
             InMemoryWalFiles files,
@@ -34,7 +34,7 @@ public final class WalDisk {
         this.effort = effort;
     }
 
-    /** Another disk with what is durable on this one now; nothing goes wrong with it by itself. */
+    /** Returns a copy of the durable content as a new disk without random faults. */
     public WalDisk copy() {
         return new WalDisk(behind.copy(), files.copy(), limits, effort, () -> false);
     }
@@ -52,7 +52,7 @@ public final class WalDisk {
         files.failNextRecord(kept);
     }
 
-    /** While true, only what makes space succeeds. */
+    /** While true, only writes that free space succeed. */
     public void setFull(boolean full) {
         behind.setFull(full);
         files.setFull(full);

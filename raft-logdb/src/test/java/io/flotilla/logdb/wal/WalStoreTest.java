@@ -37,7 +37,7 @@ class WalStoreTest {
     /** Entries that go behind at once. */
     private static final int LARGE_BYTES = 40_000;
 
-    /** A record of one small entry takes a page: this many fit a file, and all are taken in at once. */
+    /** A record of one small entry takes a page: this many fit in a file, and all are checkpointed together. */
     private static final int PAGES = 8;
 
     private static final WalStore.Limits LIMITS =
@@ -53,7 +53,7 @@ class WalStoreTest {
             () -> late);
 
     @Test
-    void whatWaitsIsReadFromMemoryAndIsThereAfterACrash() throws LogDbException {
+    void commitsInTheWalAreReadFromMemoryAndSurviveACrash() throws LogDbException {
         LogDb db = openWithEntries(6);
         long behind = commitBehind();
 
@@ -64,9 +64,9 @@ class WalStoreTest {
         assertThat(commitBehind()).isEqualTo(behind + 5);
     }
 
-    /** A replica that begins anew beside others must not find the note that kept it out. */
+    /** A replica that is re-created beside others must not find the deleted record that blocked it. */
     @Test
-    void aRecordThatWasDeletedIsGoneThoughTheDeletionWaits() throws LogDbException {
+    void deletionIsVisibleBeforeItsCheckpoint() throws LogDbException {
         LogDb db = open(disk);
         record(db, "behind", new byte[] {1});
         record(db, "waits", new byte[] {1});
@@ -87,7 +87,7 @@ class WalStoreTest {
     }
 
     @Test
-    void aLargeBatchGoesBehindWithAllThatWaits() throws LogDbException {
+    void largeBatchBypassesTheWalAndCheckpointsPendingCommits() throws LogDbException {
         LogDb db = openWithEntries(6);
         db.save(batch(append(KEY, 7, large(KEY, 7, 1, LARGE_BYTES))));
 
@@ -97,7 +97,7 @@ class WalStoreTest {
     }
 
     @Test
-    void whileOneFileIsTakenInTheOtherFillsAndBothAreThereAfterACrash() throws LogDbException {
+    void oneFileFillsWhileTheOtherIsCheckpointedAndBothSurviveACrash() throws LogDbException {
         LogDb db = openWithEntries(2);
         late = true;
         save(db, 3, 4 + PAGES);
@@ -109,7 +109,7 @@ class WalStoreTest {
     }
 
     @Test
-    void aTornEndIsNotThereAndNeverComesBack() throws LogDbException {
+    void tornTailIsDiscardedPermanently() throws LogDbException {
         openWithEntries(6);
         disk.files.content(0)[4 * CommitRecord.PAGE_BYTES + 50] ^= 1;
 
@@ -131,7 +131,7 @@ class WalStoreTest {
     }
 
     @Test
-    void whatTheStoreBehindLostIsTakenInAgainOrMissed() throws LogDbException {
+    void lostCheckpointIsReplayedFromTheWalOrReportedAsCorrupt() throws LogDbException {
         LogDb db = openWithEntries(3);
         NavigableMap<byte[], byte[]> earlier = Damage.copyOf(disk.behind.content());
         save(db, 4, 2 + PAGES);
@@ -179,7 +179,7 @@ class WalStoreTest {
     }
 
     @Test
-    void whatCannotBeTakenInFencesTheStoreAndIsThereAfterwards() throws LogDbException {
+    void failedCheckpointFencesTheStoreAndLosesNoCommit() throws LogDbException {
         LogDb db = openWithEntries(1 + PAGES);
         disk.behind.failNextCommit(false);
         save(db, 2 + PAGES, 2 + PAGES);
@@ -207,7 +207,7 @@ class WalStoreTest {
     }
 
     @Test
-    void aFileWithoutRoomForARecordPassesItOnWithAllThatWaits() throws LogDbException {
+    void walWithoutDiskSpaceFallsBackToACheckpoint() throws LogDbException {
         LogDb db = openWithEntries(6);
         disk.files.needRoomForEveryWrite();
         disk.files.setFull(true);

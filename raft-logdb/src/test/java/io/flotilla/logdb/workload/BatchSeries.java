@@ -12,8 +12,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Batches 1, 2, 3 … that follow from a seed, and what a store holds after each of them. Each carries its number in a small record, so that a store
- * can be asked how far it is.
+ * Batches 1, 2, 3 … derived from a seed, and the expected store content after each. Each batch carries its number in a
+ * metadata record, so that a store's progress can be read back.
  */
 public final class BatchSeries {
     private static final String NUMBER = "number";
@@ -75,7 +75,7 @@ public final class BatchSeries {
         return batches.get(number - 1);
     }
 
-    /** What a store holds that took batches up to {@code number}, as {@link StoreText} says it. */
+    /** The expected content after batches up to {@code number}, in the format of {@link StoreText}. */
     public String textAfter(int number) throws LogDbException {
         while (texts.size() <= number) {
             if (!texts.isEmpty()) {

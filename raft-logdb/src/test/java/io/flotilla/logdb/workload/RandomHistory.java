@@ -28,7 +28,7 @@ public final class RandomHistory {
         LogDb open() throws LogDbException;
     }
 
-    /** What a store stands on, that fails on command. */
+    /** The storage under a store, with fault injection. */
     public interface FailingGround {
         /** The next commit fails; {@code kept} says whether its changes are there nevertheless. */
         void failNextCommit(boolean kept);

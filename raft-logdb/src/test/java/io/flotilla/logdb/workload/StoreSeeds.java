@@ -2,9 +2,9 @@ package io.flotilla.logdb.workload;
 
 import io.flotilla.sim.run.Replay;
 
-/** The seeds of a property of the log store: the one that fails is told with the command that runs it again. */
+/** Runs a log store property with seeds; a failing seed is reported with the command that replays it. */
 public final class StoreSeeds {
-    /** What is tried with a seed. */
+    /** The check to run for a seed. */
     public interface Trial {
         void run(long seed) throws Exception;
     }
