@@ -15,7 +15,7 @@ class DelayedAcksTest {
     private final DelayedAcks acks = new DelayedAcks();
 
     @Test
-    void theKernelIsToldAgainWhenItHasForgottenAndNotAtEachFrame() throws IOException {
+    void quickAckIsDisabledAgainPeriodicallyNotAtEachFrame() throws IOException {
         assumeTrue(Epoll.isAvailable(), "needs the native transport");
         EpollSocketChannel channel = new EpollSocketChannel();
         try {
@@ -33,7 +33,7 @@ class DelayedAcksTest {
     }
 
     @Test
-    void aSocketWithoutTheOptionTakesFramesAllTheSame() {
+    void socketWithoutTheOptionStillReceivesFrames() {
         Channel channel = new NioSocketChannel();
         try {
             assertThatNoException().isThrownBy(() -> receive(channel, DelayedAcks.FRAMES));

@@ -18,7 +18,7 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** However bytes arrive, the frames are the same; whatever arrives, memory is bounded by what arrived. */
+/** Frames do not depend on how the bytes are split, and memory is bounded by the bytes received. */
 class FrameAssemblerProperties {
     private static final class Collected implements FrameAssembler.Sink {
         final List<byte[]> frames = new ArrayList<>();
@@ -74,7 +74,7 @@ class FrameAssemblerProperties {
     }
 
     @Property(tries = 300)
-    void memoryIsBoundedByWhatArrivedAndNotByWhatWasClaimed(
+    void memoryIsBoundedByReceivedBytesNotByTheClaimedLength(
             @ForAll @IntRange(min = 12, max = 1 << 20) int claimed,
             @ForAll @IntRange(min = 0, max = 5_000) int arrived,
             @ForAll boolean headAtOnce)

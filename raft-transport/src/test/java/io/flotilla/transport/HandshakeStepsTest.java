@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Who waits for the thread of TLS handshakes, and in which order they come. The first step is under way until all others are there. */
+/** Tests the queue of the TLS handshake thread and its order. The first step blocks until all others are queued. */
 class HandshakeStepsTest {
     private static final int DEADLINE_SECONDS = 30;
 
@@ -42,7 +42,7 @@ class HandshakeStepsTest {
     }
 
     @Test
-    void aConnectionThatIsGoneKeepsNoPlace() throws Exception {
+    void closedConnectionLeavesTheQueue() throws Exception {
         List<EmbeddedChannel> flood = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             EmbeddedChannel channel = new EmbeddedChannel();
@@ -59,7 +59,7 @@ class HandshakeStepsTest {
     }
 
     @Test
-    void whoIsDialledGoesFirstAndAddressesTakeTurns() throws Exception {
+    void outboundHandshakesRunFirstAndAddressesAlternate() throws Exception {
         for (String name : List.of("old", "middle", "new")) {
             add(new EmbeddedChannel(), "10.0.0.1", "flood, " + name);
         }
@@ -71,7 +71,7 @@ class HandshakeStepsTest {
     }
 
     @Test
-    void aStepThatThrowsCostsNoOther() throws Exception {
+    void stepThatThrowsDoesNotAffectOthers() throws Exception {
         steps.executorFor(new EmbeddedChannel(), null).execute(() -> {
             done.add("thrown");
             throw new IllegalStateException("thrown by the test");

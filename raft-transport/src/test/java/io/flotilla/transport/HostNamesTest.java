@@ -59,7 +59,7 @@ class HostNamesTest {
     }
 
     @Test
-    void whoListensWhereNobodyElseReachesItIsTold() throws TransportException {
+    void hostNameThatResolvesToLoopbackCausesAWarning() throws TransportException {
         try (NettyTransport a = open("a", NettyTransportConfig.plaintext(), DEBIAN + ":0")) {
             assertThat(a.warnings())
                     .singleElement()

@@ -33,14 +33,14 @@ class HostedAgentTest {
     private Transport transport;
     private AgentRunner runner;
 
-    /** Does what it is given and keeps what happens to it. */
+    /** Runs the given work and records its lifecycle events. */
     private static class TestAgent implements EngineAgent {
         final AtomicInteger pending = new AtomicInteger();
         final AtomicLong done = new AtomicLong();
         final AtomicInteger inside = new AtomicInteger();
         final List<String> events = new CopyOnWriteArrayList<>();
         volatile long deadlineNs = Long.MAX_VALUE;
-        /** The deadline that it told last. */
+        /** The deadline that it last returned. */
         volatile long askedNs;
 
         volatile boolean throwNow;
@@ -146,7 +146,7 @@ class HostedAgentTest {
     }
 
     @Test
-    void aWakeInTheMiddleOfATurnMeansAnotherTurn() {
+    void wakeDuringAnIterationCausesAnotherIteration() {
         TestAgent agent = new TestAgent();
         AgentRunner.Running running = start(agent);
         agent.inTheMiddle = () -> {
@@ -174,7 +174,7 @@ class HostedAgentTest {
     }
 
     @Test
-    void anAgentThatThrowsIsToldOfClosedAndRunsNoMore() {
+    void agentThatThrowsIsReportedClosedAndNotRunAgain() {
         TestAgent agent = new TestAgent();
         List<Throwable> failures = new CopyOnWriteArrayList<>();
         AgentRunner.Running running = runner.start(agent, (failed, cause) -> {
@@ -192,7 +192,7 @@ class HostedAgentTest {
     }
 
     @Test
-    void stoppingFromWithinItsOwnTurnEndsTheAgentBehindThatTurn() {
+    void agentThatStopsItselfEndsAfterTheCurrentIteration() {
         List<Boolean> answers = new CopyOnWriteArrayList<>();
         List<AgentRunner.Running> self = new CopyOnWriteArrayList<>();
         TestAgent agent = new TestAgent() {
@@ -215,7 +215,7 @@ class HostedAgentTest {
     }
 
     @Test
-    void anAgentThatAlwaysHasWorkLeavesTheNetworkItsTurn() throws TransportException {
+    void busyAgentDoesNotStarveTheNetwork() throws TransportException {
         RecordingListener listener = new RecordingListener("d", "a");
         transport.start(listener);
         TestAgent greedy = new TestAgent() {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Bytes that nobody should send: each costs its own connection, and a healthy pair beside it goes on. */
+/** Invalid input closes only its own connection, while a healthy pair of hosts keeps working. */
 class HostilePeerTest {
     private static final String DEPLOYMENT = "hostile";
     private static final int PENDING_LIMIT = 16;
@@ -93,7 +93,7 @@ class HostilePeerTest {
     }
 
     @Test
-    void aFrameThatIsNotAHandshakeComesTooEarly() throws IOException {
+    void frameBeforeTheHandshakeIsRefused() throws IOException {
         try (RawPeer peer = RawPeer.dial(b.localAddress())) {
             peer.write(TestFrames.data(1, 100));
             assertThat(peer.isClosedByPeer()).isTrue();
@@ -124,16 +124,16 @@ class HostilePeerTest {
     }
 
     @Test
-    void whoIsRefusedIsClosed() throws IOException {
+    void refusedHandshakeClosesTheConnection() throws IOException {
         try (RawPeer peer = RawPeer.dial(b.localAddress()).handshake("another", "x", "b")) {
             assertThat(peer.isClosedByPeer()).isTrue();
         }
         assertThat(count(b, CloseReason.HANDSHAKE_REFUSED)).isEqualTo(1);
     }
 
-    /** The healthy frame comes behind them on the same event loop: had they been heard, then by now. */
+    /** The healthy frame follows them on the same event loop, so they would have been delivered by now. */
     @Test
-    void whatComesBehindARefusedHandshakeIsNotHeard() throws IOException {
+    void framesAfterARefusedHandshakeAreIgnored() throws IOException {
         byte[] refused = new RecordingListener("another", "x").handshake("b");
         byte[] proper = new RecordingListener(DEPLOYMENT, "x").handshake("b");
         byte[] frame = TestFrames.data(1, 100);
@@ -160,7 +160,7 @@ class HostilePeerTest {
     }
 
     @Test
-    void whoSaysNothingIsClosedAfterTheHandshakeTimeout() throws IOException {
+    void silentPeerIsClosedAfterTheHandshakeTimeout() throws IOException {
         try (RawPeer silent = RawPeer.dial(b.localAddress());
                 RawPeer slow = RawPeer.dial(b.localAddress())) {
             slow.write((byte) 1);
@@ -183,7 +183,7 @@ class HostilePeerTest {
     }
 
     @Test
-    void aFloodOfConnectionsIsBoundedAndLocksNobodyOut() throws IOException, TransportException {
+    void connectionFloodIsBoundedAndDoesNotLockOutAPeer() throws IOException, TransportException {
         List<RawPeer> flood = new ArrayList<>();
         for (int i = 0; i < 10 * PENDING_LIMIT; i++) {
             flood.add(RawPeer.dial(b.localAddress()));
@@ -201,7 +201,7 @@ class HostilePeerTest {
 
     /** The one that waits longest goes, also where known hosts have taken their part of the places. */
     @Test
-    void aFloodFromManySidesLocksNobodyOut() throws IOException, TransportException {
+    void floodAtTheTotalLimitDoesNotLockOutAPeer() throws IOException, TransportException {
         TransportLimits few =
                 TransportLimits.DEFAULT.withTimeouts(60_000, 60_000).withInbound(4, 4);
         List<RawPeer> flood = new ArrayList<>();
@@ -221,7 +221,7 @@ class HostilePeerTest {
     }
 
     @Test
-    void knownHostsTakeNoPlaceOfStrangers() throws IOException {
+    void knownHostsDoNotCountTowardsThePendingLimit() throws IOException {
         List<RawPeer> known = new ArrayList<>();
         for (int i = 0; i < PENDING_LIMIT; i++) {
             known.add(RawPeer.dial(b.localAddress()).handshake(DEPLOYMENT, "x" + i, "b"));
@@ -238,7 +238,7 @@ class HostilePeerTest {
     }
 
     @Test
-    void knownHostsAreBoundedInAll() throws IOException, TransportException {
+    void knownHostsCountTowardsTheTotalLimit() throws IOException, TransportException {
         RecordingListener dListener = new RecordingListener(DEPLOYMENT, "d");
         byte[] frame = TestFrames.data(1, 20);
         try (NettyTransport d = open("d", TransportLimits.DEFAULT.withInbound(2, 2), dListener);
@@ -299,7 +299,7 @@ class HostilePeerTest {
     }
 
     @Test
-    void anAnswerThatIsNoneIsNoConnection() throws IOException {
+    void invalidHandshakeReplyClosesTheConnection() throws IOException {
         try (ServerSocket server = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
             a.setAddresses(Map.of("b", b.localAddress(), "x", "127.0.0.1:" + server.getLocalPort()));
             try (RawPeer liar = new RawPeer(server.accept())) {

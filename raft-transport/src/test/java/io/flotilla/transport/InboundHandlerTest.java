@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Accepted connections without a network: what they hold, and which of them goes when there are too many. */
+/** Tests accepted connections without a network: their memory, and which is evicted when there are too many. */
 class InboundHandlerTest {
     private static final int PER_ADDRESS = 4;
 
@@ -26,7 +26,7 @@ class InboundHandlerTest {
     private final InboundConnections connections = new InboundConnections(context.limits, (host, process) -> {});
 
     @Test
-    void whatWasGatheredOfAFrameGoesWithItsConnection() throws UnknownHostException {
+    void partialFrameIsReleasedWhenItsConnectionCloses() throws UnknownHostException {
         byte[] handshake = new RecordingListener("inbound", "x").handshake("b");
         EmbeddedChannel channel = connect("10.0.0.1");
         channel.writeInbound(Unpooled.copiedBuffer(handshake, 0, handshake.length / 2));
@@ -36,7 +36,7 @@ class InboundHandlerTest {
     }
 
     @Test
-    void aFloodFromOneAddressCostsStrangersOfThatAddressOnly() throws UnknownHostException {
+    void floodEvictsOnlyPendingConnectionsOfItsOwnAddress() throws UnknownHostException {
         EmbeddedChannel stranger = connect("10.0.0.1");
         List<EmbeddedChannel> flood = new ArrayList<>();
         for (int i = 0; i < 3 * PER_ADDRESS; i++) {

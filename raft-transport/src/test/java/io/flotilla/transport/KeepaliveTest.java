@@ -61,7 +61,7 @@ class KeepaliveTest {
 
     /** As hosts of earlier releases are. */
     @Test
-    void whoNeverSaidThatItLivesMayBeSilent() throws IOException {
+    void peerThatNeverSentAKeepaliveMayStayIdle() throws IOException {
         try (RawPeer old = RawPeer.dial(a.localAddress()).handshake(DEPLOYMENT, "x", "a")) {
             old.write(TestFrames.data(1, 100));
             Waiting.throughout(LONG_MS, "it is not missed", () -> count(CloseReason.SILENT) == 0);

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** What a connection meets that lasts: breaks, readers that pause, frames that never end together with a read. */
+/** Tests long-lived connections: disconnects, paused readers, and frames that never end at a read boundary. */
 class LongConnectionTest {
     private static final String DEPLOYMENT = "long";
     private static final int QUEUED_BYTES = 4 << 20;
@@ -52,7 +52,7 @@ class LongConnectionTest {
     }
 
     @Test
-    void whatWaitsIsWrittenWhenThePeerReadsAgainAndDroppedFramesAreToldEachTime()
+    void queuedFramesAreWrittenWhenThePeerReadsAgainAndEveryOverflowIsReported()
             throws IOException, TransportException {
         TransportLimits limits =
                 TransportLimits.DEFAULT.withMaxQueuedBytes(QUEUED_BYTES).withTimeouts(60_000, 60_000);

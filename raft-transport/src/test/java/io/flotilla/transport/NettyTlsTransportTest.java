@@ -53,7 +53,7 @@ class NettyTlsTransportTest extends TransportContract {
     }
 
     @Test
-    void theListenerLearnsWhomTheCertificateNames() throws TransportException {
+    void listenerGetsTheHostIdFromTheCertificate() throws TransportException {
         Host a = start("a");
         Host b = start("b");
         connect(a, b);

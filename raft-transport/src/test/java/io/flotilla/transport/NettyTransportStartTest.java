@@ -12,11 +12,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a transport refuses before it does anything. */
+/** Tests the configurations that a transport refuses at startup. */
 class NettyTransportStartTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "host", ":1", "host:", "host:x", "host:65536", "host:-1", "::1:5", " :1", "host:1٣"})
-    void anAddressThatDoesNotParseIsRefusedInWords(String address) {
+    void malformedAddressIsRefused(String address) {
         assertThatThrownBy(() -> create(NettyTransportConfig.plaintext(), address))
                 .isInstanceOf(TransportException.class)
                 .hasMessageContaining("an address must be host:port");
@@ -24,7 +24,7 @@ class NettyTransportStartTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"0.0.0.0:0", "192.0.2.1:0", "example.com:0", "[::]:0"})
-    void plaintextOutsideOfLoopbackIsRefusedUnlessInsecureIsSaid(String address) throws TransportException {
+    void plaintextBeyondLoopbackIsRefusedUnlessInsecureIsSet(String address) throws TransportException {
         assertThatThrownBy(() -> create(NettyTransportConfig.loopback(), address))
                 .isInstanceOf(TransportException.class)
                 .hasMessageContaining("plaintext is for loopback addresses only")
@@ -39,7 +39,7 @@ class NettyTransportStartTest {
     }
 
     @Test
-    void anAddressBookThatLeavesTheMachineIsRefused() throws TransportException {
+    void nonLoopbackPeerIsRefusedInLoopbackMode() throws TransportException {
         try (Transport transport = create(NettyTransportConfig.loopback(), "127.0.0.1:0")) {
             transport.setAddresses(Map.of("b", "192.0.2.1:7000"));
             assertThatThrownBy(() -> transport.start(new RecordingListener("d", "a")))
@@ -58,7 +58,7 @@ class NettyTransportStartTest {
     }
 
     @Test
-    void aPortThatIsTakenIsToldWithBothNames() throws TransportException {
+    void portInUseIsReportedWithHostAndAddress() throws TransportException {
         try (Transport first = create(NettyTransportConfig.loopback(), "127.0.0.1:0")) {
             first.start(new RecordingListener("d", "a"));
             try (Transport second = create(NettyTransportConfig.loopback(), first.localAddress())) {
@@ -79,7 +79,7 @@ class NettyTransportStartTest {
     }
 
     @Test
-    void aNameThatLeadsNowhereIsAProblemInWords() throws TransportException {
+    void unresolvableNameIsReportedAsAProblem() throws TransportException {
         try (Transport transport = create(NettyTransportConfig.plaintext(), "127.0.0.1:0")) {
             transport.setAddresses(Map.of("b", "no-such-host.invalid:1"));
             transport.start(new RecordingListener("d", "a"));

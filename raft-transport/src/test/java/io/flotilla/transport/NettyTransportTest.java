@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
-/** The contract over loopback TCP, and what only a transport with threads does. */
+/** Tests the contract over loopback TCP, and behaviour specific to a threaded transport. */
 class NettyTransportTest extends TransportContract {
     @Override
     protected TransportFactory factory(String hostId) {
@@ -41,9 +41,12 @@ class NettyTransportTest extends TransportContract {
         Waiting.until(what, condition);
     }
 
-    /** A host tells another once, when it is connected, that it knows its store; the group of both waits for that. Busy processors stretch what lies between. */
+    /**
+     * A host confirms a peer's store only once, on connecting, and their group waits for that message. Busy processors
+     * widen the race window.
+     */
     @Test
-    void whoIsToldOfAConnectionCanSendOnItAtOnce() throws TransportException, InterruptedException {
+    void listenerCanSendAsSoonAsItIsNotifiedOfAConnection() throws TransportException, InterruptedException {
         Host b = start("b");
         AtomicBoolean over = new AtomicBoolean();
         List<Thread> busy = new ArrayList<>();
@@ -85,7 +88,7 @@ class NettyTransportTest extends TransportContract {
         }
     }
 
-    /** Both books are there before the name of the first is found: this runs on the event loop, where that would be told. */
+    /** Both address books are set before the first name resolves: this runs on the event loop that gets the result. */
     @Test
     void anAddressThatChangesWhileItsNameIsLookedUpIsTheOneThatIsDialled() throws TransportException {
         Host b = start("b");
@@ -119,7 +122,7 @@ class NettyTransportTest extends TransportContract {
         return host.address().replace("127.0.0.1", "localhost");
     }
 
-    /** Whoever waits to dial the former one has no reason to wait any longer. */
+    /** The backoff for the old address does not apply to the new one. */
     @Test
     void anAddressThatChangesBetweenTwoTriesIsDialledAtOnce() throws TransportException {
         TransportLimits patient = new TransportLimits(64 << 20, 10_000, 10_000, 3_600_000, 3_600_000, 1_024, 256);

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** An older Netty is refused by name; a jar that says nothing of Netty is given the benefit of the doubt. */
+/** An older Netty is refused by name; a jar without Netty version information is accepted. */
 class NettyVersionTest {
     @ParameterizedTest
     @CsvSource({
@@ -26,12 +26,12 @@ class NettyVersionTest {
     }
 
     @Test
-    void whatThisBuildUsesWillDo() {
+    void nettyVersionOfThisBuildIsSupported() {
         assertThatCode(NettyVersion::requireSupported).doesNotThrowAnyException();
     }
 
     @Test
-    void whatIsMissingIsNamed() {
+    void missingClassIsNamed() {
         assertThat(NettyVersion.missing(new NoClassDefFoundError("io/netty/channel/IoHandler")))
                 .hasMessageContaining("without io/netty/channel/IoHandler")
                 .hasMessageContaining("netty-bom");

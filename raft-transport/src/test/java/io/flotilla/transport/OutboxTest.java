@@ -13,11 +13,14 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What waits for one connection: control overtakes data, each in its order, within bounds, and nothing is kept that was given up. */
+/**
+ * Tests a connection's send queue: control frames overtake data, each kind keeps its order, the size is bounded, and
+ * dropped frames are released.
+ */
 class OutboxTest {
     private static final int MAX_BYTES = 1000;
 
-    /** As the JDK says it. */
+    /** Fails in the same way as the JDK. */
     private static final class Empty extends AbstractByteBufAllocator {
         @Override
         protected ByteBuf newHeapBuffer(int initialCapacity, int maxCapacity) {
@@ -73,7 +76,7 @@ class OutboxTest {
     }
 
     @Test
-    void withoutAConnectionNothingIsTakenAndWhatWaitedIsDropped() {
+    void closedOutboxRefusesFramesAndDropsQueuedOnes() {
         assertThat(offer('a', 1, true)).isFalse();
         outbox.open();
         assertThat(offer('b', 1, false)).isTrue();
@@ -88,7 +91,7 @@ class OutboxTest {
     }
 
     @Test
-    void whereThereIsNoMemoryTheQueueIsFull() {
+    void framesAreDroppedWhenAllocationFails() {
         Outbox starved = new Outbox(new Empty(), memory.share(), MAX_BYTES);
         starved.open();
         assertThat(starved.offer(frame('a', 10, false))).isFalse();

@@ -12,7 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** Something on the network that speaks as it likes. */
+/** A raw socket that sends arbitrary bytes. */
 final class RawPeer implements AutoCloseable {
     private static final int DEADLINE_MS = 30_000;
 
@@ -40,7 +40,7 @@ final class RawPeer implements AutoCloseable {
         return this;
     }
 
-    /** Says hello as {@code hostId} to {@code target} and reads the answer. */
+    /** Sends a handshake as {@code hostId} to {@code target} and reads the reply. */
     RawPeer handshake(String deployment, String hostId, String target) throws IOException {
         write(new RecordingListener(deployment, hostId).handshake(target));
         readFrame();
@@ -67,7 +67,7 @@ final class RawPeer implements AutoCloseable {
         return socket.getInputStream().available();
     }
 
-    /** Waits until the other side closes; false if it does not for long. */
+    /** Waits until the other side closes; returns false on timeout. */
     boolean isClosedByPeer() {
         try {
             byte[] ignored = new byte[4096];

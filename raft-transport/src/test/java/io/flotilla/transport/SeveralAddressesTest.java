@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A host is found at whichever of its addresses it is. Host {@code b} listens at 127.0.0.1, and at the same port of 127.0.0.2 there is host {@code wrong}: whoever
- * dials that one is refused.
+ * A host is reached at any of its addresses. Host {@code b} listens on 127.0.0.1, and host {@code wrong} on the same
+ * port of 127.0.0.2, where the handshake is refused.
  */
 class SeveralAddressesTest {
     private static final String DEPLOYMENT = "several";
@@ -39,7 +39,7 @@ class SeveralAddressesTest {
     private final List<Transport> opened = new ArrayList<>();
     private final RecordingListener atA = new RecordingListener(DEPLOYMENT, "a");
     private final RecordingListener atWrong = new RecordingListener(DEPLOYMENT, "wrong");
-    /** What the next look-ups find; the last one stays. */
+    /** The results of the next look-ups; the last one repeats. */
     private final Deque<List<InetAddress>> found = new ArrayDeque<>();
 
     private final List<String> lookedUp = Collections.synchronizedList(new ArrayList<>());
@@ -112,7 +112,7 @@ class SeveralAddressesTest {
     }
 
     @Test
-    void aCertificateIsJudgedByTheNameWhateverItLeadsTo(@TempDir Path directory) throws Exception {
+    void certificateIsCheckedAgainstTheNameNotTheResolvedAddress(@TempDir Path directory) throws Exception {
         found.add(List.of(WRONG, RIGHT));
         Certificates certificates = new Certificates(directory, "authority");
         String port = startBoth(certificates.host(DEPLOYMENT, "b"), certificates.host(DEPLOYMENT, "wrong"));
@@ -123,7 +123,7 @@ class SeveralAddressesTest {
     }
 
     @Test
-    void aNameIsLookedUpAnewInEachRound() throws TransportException {
+    void nameIsResolvedAgainInEachRound() throws TransportException {
         found.addAll(Arrays.asList(List.of(WRONG), List.of(WRONG), List.of(RIGHT)));
         String port = startBoth();
         Transport a = start(NettyTransportConfig.loopback(), "a", "127.0.0.1:0", atA);
@@ -150,7 +150,7 @@ class SeveralAddressesTest {
     }
 
     @Test
-    void whereAHostWasReachedLastIsTriedFirst() throws TransportException {
+    void lastWorkingAddressIsTriedFirst() throws TransportException {
         String port = startBoth();
         Transport a = start(NettyTransportConfig.loopback(), "a", "127.0.0.1:0", atA);
         a.setAllAddresses(Map.of("b", List.of("127.0.0.2" + port, "127.0.0.1" + port)));

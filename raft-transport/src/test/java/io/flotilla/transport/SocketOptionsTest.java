@@ -13,16 +13,19 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class SocketOptionsTest {
-    /** What is sent into a path that drops packets in silence fits the socket's buffer: nothing of ours would notice for a quarter of an hour. */
+    /**
+     * Data sent on a path that silently drops packets fits in the socket buffer, so the transport itself would not
+     * notice for a quarter of an hour.
+     */
     @Test
-    void theKernelEndsAConnectionWhosePeerAcknowledgesNothing() {
+    void tcpUserTimeoutIsSetToTheSilenceTimeout() {
         int silenceMs = TransportLimits.DEFAULT.silenceTimeoutMs();
         assertThat(silenceMs).isEqualTo(2 * TransportLimits.DEFAULT.frameTimeoutMs());
         assertThat(options(silenceMs).get(EpollChannelOption.TCP_USER_TIMEOUT)).isEqualTo(silenceMs);
     }
 
     @Test
-    void whereTheKernelCannotBeToldItIsNotAsked() {
+    void zeroTimeoutLeavesTcpUserTimeoutUnset() {
         assertThat(options(0)).doesNotContainKey(EpollChannelOption.TCP_USER_TIMEOUT);
     }
 

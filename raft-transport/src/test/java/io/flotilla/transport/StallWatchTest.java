@@ -40,7 +40,7 @@ class StallWatchTest {
     }
 
     @Test
-    void whatWaitsAndDoesNotMoveRests() {
+    void pendingWriteWithoutProgressIsAStall() {
         socket.write(100);
         assertThat(watch.stalledNs(socket, 10)).isZero();
         assertThat(watch.stalledNs(socket, 30)).isEqualTo(20);
@@ -48,7 +48,7 @@ class StallWatchTest {
     }
 
     @Test
-    void aPartOfTheFirstThatWaitsIsMovement() {
+    void partialWriteIsProgress() {
         socket.write(100);
         for (int nowNs = 0; nowNs < 50; nowNs++) {
             socket.take(1);
@@ -58,7 +58,7 @@ class StallWatchTest {
     }
 
     @Test
-    void theNextIsMovementToo() {
+    void advancingToTheNextWriteIsProgress() {
         socket.write(100);
         socket.write(100);
         assertThat(watch.stalledNs(socket, 10)).isZero();
@@ -67,7 +67,7 @@ class StallWatchTest {
     }
 
     @Test
-    void whatIsWrittenBehindIsNoMovement() {
+    void queuingAnotherWriteIsNotProgress() {
         socket.write(100);
         assertThat(watch.stalledNs(socket, 10)).isZero();
         socket.write(100);
@@ -75,7 +75,7 @@ class StallWatchTest {
     }
 
     @Test
-    void nothingRestsWhereNothingWaits() {
+    void noStallWithoutPendingWrites() {
         assertThat(watch.stalledNs(socket, 10)).isZero();
         socket.write(100);
         assertThat(watch.stalledNs(socket, 20)).isZero();

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Strangers begin TLS handshakes, each of which costs work, and never end them. */
+/** Unauthenticated clients start TLS handshakes, each of which costs work, and never finish them. */
 class TlsFloodTest {
     private static final String DEPLOYMENT = "tls";
     private static final int PER_ADDRESS = 16;
@@ -45,7 +45,7 @@ class TlsFloodTest {
     }
 
     @Test
-    void whatTheFloodCostsIsBoundedByTheStrangersThatMayBeThere() throws Exception {
+    void queuedStepsAreBoundedByThePendingConnectionLimit() throws Exception {
         try (TlsContexts tls = contexts()) {
             for (int i = 0; i < 40 * PER_ADDRESS; i++) {
                 begin(tls);
@@ -54,9 +54,9 @@ class TlsFloodTest {
         }
     }
 
-    /** What the step came to waits for the channel's loop, which does not run here: the handshake is in the middle of it. */
+    /** The step's result waits for the channel's event loop, which does not run here, so the step stays in progress. */
     @Test
-    void whoHasToGoInTheMiddleOfAStepIsClosedAtOnce() throws Exception {
+    void connectionEvictedDuringAStepIsClosedAtOnce() throws Exception {
         try (TlsContexts tls = contexts()) {
             EmbeddedChannel first = begin(tls);
             for (int i = 1; i < PER_ADDRESS; i++) {
@@ -68,9 +68,9 @@ class TlsFloodTest {
         }
     }
 
-    /** As above: nothing of what comes can be looked at yet. */
+    /** As above: incoming bytes cannot be processed yet. */
     @Test
-    void whoSendsOnAndOnInTheMiddleOfAStepIsClosed() throws Exception {
+    void connectionThatSendsTooMuchDuringAStepIsClosed() throws Exception {
         try (TlsContexts tls = contexts()) {
             EmbeddedChannel stranger = begin(tls);
             stranger.pipeline().fireChannelRead(Unpooled.buffer().writeZero(HandshakeBytes.MAX_BYTES - hello.length));
@@ -83,7 +83,7 @@ class TlsFloodTest {
     }
 
     @Test
-    void aKnownHostGetsInBesideTheFlood() throws Exception {
+    void knownHostConnectsDuringAFlood() throws Exception {
         Deque<RawPeer> flood = new ArrayDeque<>();
         try (NettyTransport b = open("b");
                 NettyTransport c = open("c")) {
@@ -101,7 +101,7 @@ class TlsFloodTest {
         }
     }
 
-    /** A stranger connects and says hello. */
+    /** Opens a connection and sends a TLS ClientHello. */
     private EmbeddedChannel begin(TlsContexts tls) {
         EmbeddedChannel channel = new EmbeddedChannel();
         Acceptor.admit(channel, context, tls, connections);

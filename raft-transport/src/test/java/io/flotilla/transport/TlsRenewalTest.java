@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Certificates are renewed under a running host, and nobody has to remember when. */
+/** Tests certificate renewal on a running host, and the expiry warnings. */
 class TlsRenewalTest {
     private static final String DEPLOYMENT = "tls";
 
@@ -105,7 +105,7 @@ class TlsRenewalTest {
     }
 
     @Test
-    void theEndIsToldInTimeAndOnceEach() throws Exception {
+    void expiryIsLoggedOncePerThreshold() throws Exception {
         Instant end = Instant.now().plus(100, ChronoUnit.DAYS).truncatedTo(ChronoUnit.SECONDS);
         NettyTransportConfig.TlsFiles files = Objects.requireNonNull(certificates
                 .config("a", Certificates.proper(DEPLOYMENT, "a").notAfter(end))
