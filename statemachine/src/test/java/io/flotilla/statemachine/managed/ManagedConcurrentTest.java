@@ -39,12 +39,12 @@ class ManagedConcurrentTest {
         "SAVE, UPDATE",
         "SAVE, SAVE",
     })
-    void callsThatTheContractAllowsBesideEachOtherAre(Call left, Call right) throws Exception {
+    void callsThatTheContractAllowsRunConcurrently(Call left, Call right) throws Exception {
         assertBeside(managed, inside, left, right);
     }
 
     @Test
-    void savingGetsWhatWasPrepared() throws Exception {
+    void saveReceivesThePreparedSnapshot() throws Exception {
         managed.saveSnapshot(
                 managed.prepareSnapshot(), OutputStream.nullOutputStream(), ThreadRules.NO_FILES, ThreadRules.NEVER);
 
@@ -52,7 +52,7 @@ class ManagedConcurrentTest {
     }
 
     @Test
-    void closedMachineIsClosedOnceAndCalledNoMore() throws Exception {
+    void stateMachineIsClosedOnceAndNotCalledAfterwards() throws Exception {
         managed.close();
         managed.close();
 
@@ -64,7 +64,7 @@ class ManagedConcurrentTest {
     }
 
     @Test
-    void machineInMemoryOpensAtZeroAndHasNothingToSync() throws Exception {
+    void inMemoryStateMachineOpensAtZeroAndHasNothingToSync() throws Exception {
         assertThat(managed.kind()).isEqualTo(StateMachineKind.CONCURRENT);
         assertThat(managed.open(ThreadRules.NEVER)).isZero();
         managed.sync();

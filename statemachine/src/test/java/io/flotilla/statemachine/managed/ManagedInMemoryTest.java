@@ -84,7 +84,7 @@ class ManagedInMemoryTest {
     }
 
     @Test
-    void closedMachineIsClosedOnceAndCalledNoMore() throws Exception {
+    void stateMachineIsClosedOnceAndNotCalledAfterwards() throws Exception {
         managed.close();
         managed.close();
 
@@ -95,7 +95,7 @@ class ManagedInMemoryTest {
     }
 
     @Test
-    void machineInMemoryOpensAtZeroAndHasNothingToSync() throws Exception {
+    void inMemoryStateMachineOpensAtZeroAndHasNothingToSync() throws Exception {
         assertThat(managed.kind()).isEqualTo(StateMachineKind.IN_MEMORY);
         assertThat(managed.open(ThreadRules.NEVER)).isZero();
         managed.sync();

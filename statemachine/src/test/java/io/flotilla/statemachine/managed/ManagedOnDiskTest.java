@@ -42,7 +42,7 @@ class ManagedOnDiskTest {
         "SAVE, UPDATE",
         "SAVE, SAVE",
     })
-    void callsThatTheContractAllowsBesideEachOtherAre(Call left, Call right) throws Exception {
+    void callsThatTheContractAllowsRunConcurrently(Call left, Call right) throws Exception {
         assertBeside(managed, inside, left, right);
     }
 
@@ -79,7 +79,7 @@ class ManagedOnDiskTest {
     }
 
     @Test
-    void closedMachineIsClosedOnceAndCalledNoMore() throws Exception {
+    void stateMachineIsClosedOnceAndNotCalledAfterwards() throws Exception {
         managed.close();
         managed.close();
 

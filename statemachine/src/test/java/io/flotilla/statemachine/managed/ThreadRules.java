@@ -38,18 +38,18 @@ final class ThreadRules {
 
     private ThreadRules() {}
 
-    /** Counts who is inside a machine; a machine under test calls {@link #run} from each of its methods. */
+    /** Counts the calls in progress in a state machine, which calls {@link #run} from each of its methods. */
     static final class Inside {
         private final Map<Call, Integer> running = new EnumMap<>(Call.class);
         private final List<String> meetings = new ArrayList<>();
         private volatile Runnable action = Thread::yield;
 
-        /** What each call does while it is inside. */
+        /** The action that each call runs. */
         void during(Runnable doing) {
             action = doing;
         }
 
-        /** Enters as {@code call}, does what is set, leaves. */
+        /** Enters as {@code call}, runs the configured action, and leaves. */
         void run(Call call) {
             synchronized (this) {
                 running.forEach((other, count) -> {
