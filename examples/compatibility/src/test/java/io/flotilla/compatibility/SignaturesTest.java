@@ -14,12 +14,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Programs that were made for a release work with the code of today. {@code released-COMMIT.txt} has what a release promised and is never changed; {@code
- * added.txt} has what came since, and is written by this test.
+ * Programs built for a release work with the current code. {@code released-COMMIT.txt} lists the signatures of a
+ * release and is never changed; {@code added.txt} lists those added since, and is written by this test.
  *
- * <p>When {@link #whatWasReleasedIsThere} fails, give back what it names, beside what replaces it: an old constructor, a deprecated method that calls the new one, a default
- * method instead of an abstract one. When {@link #whatWasAddedIsWrittenDown} fails, look whether the new lines are meant for users, and run the command that it prints. At a
- * release, {@code added.txt} is renamed {@code released-COMMIT.txt}, and a new one begins.
+ * <p>When {@link #releasedSignaturesStillExist} fails, restore the signatures that it names alongside their
+ * replacements: an old constructor, a deprecated method that calls the new one, a default method instead of an abstract
+ * one. When {@link #addedSignaturesAreRecorded} fails, check that the new lines are meant for users, and run the
+ * command that it prints. At a release, {@code added.txt} is renamed {@code released-COMMIT.txt}, and a new one is
+ * started.
  */
 class SignaturesTest {
     private static final String REWRITE = "signatures.rewrite";
@@ -28,7 +30,7 @@ class SignaturesTest {
 
     @ParameterizedTest
     @EnumSource
-    void whatWasReleasedIsThere(Surface surface) throws IOException {
+    void releasedSignaturesStillExist(Surface surface) throws IOException {
         assertThat(Comparison.of(released(surface), surface.lines()).broken())
                 .as("what a release promised, and programs that were made for it miss")
                 .isEmpty();
@@ -36,7 +38,7 @@ class SignaturesTest {
 
     @ParameterizedTest
     @EnumSource
-    void whatWasAddedIsWrittenDown(Surface surface) throws IOException {
+    void addedSignaturesAreRecorded(Surface surface) throws IOException {
         Comparison comparison = Comparison.of(released(surface), surface.lines());
         Path file = directory(surface).resolve("added.txt");
         if (System.getProperty(REWRITE) != null) {

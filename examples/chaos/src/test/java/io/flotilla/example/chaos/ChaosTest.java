@@ -33,7 +33,7 @@ class ChaosTest {
     }
 
     @Test
-    void argumentsThatMakeNoSenseAreNamed() {
+    void invalidArgumentsAreNamed() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> ChaosOptions.parse(List.of("--nodes=4")))
                 .withMessageContaining("--nodes must be 3 or 5, not \"4\"");

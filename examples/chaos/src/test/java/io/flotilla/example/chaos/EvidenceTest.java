@@ -15,13 +15,13 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a run leaves behind and says last, shown without a node. */
+/** Tests the files that a run leaves behind and its last output line, without starting a node. */
 class EvidenceTest {
     private final ByteArrayOutputStream said = new ByteArrayOutputStream();
     private final Console console = new Console(new PrintStream(said, true, UTF_8));
 
     @Test
-    void aRunWhoseNodesDoNotStartSaysSoInItsLastLineAndKeepsWhatIsThere(@TempDir Path directory) throws IOException {
+    void failedNodeStartIsReportedInTheLastLineAndKeepsTheFiles(@TempDir Path directory) throws IOException {
         Path inTheWay = Files.createFile(directory.resolve("n1"));
         assertThat(new Chaos(options(directory), directory, console).run()).isFalse();
         JsonObject last = lastLine();
@@ -34,7 +34,7 @@ class EvidenceTest {
     }
 
     @Test
-    void aRunThatCannotBeginSaysSoInItsLastLine(@TempDir Path directory) throws IOException {
+    void runThatCannotStartReportsItInTheLastLine(@TempDir Path directory) throws IOException {
         Path file = Files.createFile(directory.resolve("file"));
         assertThat(Chaos.run(options(file.resolve("runs")), console)).isEqualTo(2);
         JsonObject last = lastLine();
@@ -43,7 +43,7 @@ class EvidenceTest {
     }
 
     @Test
-    void whatIsKeptHoldsWhatWasOnTheSmallDiskWhichIsUnmounted(@TempDir Path directory) throws IOException {
+    void keptDirectoryHasTheFilesOfTheUnmountedSmallDisk(@TempDir Path directory) throws IOException {
         Deployment deployment = new Deployment(directory, 3);
         Path log = Files.createDirectories(directory.resolve("small-disk").resolve("n3"))
                 .resolve("node.log");
@@ -56,7 +56,7 @@ class EvidenceTest {
     }
 
     @Test
-    void whatIsNotKeptIsRemoved(@TempDir Path parent) throws IOException {
+    void directoryIsRemovedUnlessKept(@TempDir Path parent) throws IOException {
         Path directory = Files.createDirectory(parent.resolve("run"));
         Deployment deployment = new Deployment(directory, 3);
         Files.writeString(directory.resolve("history.jsonl"), "{}");
@@ -65,7 +65,7 @@ class EvidenceTest {
     }
 
     @Test
-    void allThatIsWrongIsInTheLastLineAndNothingIsSaidAfterIt() {
+    void lastLineListsAllFailuresAndEndsTheOutput() {
         Verdict verdict = new Verdict();
         assertThat(verdict.lastLine(null)).isEqualTo(Map.of("good", true));
         verdict.put("lost", 2L);

@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
 
-/** When a node whose writes fail may stay ready. */
+/** Tests when a node whose writes fail may stay ready. */
 class ReadinessRuleTest {
     private final ReadinessRule rule = new ReadinessRule(0);
 

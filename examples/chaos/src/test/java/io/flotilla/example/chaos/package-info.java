@@ -1,4 +1,4 @@
-/** Tests of the apparatus: that it runs, and that it notices. */
+/** Tests that the chaos harness runs and detects violations. */
 @NullMarked
 package io.flotilla.example.chaos;
 

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Scripts and properties files that were written for a release start the node of today. When a test fails, take the setting as before, beside what
- * replaces it.
+ * Scripts and properties files written for a release start the current node. When a test fails, keep accepting the old
+ * setting alongside its replacement.
  */
 class ReleasedSettingsTest {
     private static final List<String> REQUIRED =
@@ -23,7 +23,7 @@ class ReleasedSettingsTest {
     Path directory;
 
     @Test
-    void everySettingIsTaken() throws Exception {
+    void everySettingIsAccepted() throws Exception {
         Path pem = Files.writeString(directory.resolve("x.pem"), "pem");
         Path file = Files.writeString(directory.resolve("node.properties"), """
                 host.id = n1
@@ -48,7 +48,7 @@ class ReleasedSettingsTest {
 
     /** A node that is started again without them must find its data, and its clients the node. */
     @Test
-    void defaultsAreWhatTheyWere() throws Exception {
+    void defaultsAreUnchanged() throws Exception {
         KvConfig config = KvConfigReader.read(REQUIRED);
 
         assertThat(config.deployment()).isEqualTo("flotilla-kv");

@@ -48,7 +48,7 @@ class WholeStackTest {
     }
 
     @Test
-    void whatWasAcknowledgedSurvivesARestartOfEveryHostInTurn() {
+    void acknowledgedWritesSurviveARollingRestart() {
         startAll();
         for (long stopped = 1; stopped <= 3; stopped++) {
             propose(stopped, "while all are up " + stopped);
@@ -67,7 +67,7 @@ class WholeStackTest {
     }
 
     @Test
-    void aWipedFounderIsRefusedAndTheOthersGoOn() throws IOException {
+    void wipedInitialMemberIsRefusedAndTheOthersContinue() throws IOException {
         startAll();
         propose(1, "before");
         host(3).close();
@@ -137,7 +137,7 @@ class WholeStackTest {
         }
     }
 
-    /** Hosts keep their address over a restart, as the address book of the others says. */
+    /** Hosts keep their address across a restart, so that the address books of the others stay valid. */
     private NodeHost open(long replica) {
         String name = "h" + replica;
         return NodeHost.open(NodeHostConfig.builder(

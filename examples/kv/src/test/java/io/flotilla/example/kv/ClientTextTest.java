@@ -30,7 +30,7 @@ class ClientTextTest extends NodesTestBase {
     }
 
     @Test
-    void errorsStaySmallWhateverTheRequestHolds() {
+    void errorsStaySmallForHugeRequests() {
         nodes.start(nodes.members(1) + " --groups=1 --replicas=1", 1);
         String huge = "n".repeat(1_000_000);
         String[] form = {"Content-Type", "application/x-www-form-urlencoded"};

@@ -37,7 +37,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** A store in a map, which fails or hangs when it is told to. */
+/** A map-backed store that fails or hangs on demand. */
 public final class FakeKvService implements KvService {
     public final Map<String, KvValue> values = new ConcurrentHashMap<>();
     public final AtomicLong index = new AtomicLong();
@@ -48,7 +48,7 @@ public final class FakeKvService implements KvService {
     public volatile String notReady = "";
     public volatile List<String> warnings = List.of();
 
-    /** What every change of members comes to, and what the last one was. */
+    /** The result of every membership change, and the last change requested. */
     public volatile MemberChange change = new MemberChange(MemberChange.State.DONE, "OK");
 
     public volatile String lastChange = "";

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A whole node in this process, alone in its deployment: its data directory, and what it says to one that is not its own. */
+/** Tests a single-node deployment in this process: its data directory, and its errors for a foreign one. */
 class KvNodeTest {
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit before each test
@@ -52,7 +52,7 @@ class KvNodeTest {
     }
 
     @Test
-    void whatWasAcknowledgedIsThereAfterARestart() throws Exception {
+    void acknowledgedWriteSurvivesARestart() throws Exception {
         startAndPut("before");
         try (KvNode node = KvNode.start(config())) {
             awaitReady(node);
@@ -62,7 +62,7 @@ class KvNodeTest {
     }
 
     @Test
-    void aRehearsalRunsANodeAndEndsIt() throws Exception {
+    void cdsTrainingRunStartsAndStopsANode() throws Exception {
         Path data = directory.resolve("rehearsal");
         CdsTrainingRun.main(new String[] {data.toString()});
 
@@ -70,7 +70,7 @@ class KvNodeTest {
     }
 
     @Test
-    void stateThatWasLostIsMadeAnewFromTheLog() throws Exception {
+    void lostStateIsRebuiltFromTheLog() throws Exception {
         startAndPut("from the log");
         remove(directory.resolve("kv"));
         try (KvNode node = KvNode.start(config())) {
@@ -93,7 +93,7 @@ class KvNodeTest {
 
     /** Only one group has state that its log lacks. */
     @Test
-    void aGroupThatCannotBeStartedCostsNoOther() throws Exception {
+    void groupThatCannotStartDoesNotAffectOthers() throws Exception {
         try (KvNode node = KvNode.start(config())) {
             awaitReady(node);
             assertThat(send(node, "POST", "/raft/key?key=k&val=v")).contains("OK");
@@ -109,7 +109,7 @@ class KvNodeTest {
     }
 
     @Test
-    void aReplicaThatFailedTakesPartAgainOnceItIsResumed() throws Exception {
+    void failedReplicaIsActiveAgainOnceResumed() throws Exception {
         startAndPut("before");
         quarantine(1, 1);
         try (KvNode node = KvNode.start(config())) {
@@ -127,9 +127,9 @@ class KvNodeTest {
         }
     }
 
-    /** It was told of itself alone, and has served until it met another founder. */
+    /** The first node is configured as the only member, and serves until another initial member connects. */
     @Test
-    void aFounderWithAnotherMapSaysWhyItServesNoMore(@TempDir Path other) throws Exception {
+    void conflictingInitialMembersAreReportedByReadiness(@TempDir Path other) throws Exception {
         String members =
                 "a=127.0.0.1:" + raftPort + ",b=127.0.0.1:" + Ports.free(1).get(0);
         try (KvNode alone = KvNode.start(config())) {
@@ -179,7 +179,7 @@ class KvNodeTest {
     }
 
     @Test
-    void directoryOfOtherSettingsIsRefusedWithBothSides() throws Exception {
+    void directoryWithOtherSettingsIsRefusedWithBothValues() throws Exception {
         startAndPut("x");
 
         assertThatThrownBy(() -> startAndClose("--groups=7"))
@@ -193,7 +193,7 @@ class KvNodeTest {
     }
 
     @Test
-    void fileThatIsNoStoreIsRefused() throws Exception {
+    void fileThatIsNotAStoreIsRefused() throws Exception {
         startAndPut("x");
         Files.writeString(directory.resolve("kv/data.mdb"), "not a store".repeat(1000));
 

@@ -71,7 +71,7 @@ class MembersTest {
         start("n4");
         awaitReady("n4");
 
-        // A host that leaves says so, stays harmless, and may come back.
+        // A removed host reports its removal, causes no disruption, and may rejoin.
         awaitAnswer("n2", "DELETE", "/raft/del?host=n1", "200 " + ok("OK"));
         Awaitility.await()
                 .atMost(PATIENCE)
@@ -262,7 +262,7 @@ class MembersTest {
     }
 
     @Test
-    void whatContradictsTheMembersIsRefusedInWords() throws Exception {
+    void requestsThatConflictWithTheMembershipAreRefused() throws Exception {
         found(1);
 
         assertThat(send("n1", "DELETE", "/raft/del?host=n1")).startsWith("409").contains("last voter");
@@ -344,7 +344,7 @@ class MembersTest {
         nodes.put(id, KvNode.start(config(id, id, settings)));
     }
 
-    /** Without settings a node is told its directory alone. */
+    /** Without settings, a node is given only its directory. */
     private KvConfig config(String id, String name, String... settings) throws KvConfigException {
         List<String> arguments = new ArrayList<>(List.of("--data.dir=" + directory.resolve(name)));
         if (settings.length > 0) {

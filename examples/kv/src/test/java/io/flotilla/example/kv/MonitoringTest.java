@@ -95,7 +95,7 @@ class MonitoringTest extends NodesTestBase {
     }
 
     @Test
-    void consoleSaysWhyAnActionDidNotFinish() throws Exception {
+    void consoleShowsWhyAnActionDidNotFinish() throws Exception {
         require("node");
         String script = Files.readString(Path.of("src/main/resources/io/flotilla/example/kv/ui/dom.js")) + """
             const notice = {};

@@ -23,7 +23,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What an operator does when one of three nodes is left: whole nodes in this process, with their real stores. */
+/** Tests the repair procedure when one of three nodes is left, with in-process nodes and real stores. */
 class RepairCommandTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -84,7 +84,7 @@ class RepairCommandTest {
     }
 
     @Test
-    void whatCannotBeDoneIsSaidInWords() {
+    void invalidArgumentsAreExplained() {
         assertThat(repair(0, "--help")).contains("usage:").contains("--discard");
         assertThat(repair(2)).contains("data.dir is missing");
         assertThat(repair(2, "--data.dir=" + directory)).contains("is not a node's data directory");
@@ -92,7 +92,7 @@ class RepairCommandTest {
         assertThat(repair(2, "--data.dir=" + directory, "--keep=n1")).contains("--keep");
     }
 
-    /** What the command says, on both streams. */
+    /** Returns the command's output on both streams. */
     private static String repair(int exitCode, String... arguments) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(bytes, true, UTF_8);

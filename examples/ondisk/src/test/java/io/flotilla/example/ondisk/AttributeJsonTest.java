@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class AttributeJsonTest {
     @Test
-    void attributesComeBackAsTheyWere() {
+    void attributesRoundTrip() {
         RaftAttribute attribute = new RaftAttribute(-1, "\"näme\"", List.of(7, -7), Map.of("a", "b"), Long.MIN_VALUE);
 
         String json = new Gson().toJson(AttributeJson.write(attribute));
@@ -24,7 +24,7 @@ class AttributeJsonTest {
     }
 
     @Test
-    void whatIsMissingOrNullIsEmpty() {
+    void missingOrNullFieldsAreEmpty() {
         RaftAttribute empty = new RaftAttribute(0, "", List.of(), Map.of(), 0);
 
         assertThat(AttributeJson.read("{}".getBytes(UTF_8))).isEqualTo(empty);
@@ -49,7 +49,7 @@ class AttributeJsonTest {
             {"Ages":[null]}                | Ages must be a whole number
             {"Locations":[]}               | Locations must be an object of strings
             {"Locations":{"a":{}}}         | Locations must be a string""")
-    void whatIsNoAttributeIsRefusedInWords(String json, String words) {
+    void invalidAttributeIsRefusedWithAReason(String json, String words) {
         assertRefused(json, words);
     }
 

@@ -45,7 +45,7 @@ class AttributeMachineTest extends StateMachineContract {
     }
 
     @Test
-    void commandsThatMakeNoSenseAreRefusedInWordsAndTheOthersAreApplied() throws Exception {
+    void invalidCommandsAreRefusedWithAReasonAndOthersAreApplied() throws Exception {
         byte[] value = ThriftBytes.encode(new RaftAttribute(1, "n", List.of(), Map.of(), 0));
         byte[] good = command("upsert", "1_n", value);
         try (ManagedStateMachine machine = factory(directory).make(1, 1)) {

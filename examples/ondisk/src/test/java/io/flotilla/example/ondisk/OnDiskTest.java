@@ -114,7 +114,7 @@ class OnDiskTest {
                         .contains("\"NodeID\":10004,")
                         .contains("\"10004\":\"" + address + "\"");
 
-                // A founder leaves, and may come back under its id.
+                // An initial member leaves, and may rejoin under its id.
                 awaitOk(nodes.get(0), "/mraft/del?nodeID=10000");
                 awaitOk(fourth, "/mraft/del?nodeID=10000");
                 nodes.get(0).close();
@@ -161,7 +161,7 @@ class OnDiskTest {
     }
 
     @Test
-    void whatContradictsTheMembersIsRefused(@TempDir Path directory) throws Exception {
+    void invalidMembershipChangesAreRefused(@TempDir Path directory) throws Exception {
         try (var nodes = new ThreeNodes<>(directory, GROUPS, settings -> OnDisk.start(settings, "127.0.0.1", 0))) {
             Map<String, String> refusals = Map.of(
                     "/mraft/join?nodeID=10001&nodeAddr=127.0.0.1:1",

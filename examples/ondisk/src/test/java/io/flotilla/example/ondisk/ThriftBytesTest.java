@@ -18,7 +18,7 @@ class ThriftBytesTest {
     private static final RaftAttribute ATTRIBUTE = new RaftAttribute(-1, "näme", List.of(7, -7), Map.of("a", "b"), 5);
 
     @Test
-    void structsComeBackAsTheyWere() {
+    void structsRoundTrip() {
         Command command = new Command("command", 10_000, "key", ByteBuffer.wrap("value".getBytes(UTF_8)));
 
         assertThat(ThriftBytes.decode(ThriftBytes.encode(command), new Command()))
@@ -42,7 +42,7 @@ class ThriftBytesTest {
     }
 
     @Test
-    void everyCutIsRefusedInWords() {
+    void truncatedOrTrailingBytesAreRefused() {
         byte[] whole = ThriftBytes.encode(ATTRIBUTE);
         for (int length = 0; length < whole.length; length++) {
             byte[] cut = Arrays.copyOf(whole, length);
@@ -59,7 +59,7 @@ class ThriftBytesTest {
         assertRefused(HexFormat.of().parseHex("0d0004" + "0b0b" + "7fffffff"), "not a valid Thrift RaftAttribute");
     }
 
-    /** A field that nobody knows, a struct in a struct in a struct, and so on. */
+    /** An unknown field that holds deeply nested structs. */
     @Test
     void deepNestingIsRefused() {
         assertRefused(HexFormat.of().parseHex("0c0063".repeat(100_000)), "depth");

@@ -14,7 +14,7 @@ import java.util.Deque;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What counts as the refusal of a wiped node, shown with answers instead of nodes. */
+/** Tests which responses count as the refusal of a wiped node, using scripted responses instead of nodes. */
 class RefusalTest {
     private static final String WAITING = "3 of 3 groups are not ready, such as group 0. ";
     private static final String BY_N2 =
@@ -79,7 +79,7 @@ class RefusalTest {
         return new NodeClient.Reply(503, why.getBytes(UTF_8));
     }
 
-    /** Answers in this order, and then none. */
+    /** Returns the given responses in order, and none after that. */
     private static final class Answers implements Probe {
         private final Deque<NodeClient.Reply> left;
 

@@ -1,4 +1,4 @@
-/** Tests of what a fault demands of the nodes. */
+/** Tests of the checks that each fault applies to the nodes. */
 @NullMarked
 package io.flotilla.example.chaos.fault;
 

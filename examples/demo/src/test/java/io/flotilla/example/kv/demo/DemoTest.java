@@ -32,12 +32,12 @@ class DemoTest {
     Path directory;
 
     @Test
-    void aKeyThatIsRemovedBehindItsBackIsNoticed() {
+    void keyRemovedBySabotageFailsTheRun() {
         assertThat(run("--records", "200", "--sabotage")).isEqualTo(1);
     }
 
     @Test
-    void keptNodesAreDescribedAndStartAgainAsTheFileSays() throws Exception {
+    void keptNodesAreListedInAFileAndRestartFromItsCommands() throws Exception {
         assertThat(lastLineOf("--records", "50", "--keep"))
                 .matches("\\{\"acked\":50,\"ops_per_s\":\\d+,\"p50_us\":\\d+,\"p99_us\":\\d+,\"p999_us\":\\d+,"
                         + "\"longest_unavailable_ms\":-?\\d+,\"lost\":0,\"verified_nodes\":3}");
@@ -128,7 +128,7 @@ class DemoTest {
     }
 
     @Test
-    void argumentsThatMakeNoSenseAreNamed() {
+    void invalidArgumentsAreNamed() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> DemoOptions.parse(List.of("--records", "many")))
                 .withMessageContaining("--records")

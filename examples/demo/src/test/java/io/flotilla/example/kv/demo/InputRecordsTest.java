@@ -15,14 +15,14 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What becomes of the lines of a user's file. */
+/** Tests how the lines of an input file become records. */
 class InputRecordsTest {
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit before each test
     Path directory;
 
     @Test
-    void aLineIsWhatStandsBetweenLineFeedsByteForByte() throws IOException {
+    void linesAreSplitAtLineFeedsAndKeptByteForByte() throws IOException {
         assertThat(lines("one\n\r\n\nwith return\r\n\u00ff\u0000\u0080\nno line feed"))
                 .containsExactly("one", "\r", "", "with return\r", "\u00ff\u0000\u0080", "no line feed");
     }
@@ -59,7 +59,7 @@ class InputRecordsTest {
     }
 
     @Test
-    void aLineThatNoValueHoldsIsNamed() throws IOException {
+    void lineOverTheValueLimitIsRefusedWithItsNumber() throws IOException {
         Path longest = file("x".repeat(KvCommand.MAX_VALUE_BYTES) + "\n");
         Path tooLong = file("short\n" + "x".repeat(KvCommand.MAX_VALUE_BYTES + 1));
 
@@ -71,7 +71,7 @@ class InputRecordsTest {
     }
 
     @Test
-    void whatIsNoFileWithLinesIsRefusedInWords() throws IOException {
+    void emptyOrUnreadableFileIsRefused() throws IOException {
         Path empty = file("");
 
         assertThatThrownBy(() -> InputRecords.read(empty)).hasMessageContaining("has 0 lines");

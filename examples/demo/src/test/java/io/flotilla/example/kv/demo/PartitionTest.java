@@ -87,7 +87,7 @@ class PartitionTest {
     }
 
     @Test
-    void nothingAcknowledgedIsLostThroughPartitionsAndAKillAndAWipedFounderIsRefused() throws Exception {
+    void partitionsAndAKillLoseNoAckedWriteAndAWipedInitialMemberIsRefused() throws Exception {
         startClients();
         for (int lonely = 0; lonely < NODES; lonely++) {
             isolate(lonely, lonely % 2 == 0);

@@ -31,7 +31,7 @@ class JsonTest {
     }
 
     @Example
-    void whatIsNullIsWrittenAndHtmlIsNothingSpecial() {
+    void nullsAreWrittenAndHtmlIsNotEscaped() {
         Map<String, @Nullable Object> value = new LinkedHashMap<>();
         value.put("msg", "<a href='x'>&=");
         value.put("result", null);

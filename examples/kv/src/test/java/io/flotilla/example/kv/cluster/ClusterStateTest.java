@@ -113,7 +113,7 @@ class ClusterStateTest {
     }
 
     @Test
-    void lostReplicaIsNotSaidToBeRebuiltWhileMovesArePaused() throws KvConfigException {
+    void lostReplicaIsNotReportedAsRebuildingWhileMovesArePaused() throws KvConfigException {
         ClusterView lost = Views.with(Views.lost("n3"));
 
         assertThat(problems(Views.PAUSED, lost, Set.of()))

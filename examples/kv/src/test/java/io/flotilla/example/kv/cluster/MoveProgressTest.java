@@ -11,7 +11,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** What a removal or a join reports. */
+/** Tests the progress reports of a removal or a join. */
 class MoveProgressTest {
     private static final PlacementConfig LEAVING = Views.CONFIG.withHost("n3", new PlacementConfig.Host("", "", true));
     private static final ClusterView SETTLED = Views.with(Views.voter("n3", ReplicaRole.FOLLOWER));
@@ -25,7 +25,7 @@ class MoveProgressTest {
     }
 
     @Test
-    void removalWithoutATargetSaysWhatToDo() {
+    void removalWithoutATargetSuggestsAddingANode() {
         SortedMap<String, ClusterView.Host> hosts = new TreeMap<>(SETTLED.hosts());
         hosts.put("n4", ClusterView.Host.down(Duration.ZERO));
 

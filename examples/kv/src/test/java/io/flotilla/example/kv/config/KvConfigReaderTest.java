@@ -55,7 +55,7 @@ class KvConfigReaderTest {
     }
 
     @Test
-    void flagsOverrideTheFileWhateverTheirOrder() throws Exception {
+    void flagsOverrideTheFileInAnyOrder() throws Exception {
         Path file = directory.resolve("node.properties");
         Files.writeString(file, """
             host.id = n1
@@ -129,7 +129,7 @@ class KvConfigReaderTest {
         --insecure=perhaps                                     | insecure must be true or false
         missing.properties                                     | the properties file missing.properties cannot be read
         """)
-    void whatIsWrongIsSaidInWords(String argument, String words) {
+    void invalidSettingIsExplained(String argument, String words) {
         KvConfigException refused = refusal(with(argument.split(" (?=--)")));
 
         assertThat(refused.problems()).anySatisfy(problem -> assertThat(problem).contains(words));
@@ -168,7 +168,7 @@ class KvConfigReaderTest {
     }
 
     @Test
-    void fileThatIsNoTextIsRefusedInWords() throws Exception {
+    void malformedFileOrPathIsRefused() throws Exception {
         Path latin = Files.write(directory.resolve("latin.properties"), new byte[] {'a', '=', (byte) 0xe4});
         Path escape = Files.writeString(directory.resolve("escape.properties"), "host.id=\\u12\n");
 
@@ -188,7 +188,7 @@ class KvConfigReaderTest {
     }
 
     @Test
-    void plaintextBeyondLoopbackNeedsToBeSaid() throws Exception {
+    void insecureFlagAllowsPlaintextBeyondLoopback() throws Exception {
         assertThat(KvConfigReader.read(with("--members=n2=10.0.0.1:7002", "--insecure"))
                         .insecure())
                 .isTrue();
@@ -203,7 +203,7 @@ class KvConfigReaderTest {
     }
 
     @Test
-    void listeningElsewhereIsASettingOfItsOwn() throws Exception {
+    void listenAddressIsASeparateSetting() throws Exception {
         KvConfig config = KvConfigReader.read(with("--host.listen=[::]:7102", "--insecure"));
 
         assertThat(config.address()).as("what others are told").isEqualTo(new HostPort("127.0.0.1", 7002));
@@ -229,7 +229,7 @@ class KvConfigReaderTest {
     }
 
     @Test
-    void nodeThatIsOnRecordSaysItselfWhereItIsNow() throws Exception {
+    void addressFlagOverridesTheRecordedAddress() throws Exception {
         String data = "--data.dir=" + directory;
         NodeRecord.write(KvConfigReader.read(with(data, "--host.listen=127.0.0.1:7102")), null);
         KvConfig moved = KvConfigReader.read(List.of(data, "--host.address=127.0.0.2:7002"));

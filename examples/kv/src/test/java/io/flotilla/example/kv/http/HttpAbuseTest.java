@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What happens to clients that break the rules: a worded answer, the end of their connection, and no harm to others. */
+/** Misbehaving clients get an error message and are disconnected, without affecting other clients. */
 @SuppressWarnings("StringConcatToTextBlock") // lines of HTTP end with CR LF
 class HttpAbuseTest {
     private static final HttpLimits LIMITS = HttpLimits.DEFAULT.withBodyBytes(1000);
@@ -83,7 +83,7 @@ class HttpAbuseTest {
     }
 
     @Test
-    void refusedClientThatGoesOnSendingGetsToSeeWhy() throws Exception {
+    void refusedClientThatKeepsSendingStillGetsTheError() throws Exception {
         int port = start(LIMITS);
         try (RawClient client = new RawClient(port)) {
             client.send("POST /raft/key HTTP/1.1\r\nhost: x\r\ncontent-length: 300000\r\n\r\n");
@@ -110,7 +110,7 @@ class HttpAbuseTest {
     }
 
     @Test
-    void aServerOnLoopsOfSomebodyElseClosesItsConnectionsAndLeavesTheLoops() throws Exception {
+    void serverClosesItsConnectionsButNotBorrowedEventLoops() throws Exception {
         EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
         try {
             ServerBootstrap bootstrap = new ServerBootstrap().group(loops).channel(NioServerSocketChannel.class);
@@ -166,7 +166,7 @@ class HttpAbuseTest {
                 "POST /raft/key HTTP/1.1\r\nhost: x\r\ncontent-length: many\r\n\r\n",
                 "POST /raft/key HTTP/1.1\r\nhost: x\r\ntransfer-encoding: chunked\r\n\r\nzz\r\n"
             })
-    void whatIsNotHttpIsRefusedInWordsAndHarmsNobodyElse(String bytes) throws Exception {
+    void nonHttpInputIsRefusedAndTheServerStaysUp(String bytes) throws Exception {
         int port = start(LIMITS);
         try (RawClient client = new RawClient(port)) {
             client.send(bytes);
@@ -178,7 +178,7 @@ class HttpAbuseTest {
     }
 
     @Test
-    void randomBytesHarmNobodyElse() throws Exception {
+    void serverSurvivesRandomBytes() throws Exception {
         int port = start(LIMITS);
         Random random = new Random(20_231);
         for (int round = 0; round < 50; round++) {
@@ -196,7 +196,7 @@ class HttpAbuseTest {
     }
 
     @Test
-    void senderThatIsTooSlowIsToldSoAndCutOff() throws Exception {
+    void slowSenderGets408AndIsDisconnected() throws Exception {
         int port = start(LIMITS.withTimeoutsMs(200, 60_000, 60_000));
         try (RawClient client = new RawClient(port)) {
             client.send("GET /healthz HT");
@@ -210,7 +210,7 @@ class HttpAbuseTest {
     }
 
     @Test
-    void senderThatNeverEndsItsBodyIsToldSoAndCutOff() throws Exception {
+    void unfinishedBodyGets408() throws Exception {
         int port = start(LIMITS.withTimeoutsMs(200, 60_000, 60_000));
         try (RawClient client = new RawClient(port)) {
             client.send("POST /raft/key HTTP/1.1\r\nhost: x\r\ncontent-length: 100\r\n\r\nkey=");
@@ -220,7 +220,7 @@ class HttpAbuseTest {
     }
 
     @Test
-    void connectionThatDoesNothingIsClosed() throws Exception {
+    void idleConnectionIsClosed() throws Exception {
         int port = start(LIMITS.withTimeoutsMs(100, 150, 60_000));
         try (RawClient client = new RawClient(port)) {
             assertThat(client.ended()).isTrue();
@@ -242,7 +242,7 @@ class HttpAbuseTest {
     }
 
     @Test
-    void oneConnectionTooManyTakesThePlaceOfAnIdleOneOrIsToldToComeBack() throws Exception {
+    void connectionOverTheLimitEvictsAnIdleOneOrGets503() throws Exception {
         int port = start(LIMITS.withConnections(1));
         try (RawClient idle = new RawClient(port);
                 RawClient busy = new RawClient(port)) {
@@ -283,7 +283,7 @@ class HttpAbuseTest {
     }
 
     @Test
-    void whatIsUnderWayIsAnsweredBeforeTheServerStops() throws Exception {
+    void inFlightRequestIsAnsweredBeforeTheServerStops() throws Exception {
         HttpServer server = HttpServer.start(address(0), 1, LIMITS, service);
         try (RawClient client = new RawClient(server.port())) {
             service.heldKey = "held";
@@ -299,7 +299,7 @@ class HttpAbuseTest {
 
     /** A client that sends one request after the other has nearly always sent one that the server has not read. */
     @Test
-    void aBusyClientIsToldWhichAnswerIsTheLast() throws Exception {
+    void busyClientGetsConnectionCloseOnShutdown() throws Exception {
         HttpServer server = HttpServer.start(address(0), 1, LIMITS, service);
         try (RawClient client = new RawClient(server.port())) {
             client.request("GET", "/healthz");
@@ -323,9 +323,9 @@ class HttpAbuseTest {
         }
     }
 
-    /** As {@code ab -k} does, which waits for ever unless it is told that it may go on. */
+    /** Acts like {@code ab -k}, which hangs unless the response confirms keep-alive. */
     @Test
-    void aClientOfTheFormerVersionIsToldThatItsConnectionStays() throws Exception {
+    void http10ClientGetsAKeepAliveHeader() throws Exception {
         try (RawClient client = new RawClient(start(LIMITS))) {
             for (int i = 0; i < 2; i++) {
                 client.send("GET /healthz HTTP/1.0\r\nConnection: Keep-Alive\r\n\r\n");
@@ -350,7 +350,7 @@ class HttpAbuseTest {
     }
 
     @Test
-    void whatIsMisspeltOrNotEncodedIsRefused() throws Exception {
+    void misspeltOrUnencodedParameterIsRefused() throws Exception {
         try (RawClient client = new RawClient(start(LIMITS))) {
             client.request("GET", "/raft/key?key=k&synch=true");
             assertError(client.reply(), 400, "not_applied");
@@ -363,7 +363,7 @@ class HttpAbuseTest {
     }
 
     @Test
-    void addressThatIsTakenIsRefusedInWords() throws Exception {
+    void addressInUseIsRefusedWithItsPort() throws Exception {
         int port = start(LIMITS);
 
         assertThat(catchThrowable(() -> HttpServer.start(address(port), 1, LIMITS, service)))

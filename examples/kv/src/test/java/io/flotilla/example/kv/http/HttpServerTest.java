@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a client sees when it keeps the rules, and when the store fails. */
+/** Tests the responses to well-behaved clients, including when the store fails. */
 @SuppressWarnings("StringConcatToTextBlock") // lines of HTTP end with CR LF
 class HttpServerTest {
     private final FakeKvService service = new FakeKvService();
@@ -62,7 +62,7 @@ class HttpServerTest {
     }
 
     @Test
-    void rawAnswersTheBytesAloneWhateverTheyAre() throws Exception {
+    void rawReturnsBinaryValuesUnchanged() throws Exception {
         RawClient.form(server.port(), "/raft/key?key=a", "val=%ff%00%80x");
         Reply raw = once("GET", "/raft/key?key=a&raw=true");
 
@@ -147,7 +147,7 @@ class HttpServerTest {
     }
 
     @Test
-    void readinessSaysInWordsWhatIsMissing() throws Exception {
+    void readinessReportsWhyTheNodeIsNotReady() throws Exception {
         assertThat(once("GET", "/readyz").status()).isEqualTo(200);
         service.notReady = "group 3 has no leader";
 
@@ -217,7 +217,7 @@ class HttpServerTest {
     }
 
     @Test
-    void clientThatEndsItsSideIsAnsweredBeforeTheConnectionEnds() throws Exception {
+    void halfClosedClientIsAnsweredBeforeTheConnectionCloses() throws Exception {
         try (RawClient client = new RawClient(server.port())) {
             client.send("GET /healthz HTTP/1.1\r\nhost: x\r\n\r\nGET /readyz HTTP/1.1\r\nhost: x\r\n\r\n");
             client.endOutput();
@@ -239,7 +239,7 @@ class HttpServerTest {
     }
 
     @Test
-    void bodyInChunksIsGathered() throws Exception {
+    void chunkedBodyIsAssembled() throws Exception {
         try (RawClient client = new RawClient(server.port())) {
             client.send("POST /raft/key HTTP/1.1\r\nhost: x\r\ntransfer-encoding: chunked\r\n"
                     + "content-type: application/x-www-form-urlencoded; charset=utf-8\r\n\r\n"
@@ -251,7 +251,7 @@ class HttpServerTest {
     }
 
     @Test
-    void clientThatAsksBeforeItSendsItsBodyIsToldToGoOn() throws Exception {
+    void expectContinueGets100Continue() throws Exception {
         try (RawClient client = new RawClient(server.port())) {
             client.send("POST /raft/key HTTP/1.1\r\nhost: x\r\nexpect: 100-continue\r\n"
                     + "content-type: application/x-www-form-urlencoded\r\ncontent-length: 11\r\n\r\n");
@@ -276,7 +276,7 @@ class HttpServerTest {
                 "GET /raft/key?key=a&sync=maybe",
                 "GET /raft/key?key=a&key=b"
             })
-    void requestWithAMissingOrMalformedParameterIsRefusedInWords(String request) throws Exception {
+    void missingOrMalformedParameterGets400(String request) throws Exception {
         String[] parts = request.split(" ", 2);
 
         Reply reply = once(parts[0], parts[1]);
@@ -291,7 +291,7 @@ class HttpServerTest {
     }
 
     @Test
-    void bodyThatIsNoFormIsRefused() throws Exception {
+    void nonFormBodyIsRefused() throws Exception {
         try (RawClient client = new RawClient(server.port())) {
             client.send("POST /raft/key?key=a HTTP/1.1\r\nhost: x\r\ncontent-length: 2\r\n\r\n{}");
 
@@ -307,7 +307,7 @@ class HttpServerTest {
     }
 
     @Test
-    void refusedMethodIsToldWhichAreAllowed() throws Exception {
+    void refusedMethodGetsAnAllowHeader() throws Exception {
         assertThat(once("PUT", "/raft/key?key=a&val=b").headers()).containsEntry("allow", "GET, HEAD, POST, DELETE");
         assertThat(once("POST", "/raft/info").headers()).containsEntry("allow", "GET, HEAD");
     }
@@ -335,7 +335,7 @@ class HttpServerTest {
     }
 
     @Test
-    void valueThatNoLogEntryHoldsIsRefusedBeforeItIsProposed() throws Exception {
+    void valueTooLargeForALogEntryIsRefusedBeforeItIsProposed() throws Exception {
         String longest = "v".repeat(KvCommand.MAX_VALUE_BYTES);
 
         assertThat(RawClient.form(server.port(), "/raft/key?key=a", "val=" + longest)

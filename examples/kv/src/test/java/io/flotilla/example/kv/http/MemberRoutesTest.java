@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the routes that change the members, or bring one back, take, and what they answer. */
+/** Tests the parameters and responses of the routes that change the membership or resume a replica. */
 class MemberRoutesTest {
     private final FakeKvService service = new FakeKvService();
     private final Router router = new Router(service);
@@ -77,13 +77,13 @@ class MemberRoutesTest {
         GET    | /raft/resume?group=1                | 405 | POST
         POST   | /raft/members                       | 405 | GET
         """)
-    void requestThatMakesNoSenseIsRefusedInWords(String method, String target, String status, String words) {
+    void invalidRequestIsRefusedWithAReason(String method, String target, String status, String words) {
         assertThat(answer(method, target)).startsWith(status).contains(words.replace("\"addr", "addr"));
         assertThat(service.lastChange).isEmpty();
     }
 
     @Test
-    void whatAHostHasToKnowToJoinIsReadAsItIsWritten() {
+    void deploymentRoundTripsThroughTheMembersRoute() {
         String json = answer("GET", "/raft/members").substring("200 ".length());
 
         assertThat(Deployment.read(json)).isEqualTo(service.deployment());
@@ -99,7 +99,7 @@ class MemberRoutesTest {
         {"result":{"deployment":"d","groups":3,"hosts":[{"id":"a"}]}} | fields are missing
         {"result":{"deployment":"d","groups":0,"hosts":[{"id":"a","address":"b"}]}} | fields are missing
         """)
-    void answerOfSomethingElseIsNoDeployment(String json, String words) {
+    void invalidDeploymentJsonIsRefused(String json, String words) {
         org.assertj.core.api.Assertions.assertThatIllegalArgumentException()
                 .isThrownBy(() -> Deployment.read(json))
                 .withMessageContaining(words);

@@ -22,7 +22,7 @@ final class RawClient implements AutoCloseable {
     private final Socket socket;
     private final InputStream in;
 
-    /** What came back. */
+    /** An HTTP response. */
     @SuppressWarnings("ArrayRecordComponent") // a carrier, never compared
     record Reply(int status, Map<String, String> headers, byte[] body) {
         String text() {
@@ -81,7 +81,7 @@ final class RawClient implements AutoCloseable {
         return new Reply(head.status(), head.headers(), body);
     }
 
-    /** An answer that has no body, whatever its headers say. */
+    /** Reads a response that has no body, regardless of its headers. */
     Reply head() throws IOException {
         String status = line();
         Map<String, String> headers = new TreeMap<>();

@@ -20,7 +20,7 @@ class FrameDecoderTest {
     private final EmbeddedChannel channel = new EmbeddedChannel(new FrameDecoder(FRAME_BYTES, mine));
 
     @Test
-    void whatIsGatheredIsHeldUntilItIsWhole() {
+    void partialFrameHoldsMemoryUntilCompleteOrClosed() {
         channel.writeInbound(Unpooled.buffer().writeInt(FRAME_BYTES).writeZero(300_000));
         channel.writeInbound(Unpooled.buffer().writeZero(300_000));
         assertThat(mine.heldBytes()).isEqualTo(600_004);

@@ -22,7 +22,7 @@ final class RawClient implements AutoCloseable {
     private final Socket socket;
     private final DataInputStream in;
 
-    /** What came back; the protocol stands behind the head. */
+    /** A reply; the protocol is positioned after the message header. */
     record Reply(TMessage head, TProtocol body) {
         /** The error that it is. */
         TApplicationException error() throws TException {

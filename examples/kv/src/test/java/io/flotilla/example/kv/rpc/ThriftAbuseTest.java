@@ -38,7 +38,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What happens to clients that break the rules: a typed answer in words, and no harm to others. */
+/** Misbehaving clients get a typed error with a message, without affecting other clients. */
 class ThriftAbuseTest {
     private static final ThriftLimits LIMITS = ThriftLimits.DEFAULT;
     private static final byte[] KEY = "k".getBytes(UTF_8);
@@ -121,10 +121,10 @@ class ThriftAbuseTest {
         protocol.writeI32(length);
     }
 
-    /** Nobody knows where the next call begins: the connection ends. */
+    /** The start of the next call cannot be found, so the connection is closed. */
     @ParameterizedTest(name = "{0}")
     @MethodSource("strangers")
-    void whatIsNoThriftIsRefusedInWordsAndHarmsNobodyElse(String what, byte[] bytes, String words) throws Exception {
+    void nonThriftInputIsRefusedAndTheServerStaysUp(String what, byte[] bytes, String words) throws Exception {
         int port = start(LIMITS);
         try (RawClient client = new RawClient(port)) {
             client.send(bytes);
@@ -156,7 +156,7 @@ class ThriftAbuseTest {
     }
 
     @Test
-    void stockClientWithoutFramesIsToldToUseThem() throws Exception {
+    void unframedClientGetsAnErrorThatNamesFramedTransport() throws Exception {
         int port = start(LIMITS);
         try (TSocket socket = new TSocket("127.0.0.1", port, 30_000)) {
             socket.open();
@@ -171,7 +171,7 @@ class ThriftAbuseTest {
     }
 
     @Test
-    void randomBytesHarmNobodyElse() throws Exception {
+    void serverSurvivesRandomBytes() throws Exception {
         int port = start(LIMITS);
         Random random = new Random(20_261);
         for (int round = 0; round < 50; round++) {
@@ -190,7 +190,7 @@ class ThriftAbuseTest {
     }
 
     @Test
-    void slowSendersAreToldSoAndHoldUpNobody() throws Exception {
+    void slowSendersTimeOutAndDoNotBlockOthers() throws Exception {
         int port = start(LIMITS.withTimeouts(new ClientTimeouts(300, 60_000, 60_000)));
         List<RawClient> slow = new ArrayList<>();
         try {
@@ -211,7 +211,7 @@ class ThriftAbuseTest {
     }
 
     @Test
-    void clientThatNeverReadsIsCutOffAndHoldsUpNobody() throws Exception {
+    void clientThatNeverReadsIsDisconnectedAndDoesNotBlockOthers() throws Exception {
         int port = start(LIMITS.withTimeouts(new ClientTimeouts(2_000, 4_000, 500)));
         int calls = 60;
         try (RawClient client = new RawClient(port);
@@ -250,7 +250,7 @@ class ThriftAbuseTest {
     }
 
     @Test
-    void stockClientThatIsOneTooManyIsToldSo() throws Exception {
+    void stockClientOverTheConnectionLimitGetsAnError() throws Exception {
         int port = start(LIMITS.withConnections(1));
         service.heldKey = "k";
         try (StockClient first = new StockClient(port)) {
@@ -314,7 +314,7 @@ class ThriftAbuseTest {
     }
 
     @Test
-    void addressThatIsTakenIsRefusedInWords() throws Exception {
+    void addressInUseIsRefusedWithItsPort() throws Exception {
         int port = start(LIMITS);
 
         assertThat(catchThrowable(() -> ThriftServer.start(address(port), 1, LIMITS, null, service)))

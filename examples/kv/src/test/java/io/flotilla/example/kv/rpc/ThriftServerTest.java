@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What a stock client sees when it keeps the rules, when it names what cannot be, and when the store fails. */
+/** Tests the replies to a stock client for valid calls, invalid arguments and store failures. */
 class ThriftServerTest {
     private static final byte[] KEY = "a key, é".getBytes(UTF_8);
 
@@ -75,7 +75,7 @@ class ThriftServerTest {
     }
 
     @Test
-    void longestKeyAndValueFitAndOneByteMoreIsRefusedInWords() throws Exception {
+    void longestKeyAndValueFitAndALongerValueIsRefused() throws Exception {
         byte[] key = "k".repeat(KvCommand.MAX_KEY_BYTES).getBytes(UTF_8);
         client.store.put(wrap(key), wrap(new byte[KvCommand.MAX_VALUE_BYTES]));
         assertThat(client.store.get(wrap(key), true).getValue()).hasSize(KvCommand.MAX_VALUE_BYTES);
@@ -87,7 +87,7 @@ class ThriftServerTest {
     }
 
     @Test
-    void keyThatHttpCouldNotNameIsRefusedInWords() throws Exception {
+    void emptyOverlongOrNonUtf8KeyIsRefused() throws Exception {
         assertRefused(() -> client.store.put(wrap(new byte[] {(byte) 0xff}), wrap(KEY)), "the key is not UTF-8");
         assertRefused(() -> client.store.get(wrap(new byte[0]), true), "the key is empty");
         assertRefused(() -> client.store.remove(wrap(new byte[481])), "at most 480 are allowed");
@@ -112,7 +112,7 @@ class ThriftServerTest {
 
     @ParameterizedTest
     @MethodSource("failures")
-    void failureOfTheStoreHasItsOutcomeAndWords(RuntimeException thrown, Outcome outcome) throws Exception {
+    void storeFailureCarriesItsOutcomeAndMessage(RuntimeException thrown, Outcome outcome) throws Exception {
         service.failure = thrown;
 
         KeyValueException put = failure(() -> client.store.put(wrap(KEY), wrap(KEY)));
@@ -144,7 +144,7 @@ class ThriftServerTest {
     }
 
     @Test
-    void callsThatAreSentAheadAreAnsweredInOrder() throws Exception {
+    void pipelinedCallsAreAnsweredInOrder() throws Exception {
         service.heldKey = "slow";
         try (RawClient raw = new RawClient(server.port())) {
             raw.call("put", 7, new KeyValue.put_args(wrap("slow".getBytes(UTF_8)), wrap(KEY)));
@@ -171,7 +171,7 @@ class ThriftServerTest {
         }
     }
 
-    /** The client is told, nothing is done, and its connection goes on. */
+    /** The client gets an error, the call has no effect, and the connection stays open. */
     private void assertRefused(ThrowingCallable call, String words) throws Exception {
         KeyValueException refused = failure(call);
         assertThat(refused.getOutcome()).isEqualTo(Outcome.NOT_APPLIED);

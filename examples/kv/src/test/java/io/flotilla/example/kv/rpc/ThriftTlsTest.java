@@ -52,7 +52,7 @@ class ThriftTlsTest {
     }
 
     @Test
-    void certifiedClientIsServedAndNobodyElseIs() throws Exception {
+    void onlyAClientWithATrustedCertificateIsServed() throws Exception {
         try (StockClient plaintext = new StockClient(server.port())) {
             assertThatThrownBy(() -> plaintext.store.get(KEY, true)).isInstanceOf(TTransportException.class);
         }

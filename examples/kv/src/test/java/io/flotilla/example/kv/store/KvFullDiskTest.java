@@ -27,7 +27,10 @@ import org.lmdbjava.LmdbNativeException;
 import org.lmdbjava.Txn;
 import org.slf4j.LoggerFactory;
 
-/** A disk that fills up under the state of a node fails nothing for good: what was applied waits in memory until there is space again. */
+/**
+ * A full disk under a node's state causes no permanent failure: applied writes stay in memory until there is space
+ * again.
+ */
 class KvFullDiskTest {
     private static final int DISK_MB = 192;
     private static final int VALUE_BYTES = 900_000;
@@ -75,7 +78,7 @@ class KvFullDiskTest {
     }
 
     @Test
-    void thatItIsFullIsInTheLogOnceAndThatItHasSpaceAgain() throws Exception {
+    void fullDiskAndRecoveryAreEachLoggedOnce() throws Exception {
         Logger logger = (Logger) LoggerFactory.getLogger(LayerFlusher.class);
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.start();
@@ -107,7 +110,7 @@ class KvFullDiskTest {
     }
 
     @Test
-    void anUpdateThatWaitsEndsWithTheStore() throws Exception {
+    void blockedUpdateFailsWhenTheStoreCloses() throws Exception {
         KvStore store = KvStore.open(disk.path().resolve("kv"), "test");
         disk.fill(VALUE_BYTES);
         FutureTask<Void> writer = writeBeside(store);
@@ -143,9 +146,9 @@ class KvFullDiskTest {
         }
     }
 
-    /** LMDB says EIO when the disk took the beginning of a write only, and a quota is a full disk of its own. */
+    /** LMDB reports EIO for a partial write, and an exceeded quota also counts as a full disk. */
     @Test
-    void fullIsToldFromBroken() throws Exception {
+    void fullDiskIsDistinguishedFromBrokenDisk() throws Exception {
         KvEnvironment environment =
                 KvEnvironment.open(Files.createDirectories(disk.path().resolve("kv")), "test");
         try {

@@ -92,7 +92,7 @@ class KvStoreTest {
     }
 
     @Test
-    void whatACrashLeavesIsThePrefixThatItsAppliedIndexNames() throws Exception {
+    void stateAfterACrashMatchesItsAppliedIndex() throws Exception {
         try (KvStore store = open(directory.resolve("a"))) {
             put(store, 1, 1, "kept", "x");
             put(store, 2, 1, "kept", "y");
@@ -178,7 +178,7 @@ class KvStoreTest {
     }
 
     @Test
-    void fileThatIsNoStoreIsRefused() throws Exception {
+    void fileThatIsNotAStoreIsRefused() throws Exception {
         Files.write(directory.resolve("data.mdb"), new byte[8192]);
 
         assertThatThrownBy(() -> open(directory))
@@ -338,7 +338,7 @@ class KvStoreTest {
 
     /** Without the hole that takes its place, the first page behind the file's end would end this process in native code. */
     @Test
-    void fileThatWasCutOffIsRefusedOrAnswersRightButEndsNoProcess() throws Exception {
+    void truncatedFileIsRefusedOrReadCorrectlyWithoutACrash() throws Exception {
         Path file = directory.resolve("whole/data.mdb");
         try (KvStore store = open(directory.resolve("whole"))) {
             for (int i = 0; i < 50; i++) {
@@ -370,7 +370,7 @@ class KvStoreTest {
     }
 
     @Test
-    void storeThatWasNotFinishedWhenThePowerWentIsMadeAnew() throws Exception {
+    void storeLeftIncompleteByPowerLossIsRecreated() throws Exception {
         Path unfinished = Files.write(directory.resolve("new.mdb"), new byte[5000]);
         try (KvStore store = open(directory)) {
             put(store, 1, 1, "k", "v");

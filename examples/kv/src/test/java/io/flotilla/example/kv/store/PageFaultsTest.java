@@ -22,7 +22,7 @@ class PageFaultsTest {
     }
 
     @Test
-    void fewFaultsBetweenTwoLooksAreNotFrequent() throws IOException {
+    void fewFaultsBetweenTwoSamplesAreNotFrequent() throws IOException {
         assertThat(faults.areFrequent()).isTrue();
         look(1000);
         assertThat(faults.areFrequent()).isTrue();
@@ -41,7 +41,7 @@ class PageFaultsTest {
     }
 
     @Test
-    void nobodyKnowsWhereTheSystemDoesNotSay() throws IOException {
+    void faultsCountAsFrequentWithoutTheStatFile() throws IOException {
         look(1);
         look(1);
         Files.delete(directory.resolve("stat"));

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the contract of state machines does not ask. */
+/** Tests behaviour that the state machine contract does not cover. */
 class DiskMapTest {
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit before each test
@@ -52,7 +52,7 @@ class DiskMapTest {
     }
 
     @Test
-    void whatWasNotSyncedIsGoneAsAWhole() throws Exception {
+    void unsyncedWritesAreDiscardedTogether() throws Exception {
         put("a", "1");
         put("b", "1");
         map.applied(2);
@@ -72,7 +72,7 @@ class DiskMapTest {
     }
 
     @Test
-    void moreThanMayWaitInMemoryIsWrittenWithoutASync() throws Exception {
+    void writesOverTheMemoryLimitAreWrittenWithoutASync() throws Exception {
         byte[] value = new byte[1 << 20];
         for (int i = 1; i <= 17; i++) {
             map.put(bytes("key " + i), value);
@@ -86,7 +86,7 @@ class DiskMapTest {
         assertThat(map.get(bytes("key 16"))).isEqualTo(value);
     }
 
-    /** Cut at any byte, or with a length that cannot be: what was there before stays, also after the next start. */
+    /** Truncated at any byte, or with an invalid length: the previous state is kept, also after a restart. */
     @Test
     void aBrokenSnapshotChangesNothing() throws Exception {
         put("a", "from the snapshot");
@@ -118,7 +118,7 @@ class DiskMapTest {
     }
 
     @Test
-    void closingWithASnapshotThatNobodySavedIsFine() throws Exception {
+    void closeSucceedsWithAnUnsavedSnapshot() throws Exception {
         put("a", "1");
         map.applied(1);
         assertThat(map.snapshot()).isNotNull();
@@ -131,7 +131,7 @@ class DiskMapTest {
     }
 
     @Test
-    void aFileThatIsNoMapIsRefusedWithItsPlace() throws Exception {
+    void fileThatIsNotAMapIsRefusedWithItsPath() throws Exception {
         Path other = Files.createDirectories(directory.resolve("b"));
         Files.writeString(other.resolve("data.mdb"), "something else".repeat(1000));
 

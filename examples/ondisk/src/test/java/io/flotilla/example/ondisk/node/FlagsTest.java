@@ -14,7 +14,7 @@ class FlagsTest {
 
     @ParameterizedTest
     @CsvSource({"-node 7", "--node 7", "-node=7", "--node=7", "-node 6 -node 7"})
-    void flagsAreWrittenAsGosPrograms(String line) {
+    void goStyleFlagsAreAccepted(String line) {
         Flags flags = Flags.parse(List.of(line.split(" ")), DEFAULTS);
 
         assertThat(flags.number("node", 1, 9)).isEqualTo(7);
@@ -41,7 +41,7 @@ class FlagsTest {
             -node 10         | -node must be a number
             -node x          | -node must be a number
             -node 4294967297 | -node must be a number""")
-    void whatIsWrongIsSaid(String line, String words) {
+    void invalidFlagIsExplained(String line, String words) {
         assertThatThrownBy(() -> Flags.parse(List.of(line.split(" ")), DEFAULTS).number("node", 1, 9))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(words);

@@ -65,7 +65,7 @@ class HttpFrontTest {
             /late                          | 504 | "outcome":"unknown"
             /length                        | 405 | GET /length is not served; valid routes: GET /late
             /other                         | 404 | GET /other is not served; valid routes: GET /late""")
-    void everyRequestIsAnsweredWithWhatItIs(String target, int status, String words) throws Exception {
+    void everyRequestGetsTheExpectedStatusAndMessage(String target, int status, String words) throws Exception {
         HttpResponse<String> answer = send("GET", target, 0);
 
         assertThat(answer.statusCode()).isEqualTo(status);

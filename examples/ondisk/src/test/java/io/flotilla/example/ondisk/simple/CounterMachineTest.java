@@ -38,7 +38,7 @@ class CounterMachineTest extends StateMachineContract {
     }
 
     @Test
-    void commandsThatMakeNoSenseAreRefusedInWordsAndTheOthersAreApplied(@TempDir Path directory) throws Exception {
+    void invalidCommandsAreRefusedWithAReasonAndOthersAreApplied(@TempDir Path directory) throws Exception {
         List<String> commands = List.of(
                 "{\"key\":\"a\",\"val\":18446744073709551615}",
                 "{\"key\":\"a\",\"val\":1}",

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Three whole nodes, written and read over TCP. */
 class RaftServerTest {
     @Test
-    void whatTheClientWritesIsReadAtAnyNode(@TempDir Path directory) throws Exception {
+    void clientWritesAreReadableAtEveryNode(@TempDir Path directory) throws Exception {
         try (var nodes = new ThreeNodes<>(directory, RaftServer.GROUPS, settings -> RaftServer.start(settings, 0))) {
             List<String> servers = IntStream.range(0, 3)
                     .mapToObj(i -> "127.0.0.1:" + nodes.get(i).port())
