@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Messages that no correct member sends, and starts that cannot be. */
+/** Messages that no correct member sends, invalid local inputs and unusual memberships. */
 class BadInputTest {
     @Test
     void messagesThatAreNotForThisReplicaChangeNothing() {
@@ -45,7 +45,7 @@ class BadInputTest {
     }
 
     @Test
-    void replicaInTheLastTermDoesNotStand() {
+    void replicaAtMaximumTermStartsNoElection() {
         ProtocolNode node = Solo.follower(3, (1L << 62) - 1);
         node.step(new LocalInput.Campaign());
         assertThat(node.raft().role()).isEqualTo(RoleKind.FOLLOWER);
@@ -53,7 +53,7 @@ class BadInputTest {
     }
 
     @Test
-    void blocksThatDoNotFollowOneAnotherAreNotTaken() {
+    void malformedAppendEntriesIsIgnored() {
         ProtocolNode node = Solo.follower(3, 5, 1);
         EntryBlock second = DurableImage.entry(UID, 2, 3);
         EntryBlock fourth = DurableImage.entry(UID, 4, 3);
@@ -71,7 +71,7 @@ class BadInputTest {
     }
 
     @Test
-    void hugeIndexesAreRefusedInOrder() {
+    void outOfRangeIndexesCommitNothing() {
         ProtocolNode node = Solo.follower(3, 5, 1);
         node.step(Solo.replicate(2, 5, Long.MAX_VALUE - 1, 4, Long.MAX_VALUE));
         assertThat(node.raft().commitIndex()).isZero();
@@ -106,7 +106,7 @@ class BadInputTest {
     }
 
     @Test
-    void proposalAtAFollowerIsNotTaken() {
+    void followerIgnoresProposal() {
         ProtocolNode node = Solo.follower(3, 1);
         assertThat(node.raft().canPropose()).isFalse();
         node.step(new LocalInput.Propose(DurableImage.entry(UID, 1, 1)));
@@ -114,13 +114,13 @@ class BadInputTest {
     }
 
     @Test
-    void appliedBeyondWhatMayBeAppliedStopsTheReplica() {
+    void applyingUncommittedEntryStopsTheReplica() {
         ProtocolNode node = Solo.follower(3, 1, 1);
         assertThatExceptionOfType(ProtocolError.class).isThrownBy(() -> node.step(new LocalInput.Applied(1)));
     }
 
     @Test
-    void compactionIsBoundedByWhatIsAppliedAndDurable() {
+    void compactionStopsAtTheAppliedIndex() {
         ProtocolNode node = Solo.follower(3, 1, 1, 1, 1);
         node.step(Solo.heartbeat(2, 1, 3));
         node.apply(2);
@@ -179,7 +179,7 @@ class BadInputTest {
     }
 
     @Test
-    void replicaThatIsNoMemberNeverStands() {
+    void nonMemberNeverStartsAnElection() {
         Membership others = new Membership(
                 new TreeMap<>(Map.of(2L, "b", 3L, "c")), new TreeMap<>(), new TreeMap<>(), new TreeSet<>());
         ProtocolNode node = new ProtocolNode(

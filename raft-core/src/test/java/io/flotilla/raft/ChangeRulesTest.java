@@ -23,7 +23,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** When a leader takes the next step of a change, and what has to wait until a step is committed. Replica 1 alone; the test plays the others. */
+/**
+ * When a leader takes the next step of a membership change, and which actions wait for a step to commit. Only replica 1
+ * runs; the test plays the others.
+ */
 class ChangeRulesTest {
     private static final Membership THREE = ProtocolCluster.membership(3, 0);
 
@@ -45,7 +48,7 @@ class ChangeRulesTest {
         return Membership.of(THREE.members().headMap(3L), new TreeSet<>(), 3);
     }
 
-    /** Else two leaders could each change the members, with majorities that have nobody in common (Ongaro 2015). */
+    /** Otherwise two leaders could each change the membership, with disjoint majorities (Ongaro 2015). */
     @Test
     void aLeaderChangesNothingBeforeItHasCommittedInItsTerm() {
         ProtocolNode leader = Solo.leader(3, 2, 1);
@@ -58,7 +61,7 @@ class ChangeRulesTest {
     }
 
     @Test
-    void aLeaderGoesOnWithAnInheritedChangeOnceItHasCommittedInItsTerm() {
+    void leaderResumesInheritedChangeAfterCommittingInItsTerm() {
         TreeMap<Long, Member> members = new TreeMap<>(THREE.members());
         members.replaceAll((id, member) -> id == 1 ? member : member.withTarget(MemberRole.LEAVING));
         ProtocolNode node = Solo.follower(3, 2, 1);
@@ -75,7 +78,7 @@ class ChangeRulesTest {
     }
 
     @Test
-    void aLearnerIsSpokenToOnceItsIdIsItsOwnAndVotesOnceItHasTheLogsEnd() {
+    void learnerIsContactedOnceCommittedAndPromotedOnceCaughtUp() {
         ProtocolNode leader = Solo.leader(3, 2, 1);
         leader.step(Solo.ack(2, 2, 2));
         change(leader, 1, 2, 3, 4);
@@ -103,9 +106,9 @@ class ChangeRulesTest {
                 .hasSize(4);
     }
 
-    /** Who was heard before a change is not silent after it. */
+    /** Contact with a member before a change still counts for CheckQuorum after it. */
     @Test
-    void aChangeCostsNoLeaderItsOffice() {
+    void leaderDoesNotStepDownBecauseOfAMembershipChange() {
         ProtocolNode leader = Solo.leader(3, 2, 1);
         long deadline = leader.raft().nextDeadlineNs();
         leader.step(Solo.ack(2, 2, 2));
@@ -114,9 +117,9 @@ class ChangeRulesTest {
         assertThat(leader.raft().role()).isEqualTo(RoleKind.LEADER);
     }
 
-    /** Nobody takes over: it ends the change itself, without counting itself, and goes. */
+    /** The leadership transfer fails, so the leader completes the change, not counting itself, and steps down. */
     @Test
-    void aLeaderThatLeavesLeadsToTheEndOfItsChangeAndNoLonger() {
+    void removedLeaderStepsDownOnceTheChangeCommits() {
         ProtocolNode leader = Solo.leader(3, 2, 1);
         leader.step(Solo.ack(2, 2, 2));
         change(leader, 2, 3);
@@ -138,9 +141,9 @@ class ChangeRulesTest {
         assertThat(leader.raft().role()).isEqualTo(RoleKind.FOLLOWER);
     }
 
-    /** It would delete its log, and be a voter without one when the entry is replaced. */
+    /** The member would delete its log, and be a voter without one if the entry were overwritten. */
     @Test
-    void nobodyIsToldOfItsRemovalBeforeThatIsCommitted() {
+    void removalIsAnnouncedOnlyAfterItCommits() {
         ProtocolNode leader = Solo.leader(3, 2, 1);
         leader.step(Solo.ack(2, 2, 2));
         leader.step(new LocalInput.Propose(entry(withoutThird(), 3, 2)));
@@ -151,7 +154,7 @@ class ChangeRulesTest {
     }
 
     @Test
-    void whoIsRemovedLeavesOnceThatIsCommittedAndNeverStandsNotEvenByOrder() {
+    void replicaLeavesOnceRemovalCommitsAndStartsNoElection() {
         TreeMap<Long, Member> others = new TreeMap<>(THREE.members().tailMap(2L));
         Membership without = Membership.of(others, new TreeSet<>(), 3);
         ProtocolNode node = Solo.follower(3, 2, 1);
@@ -166,9 +169,9 @@ class ChangeRulesTest {
         assertThat(node.raft().term()).isEqualTo(2);
     }
 
-    /** It may get the log in parts, and the first of them may end long before it came. */
+    /** A new member may receive the log in parts, and the first part may end long before it was added. */
     @Test
-    void whoReadsOfTheMembersBeforeItCameIsNotRemoved() {
+    void newMemberIsNotRemovedByAnOlderMembershipEntry() {
         ProtocolNode joined = ProtocolCluster.ofVoters(1, 1).join(4);
         joined.step(new Replicate(GROUP, UID, 1, 4, 2, 0, 0, 1, List.of(entry(THREE, 1, 1))));
         assertThat(joined.raft().commitIndex()).isEqualTo(1);
@@ -194,7 +197,7 @@ class ChangeRulesTest {
         assertThat(node.raft().role()).isEqualTo(RoleKind.LEADER);
     }
 
-    /** The log has forgotten the entry that made it. */
+    /** The joint entry has been compacted. */
     @Test
     void aJointMembershipOutlivesItsEntryAndARestart() {
         TreeMap<Long, Member> members = new TreeMap<>(THREE.members());

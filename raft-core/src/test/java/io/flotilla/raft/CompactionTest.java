@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What is compacted is gone from the log and from memory: no more of it, and no less. */
+/** Compaction removes exactly the requested entries from the log and from memory. */
 class CompactionTest {
     private static boolean isInMemory(ProtocolNode node, long index) {
         return node.raft().collect(index, index + 1, new ArrayList<>());
@@ -37,7 +37,7 @@ class CompactionTest {
     }
 
     @Test
-    void whatIsCompactedLeavesMemoryThoughAMemberLacksIt() {
+    void compactedEntriesLeaveMemoryEvenIfAMemberLacksThem() {
         ProtocolNode leader = Solo.leader(3, 1);
         leader.step(Solo.ack(2, 1, 1));
         for (int i = 0; i < 3; i++) {
@@ -53,7 +53,7 @@ class CompactionTest {
         assertThat(isInMemory(leader, 4)).isTrue();
     }
 
-    /** Else a member that is away for long costs the memory of all that the others have had long since. */
+    /** Otherwise a member that is down for long would keep entries in memory that the others no longer need. */
     @Test
     void nothingStaysInMemoryForAMemberThatNeedsASnapshot() {
         ProtocolNode leader = Solo.leader(3, 2, 1, 1);
@@ -72,7 +72,7 @@ class CompactionTest {
     }
 
     @Test
-    void aBlockThatBeginsInWhatIsCompactedIsTakenFromTheCommitIndexOn() {
+    void partlyCompactedBlockIsAppendedAfterTheCommitIndex() {
         ProtocolNode node = Solo.follower(3, 1, 1, 1, 1);
         node.step(Solo.heartbeat(2, 1, 3));
         node.apply(3);

@@ -28,7 +28,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Candidates and pre-candidates: who hears a leader of its term follows it at once, who hears nothing asks again (thesis §3.4). */
+/**
+ * Candidates and pre-candidates follow a leader of their term at once, and retry after an election timeout (thesis
+ * §3.4).
+ */
 class ContenderTest {
     private static ProtocolNode contender(boolean preVote) {
         ProtocolNode node = Solo.node(Solo.config(preVote, true), 3, 0, new HardState(1, 0, 0), 1);
@@ -39,7 +42,7 @@ class ContenderTest {
     }
 
     @Test
-    void section34AContenderThatHearsEntriesOfALeaderOfItsTermFollowsAndTakesThem() {
+    void section34CandidateFollowsAndAppendsOnAppendEntriesOfItsTerm() {
         for (boolean preVote : new boolean[] {false, true}) {
             ProtocolNode node = contender(preVote);
             node.step(Solo.replicate(2, node.raft().term(), 1, 1, 0, 1));
@@ -53,7 +56,7 @@ class ContenderTest {
     }
 
     @Test
-    void section34AContenderThatHearsAHeartbeatOfItsTermFollowsAndAnswers() {
+    void section34CandidateFollowsAndRespondsOnHeartbeatOfItsTerm() {
         for (boolean preVote : new boolean[] {false, true}) {
             ProtocolNode node = contender(preVote);
             node.step(Solo.heartbeat(2, node.raft().term(), 1));
@@ -64,7 +67,7 @@ class ContenderTest {
     }
 
     @Test
-    void section34AContenderWithoutAMajorityAsksAgainAfterAnotherTimeout() {
+    void section34CandidateWithoutAMajorityRetriesAfterATimeout() {
         ProtocolNode candidate = contender(false);
         long deadline = candidate.raft().nextDeadlineNs();
         assertThat(deadline).isBetween(Solo.TIMEOUT, 2 * Solo.TIMEOUT);
@@ -84,7 +87,7 @@ class ContenderTest {
     }
 
     @Test
-    void aCandidateThatFollowsWaitsAWholeTimeoutBeforeItStandsAgain() {
+    void candidateThatStepsDownDelaysItsNextElection() {
         ProtocolNode node = contender(false);
         node.advanceTo(node.raft().nextDeadlineNs() - 1);
         node.step(new VoteResponse(GROUP, UID, 2, 1, 7, false));
@@ -94,7 +97,7 @@ class ContenderTest {
     }
 
     @Test
-    void aTimeoutBeginsWhenTheLeaderWasHeardLast() {
+    void heartbeatResetsTheElectionTimer() {
         ProtocolNode node = Solo.follower(3, 1, 1);
         node.step(Solo.heartbeat(2, 1, 0));
         node.advanceTo(Solo.TIMEOUT - 1);
@@ -106,9 +109,9 @@ class ContenderTest {
         assertThat(node.raft().role()).isEqualTo(RoleKind.CANDIDATE);
     }
 
-    /** Members that drew alike would else split every vote alike. */
+    /** Otherwise members that drew the same timeout would split every vote. */
     @Test
-    void section34TimeoutsAreDrawnAnewInEachElectionAndEachTerm() {
+    void section34TimeoutIsRandomizedForEachElectionAndTerm() {
         ProtocolNode candidate = contender(false);
         ProtocolNode follower = Solo.follower(3, 1, 1);
         Set<Long> stood = new TreeSet<>();
@@ -127,7 +130,7 @@ class ContenderTest {
     }
 
     @Test
-    void aPreVoteOfThePresentTermIsAnsweredByTheVoteOfThisTerm() {
+    void preVoteForCurrentTermIsAnsweredFromTheRecordedVote() {
         ProtocolNode node = Solo.node(Solo.config(true, true), 3, 0, new HardState(5, 2, 0), 1);
         node.step(new PreVote(GROUP, UID, 2, 1, 5, 9, 9));
         node.step(new PreVote(GROUP, UID, 3, 1, 5, 9, 9));
@@ -138,7 +141,7 @@ class ContenderTest {
     }
 
     @Test
-    void aPreVoteOfThePresentTermIsRefusedInWordsThoughALeaderIsThere() {
+    void preVoteForCurrentTermIsRejectedNotIgnoredUnderALeader() {
         ProtocolNode node = Solo.follower(3, 5, 1);
         node.step(Solo.heartbeat(2, 5, 0));
         node.takeSent();
@@ -149,7 +152,7 @@ class ContenderTest {
         assertThat(node.takeSent()).as("a leader was heard").isEmpty();
     }
 
-    /** Not only for term and vote: it may have been given on the word of a log that is not durable. */
+    /** Not only for term and vote: the grant may be based on log entries that are not durable yet. */
     @Test
     void section38AGrantThatIsRepeatedWaitsForTheNewestWrite() {
         ProtocolNode node = Solo.node(Solo.config(false, false), 3, 0, new HardState(4, 0, 0), 1);

@@ -15,7 +15,7 @@ import io.flotilla.model.Message.VoteResponse;
 import io.flotilla.model.Update;
 import org.junit.jupiter.api.Test;
 
-/** Persist before promise (thesis §3.8), and durable by writeId. */
+/** Votes and acknowledgements are persisted before they are sent (thesis §3.8); writeId tracks durability. */
 class DurabilityTest {
     @Test
     void entryWrittenTwiceIsNotDurableByTheFirstWrite() {
@@ -47,7 +47,7 @@ class DurabilityTest {
     }
 
     @Test
-    void acknowledgementsOfOneRoundAreOne() {
+    void acksOfOneIterationAreCoalesced() {
         ProtocolNode node = Solo.follower(3, 1);
         node.gather(true);
         node.step(Solo.replicate(2, 1, 0, 0, 0, 1));
@@ -69,7 +69,7 @@ class DurabilityTest {
     }
 
     @Test
-    void answerThatTellsANewTermWaitsForIt() {
+    void responseInANewTermWaitsUntilTheTermIsDurable() {
         ProtocolNode node = Solo.follower(3, 1);
         node.step(Solo.heartbeat(2, 4, 0));
         node.step(Solo.replicate(2, 4, 5, 4, 0));
@@ -80,7 +80,7 @@ class DurabilityTest {
     }
 
     @Test
-    void promisesOfAnEarlierTermAreDropped() {
+    void unsentVoteOfAnEarlierTermIsDropped() {
         ProtocolNode node = Solo.follower(3, 1);
         node.step(Solo.requestVote(2, 2, 0, 0));
         node.step(Solo.requestVote(3, 3, 0, 0));
@@ -93,7 +93,7 @@ class DurabilityTest {
     }
 
     @Test
-    void crashLosesWhatWasNotDurableAndNothingElse() {
+    void crashLosesOnlyNonDurableEntries() {
         ProtocolNode node = Solo.follower(3, 1, 1);
         node.step(Solo.replicate(2, 1, 1, 1, 0, 1));
         node.sync();
@@ -104,7 +104,7 @@ class DurabilityTest {
     }
 
     @Test
-    void writeIdsGoOnAfterARestart() {
+    void writeIdsContinueAfterARestart() {
         ProtocolNode node = Solo.follower(3, 1);
         node.step(Solo.replicate(2, 1, 0, 0, 0, 1));
         long first = node.writes().getFirst().writeId();
@@ -115,13 +115,13 @@ class DurabilityTest {
     }
 
     @Test
-    void durableReportOfAWriteThatNeverWasStopsTheReplica() {
+    void durableEventForUnknownWriteStopsTheReplica() {
         ProtocolNode node = Solo.follower(3, 1);
         assertThatExceptionOfType(ProtocolError.class).isThrownBy(() -> node.step(new LocalInput.Durable(99)));
     }
 
     @Test
-    void reportsOfWritesThatAreKnownToBeDurableAskForNothing() {
+    void repeatedDurableEventProducesNoUpdate() {
         ProtocolNode leader = Solo.leader(3, 1);
         Solo.propose(leader);
         long newest = leader.writes().getFirst().writeId();
@@ -145,7 +145,7 @@ class DurabilityTest {
     }
 
     @Test
-    void updateSaysEverythingOnce() {
+    void updateReportsEachChangeOnce() {
         ProtocolNode node = Solo.follower(3, 1);
         RaftNode raft = node.raft();
         assertThat(raft.hasUpdate()).isFalse();
@@ -160,7 +160,7 @@ class DurabilityTest {
     }
 
     @Test
-    void ofTheAcknowledgementsOfARoundTheHighestLeaves() {
+    void onlyTheHighestAckOfAnIterationIsSent() {
         ProtocolNode node = Solo.follower(3, 1);
         node.raft().step(Solo.replicate(2, 1, 0, 0, 0, 1, 1, 1), 0);
         node.step(Solo.replicate(2, 1, 0, 0, 0, 1)); // an earlier one that comes late
@@ -171,7 +171,7 @@ class DurabilityTest {
     }
 
     @Test
-    void aFollowerWhoseStoreIsBehindItsLeaderSaysThatItWaitsForIt() {
+    void followerStatusReportsWaitingForTheLogStore() {
         ProtocolNode node = Solo.follower(3, 1);
         node.step(Solo.replicate(2, 1, 0, 0, 1, 1));
         assertThat(node.raft().status(0)).isEqualTo("waiting for the log store: commit 1, durable 0, last 1");

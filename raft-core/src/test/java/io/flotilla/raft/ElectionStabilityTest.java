@@ -118,7 +118,7 @@ class ElectionStabilityTest {
     }
 
     @Test
-    void aGroupOfOneThatRestartsServesWhatItHadCommitted() {
+    void restartedSingleVoterServesReadsOfCommittedEntries() {
         ProtocolCluster cluster = ProtocolCluster.ofVoters(1, 1);
         cluster.campaign(1);
         cluster.propose(1, "a");
@@ -134,7 +134,7 @@ class ElectionStabilityTest {
     }
 
     @Test
-    void aSilenceOfThirtyDaysIsASilence() {
+    void timeoutsStillExpireAfterAThirtyDayPause() {
         ProtocolNode follower = Solo.follower(3, 1);
         follower.step(Solo.heartbeat(2, 1, 0));
         follower.advanceTo(30 * DAY);
@@ -171,7 +171,7 @@ class ElectionStabilityTest {
     }
 
     @Test
-    void aLongTailThatDiffersIsReplacedInFewMessages() {
+    void longConflictingSuffixIsReplacedAfterFewRejections() {
         long[] ours = new long[10_001];
         long[] theirs = new long[10_001];
         java.util.Arrays.fill(ours, 1, ours.length, 3);
@@ -216,7 +216,7 @@ class ElectionStabilityTest {
     }
 
     @Test
-    void aReadAfterATransferSeesWhatTheNewLeaderCommitted() {
+    void readAfterTransferSeesTheNewLeadersCommits() {
         ProtocolCluster cluster = ProtocolCluster.ofVoters(3, 7);
         cluster.campaign(1);
         cluster.node(1).step(new LocalInput.Transfer(2));
@@ -231,7 +231,7 @@ class ElectionStabilityTest {
     }
 
     @Test
-    void aMemberThatIsSilentDelaysNoRead() {
+    void isolatedMemberDelaysNoRead() {
         ProtocolCluster cluster = ProtocolCluster.ofVoters(3, 8);
         cluster.campaign(1);
         cluster.isolate(3);

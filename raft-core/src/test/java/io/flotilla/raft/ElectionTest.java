@@ -20,7 +20,7 @@ import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Elections: thesis §3.4, §3.6.1, §3.10, §4.2.3, §6.2, §9.6, and how others broke them. */
+/** Elections: thesis §3.4, §3.6.1, §3.10, §4.2.3, §6.2, §9.6, and bugs known from other implementations. */
 class ElectionTest {
     @Test
     void section34TimeoutIsDrawnBetweenOneAndTwoTimesTheShortest() {
@@ -34,7 +34,7 @@ class ElectionTest {
     }
 
     @Test
-    void section34FollowerStandsWhenItHearsNobody() {
+    void section34FollowerStartsElectionAfterTimeout() {
         ProtocolNode node = Solo.follower(3, 1);
         node.advanceTo(TIMEOUT - 1);
         assertThat(node.raft().role()).isEqualTo(RoleKind.FOLLOWER);
@@ -90,7 +90,7 @@ class ElectionTest {
     }
 
     @Test
-    void section38NothingIsAskedOrGrantedBeforeItIsDurable() {
+    void section38VoteRequestsAndGrantsWaitUntilDurable() {
         ProtocolNode candidate = Solo.follower(3, 1);
         candidate.step(new LocalInput.Campaign());
         assertThat(candidate.takeSent()).isEmpty();
@@ -176,7 +176,7 @@ class ElectionTest {
     }
 
     @Test
-    void candidateThatSawAHigherTermCountsNoMore() {
+    void candidateIgnoresVotesAfterSeeingAHigherTerm() {
         ProtocolNode node = Solo.follower(3, 1);
         node.step(new LocalInput.Campaign());
         node.sync();
@@ -187,7 +187,7 @@ class ElectionTest {
     }
 
     @Test
-    void candidateThatCannotWinAnyMoreFollows() {
+    void candidateRejectedByAMajorityBecomesFollower() {
         ProtocolNode node = Solo.follower(3, 1);
         node.step(new LocalInput.Campaign());
         node.sync();
@@ -200,7 +200,7 @@ class ElectionTest {
     }
 
     @Test
-    void aVoteHoldsForItsTermWhateverRoleComesInBetween() {
+    void candidateKeepsItsVoteAfterBecomingFollower() {
         ProtocolNode node = Solo.follower(3, 1);
         node.step(new LocalInput.Campaign());
         node.sync();
@@ -232,7 +232,7 @@ class ElectionTest {
     }
 
     @Test
-    void whoVotedWaitsAWholeTimeout() {
+    void grantingAVoteResetsTheElectionTimer() {
         ProtocolNode node = Solo.follower(3, 1);
         node.advanceTo(TIMEOUT - 1);
         node.step(Solo.requestVote(2, 2, 0, 0));
@@ -240,7 +240,7 @@ class ElectionTest {
     }
 
     @Test
-    void grantedPreVotesDoNotStandInForALeader() {
+    void grantingPreVotesDoesNotResetTheElectionTimer() {
         ProtocolNode node = Solo.node(Solo.config(true, true), 3, 0, new HardState(1, 0, 0));
         node.step(Solo.heartbeat(2, 1, 0));
         for (long now = TIMEOUT; now <= 2 * TIMEOUT; now += TIMEOUT / 10) {
@@ -251,7 +251,7 @@ class ElectionTest {
     }
 
     @Test
-    void refusedVoteDoesNotDelayTheOwnElection() {
+    void rejectingAVoteDoesNotResetTheElectionTimer() {
         ProtocolNode node = Solo.follower(3, 1, 1);
         assertThat(node.raft().nextDeadlineNs()).isBetween(TIMEOUT, 2 * TIMEOUT);
         for (long term = 2; term < 22; term++) {
@@ -276,7 +276,7 @@ class ElectionTest {
     }
 
     @Test
-    void section62LeaderGoesWhenItHearsNoQuorum() {
+    void section62LeaderStepsDownWithoutQuorumContact() {
         ProtocolNode node = Solo.leader(3, 2);
         node.step(Solo.answer(2, 2, 0));
         node.advanceTo(TIMEOUT);
@@ -309,7 +309,7 @@ class ElectionTest {
     }
 
     @Test
-    void section96PreCandidateStandsOnlyWithAQuorum() {
+    void section96PreCandidateStartsElectionOnlyWithAQuorum() {
         ProtocolNode node = Solo.node(Solo.config(true, true), 5, 0, new HardState(1, 0, 0));
         node.step(new LocalInput.Campaign());
         assertThat(Solo.sent(node, PreVote.class)).hasSize(4).allMatch(m -> m.term() == 2);
@@ -332,7 +332,7 @@ class ElectionTest {
     }
 
     @Test
-    void section96RefusalOfALaterTermFreesThePreCandidate() {
+    void section96RejectionWithHigherTermMakesPreCandidateFollow() {
         ProtocolNode node = Solo.node(Solo.config(true, true), 3, 0, new HardState(1, 0, 0));
         node.step(new LocalInput.Campaign());
         node.step(new PreVoteResponse(GROUP, UID, 2, 1, 7, false));
@@ -341,7 +341,7 @@ class ElectionTest {
     }
 
     @Test
-    void leaderOfAnEarlierTermIsToldTheTerm() {
+    void staleLeaderReceivesTheCurrentTerm() {
         ProtocolNode node = Solo.follower(3, 5);
         node.step(Solo.heartbeat(2, 3, 0));
         node.step(Solo.replicate(2, 3, 0, 0, 0));
@@ -349,7 +349,7 @@ class ElectionTest {
     }
 
     @Test
-    void preCandidateThatIsAloneGrantsOthersTheirs() {
+    void preCandidateGrantsPreVotesToOthers() {
         ProtocolNode node = Solo.node(Solo.config(true, true), 3, 0, new HardState(1, 0, 0));
         node.step(Solo.heartbeat(2, 1, 0));
         node.advanceTo(2 * TIMEOUT);
@@ -360,7 +360,7 @@ class ElectionTest {
     }
 
     @Test
-    void learnerVotesButNeverStands() {
+    void learnerVotesButNeverStartsAnElection() {
         ProtocolNode learner = new ProtocolNode(
                 ProtocolCluster.config(3),
                 ProtocolCluster.membership(2, 1),
@@ -411,7 +411,7 @@ class ElectionTest {
     }
 
     @Test
-    void section96APreVoteIsGrantedToALogThatCouldWinOnly() {
+    void section96PreVoteIsGrantedOnlyToAnUpToDateLog() {
         ProtocolNode node = Solo.node(Solo.config(true, true), 3, 0, new HardState(2, 0, 0), 1, 2);
         node.step(new PreVote(GROUP, UID, 2, 1, 3, 1, 2));
         node.step(new PreVote(GROUP, UID, 2, 1, 3, 9, 1));

@@ -11,7 +11,7 @@ import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message.Replicate;
 import org.junit.jupiter.api.Test;
 
-/** What a leader thinks is lost, what it tries again and from where: one member's answers, and what they must not change. */
+/** Loss detection and retransmission by a leader, driven by one member's responses. */
 class FlowControlTest {
     /** One heartbeat round that replica 2 answers; what is sent meanwhile is kept. */
     private static void round(ProtocolNode leader) {
@@ -25,7 +25,7 @@ class FlowControlTest {
                 .containsExactly(previousIndexes);
     }
 
-    /** Leads term 2 with four entries, and begins at 3; replica 2 had nothing when that was asked. */
+    /** Leader of term 2 with four entries, whose log begins at 3; replica 2 has rejected a probe with an empty log. */
     private static ProtocolNode leaderWithoutWhatReplica2Needs() {
         ProtocolNode leader = Solo.leader(3, 2, 1, 1, 1);
         leader.step(Solo.ack(3, 2, 4));
@@ -52,7 +52,7 @@ class FlowControlTest {
     }
 
     @Test
-    void roundsWithoutProgressAreCountedAnewAfterALoss() {
+    void roundsWithoutProgressAreResetAfterALoss() {
         ProtocolNode leader = Solo.leader(3, 1);
         leader.step(Solo.ack(2, 1, 1));
         leader.step(new LocalInput.HeartbeatDue());
@@ -69,7 +69,7 @@ class FlowControlTest {
     }
 
     @Test
-    void aRefusalOfWhatIsAcknowledgedIsNoAnswerToAProbe() {
+    void rejectionOfAcknowledgedIndexIsIgnoredWhileProbing() {
         ProtocolNode leader = Solo.leader(3, 2, 1, 1);
         leader.step(Solo.ack(2, 2, 3));
         leader.step(new LocalInput.Unreachable(2));
@@ -80,7 +80,7 @@ class FlowControlTest {
     }
 
     @Test
-    void aMemberThatIsUnreachableIsProbedAgainOnceARoundThatBeganLaterIsAnswered() {
+    void unreachableMemberIsProbedAfterAnsweringALaterHeartbeat() {
         ProtocolNode leader = Solo.leader(3, 1);
         leader.step(Solo.ack(2, 1, 1));
         leader.step(new LocalInput.HeartbeatDue());
@@ -93,7 +93,7 @@ class FlowControlTest {
     }
 
     @Test
-    void whatIsProbedIsProbedAgainWhereItWasThoughItMayBeLost() {
+    void probeOfUnreachableMemberIsRepeatedAtTheSameIndex() {
         ProtocolNode leader = Solo.leader(3, 2, 1, 1, 1);
         leader.step(new LocalInput.Unreachable(2));
         round(leader);
@@ -101,7 +101,7 @@ class FlowControlTest {
     }
 
     @Test
-    void aMemberThatIsUnreachableWaitsForNoRange() {
+    void pendingRangeReadIsDiscardedForUnreachableMember() {
         ProtocolNode leader = Solo.leader(3, 2, 1, 1, 1);
         leader.step(Solo.reject(2, 2, 3, 0, 0));
         leader.step(Solo.ack(2, 2, 0));
@@ -114,14 +114,14 @@ class FlowControlTest {
     }
 
     @Test
-    void aMemberThatNeedsASnapshotNeedsItThoughItIsUnreachable() {
+    void unreachableMemberStillNeedsItsSnapshot() {
         ProtocolNode leader = leaderWithoutWhatReplica2Needs();
         leader.step(new LocalInput.Unreachable(2));
         assertThat(leader.raft().status(0)).contains("replica 2 needs a snapshot");
     }
 
     @Test
-    void whetherASnapshotIsStillNeededIsAskedOncePerRound() {
+    void memberNeedingASnapshotIsProbedOncePerHeartbeatRound() {
         ProtocolNode leader = leaderWithoutWhatReplica2Needs();
         round(leader);
         assertSends(leader, 2L);
@@ -133,7 +133,7 @@ class FlowControlTest {
     }
 
     @Test
-    void aMemberThatAgreesWithTheEntryBeforeTheLogsBeginningNeedsNoSnapshot() {
+    void memberMatchingTheLastCompactedEntryNeedsNoSnapshot() {
         ProtocolNode leader = Solo.leader(3, 2, 1, 1, 1);
         leader.step(Solo.ack(3, 2, 4));
         leader.apply(4);
@@ -146,9 +146,9 @@ class FlowControlTest {
         assertSends(whole, 0L);
     }
 
-    /** The window is full where a block begins of which compaction takes a part: the term before it is known no more. */
+    /** The window is full at the start of a block that is then partly compacted, so the preceding term is unknown. */
     @Test
-    void whatIsCompactedInPartIsNotSentFromItsBeginning() {
+    void memberNeedsSnapshotIfItsNextBlockIsPartlyCompacted() {
         ProtocolNode leader = leaderWithAFullWindow();
         leader.step(new LocalInput.Compact(4));
         leader.step(Solo.ack(2, 1, 2));
@@ -165,7 +165,7 @@ class FlowControlTest {
         assertSends(leader, 2L);
     }
 
-    /** Entry 2 is under way to replica 2, which leaves no room for the block of 3, 4 and 5; all are committed and applied. */
+    /** Entry 2 is in flight to replica 2, so the block of 3, 4 and 5 does not fit; all are committed and applied. */
     private static ProtocolNode leaderWithAFullWindow() {
         RaftConfig narrow =
                 new RaftConfig(ProtocolCluster.config(1).key(), UID, Solo.TIMEOUT, false, true, 1 << 20, 1, 1, 1 << 16);
@@ -201,7 +201,7 @@ class FlowControlTest {
     }
 
     @Test
-    void aMemberWithoutCreditIsSentNothingUntilItsTurn() {
+    void memberWithoutCreditIsSentNoEntriesUntilCreditArrives() {
         ProtocolNode leader = Solo.leader(3, 1);
         leader.step(Solo.ack(2, 1, 1));
         leader.takeSent();

@@ -21,7 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Whatever a replica does not follow is told to its observer with a reason: an operator sees it counted. */
+/** A replica reports ignored inputs to its observer with a reason, so that operators see them counted. */
 class IgnoredTest {
     private final List<String> told = new ArrayList<>();
 
@@ -70,7 +70,7 @@ class IgnoredTest {
     }
 
     @Test
-    void whatIsNotForThisReplicaIsTold() {
+    void reportsMisaddressedMessagesAndBadTerms() {
         ProtocolNode node = node(false);
         String elsewhere = "for another replica, or from this one";
         tells(node, new TimeoutNow(GROUP + 1, UID, 2, 1, 1), "wrong group or group incarnation");
@@ -85,7 +85,7 @@ class IgnoredTest {
     }
 
     @Test
-    void whatAFollowerDoesNotFollowIsTold() {
+    void followerReportsIgnoredInputs() {
         ProtocolNode node = node(false, 1);
         node.step(Solo.heartbeat(2, 1, 0));
         tells(node, Solo.ack(3, 1, 1), "not the leader");
@@ -101,7 +101,7 @@ class IgnoredTest {
     }
 
     @Test
-    void whatALeaderDoesNotFollowIsTold() {
+    void leaderReportsIgnoredInputs() {
         ProtocolNode node = leader();
         tells(node, Solo.ack(2, 2, 9), "acknowledges entries that were never sent");
         tells(node, Solo.reject(2, 2, 7, 0, 0), "stale rejection");
@@ -116,7 +116,7 @@ class IgnoredTest {
     }
 
     @Test
-    void electionsAndRoundsAreTold() {
+    void reportsElectionsAndReadRounds() {
         ProtocolNode asks = node(true);
         asks.step(new LocalInput.Campaign());
         assertThat(told).containsExactly("pre-vote 2");

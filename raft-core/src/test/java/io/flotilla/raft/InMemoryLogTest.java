@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The edges of the blocks in memory: what exactly is counted, sent, kept and let go. Blocks are of two entries and of equal length. */
+/** Boundary cases of counting, sending, retaining and evicting blocks. All blocks have two entries and equal length. */
 class InMemoryLogTest {
     private static final int LENGTH = block(1).length();
 
@@ -41,7 +41,7 @@ class InMemoryLogTest {
     }
 
     @Test
-    void whatIsCutOffIsCountedNoMore() {
+    void truncatedEntriesAreNoLongerCounted() {
         appendDurable(3);
         assertThat(log.neededBytes()).isEqualTo(3L * LENGTH);
         log.truncateFrom(4);
@@ -55,7 +55,7 @@ class InMemoryLogTest {
     }
 
     @Test
-    void whatIsSentTogetherFitsTheLimitExactlyAndOneBlockIsSentAlways() {
+    void batchRespectsTheByteLimitButHasAtLeastOneBlock() {
         appendDurable(4);
         assertThat(firstIndexes(log.blocksFrom(1, 3 * LENGTH - 1))).containsExactly(1L, 3L);
         assertThat(firstIndexes(log.blocksFrom(1, 3 * LENGTH))).containsExactly(1L, 3L, 5L);
@@ -67,7 +67,7 @@ class InMemoryLogTest {
     }
 
     @Test
-    void whatSomeoneNeedsIsKeptUpToTheLimitExactly() {
+    void blocksNeededByPeersAreRetainedUpToTheLimit() {
         appendDurable(4);
         trim(6, 1, 3L * LENGTH);
         assertThat(log.firstIndex()).as("fits").isEqualTo(1);
@@ -84,7 +84,7 @@ class InMemoryLogTest {
     }
 
     @Test
-    void whatIsAppliedInPartIsNeeded() {
+    void partlyAppliedBlockIsRetained() {
         appendDurable(2);
         trim(3, Long.MAX_VALUE, 0);
         assertThat(log.firstIndex()).isEqualTo(3);
@@ -95,7 +95,7 @@ class InMemoryLogTest {
     }
 
     @Test
-    void whatWaitsToBeAppliedIsLetGoBeyondTheLimitOnly() {
+    void unappliedBlocksAreEvictedOnlyBeyondTheLimit() {
         appendDurable(4);
         log.trim(0, Long.MAX_VALUE, 0, 8, 4L * LENGTH);
         assertThat(log.firstIndex()).as("fits").isEqualTo(1);
@@ -109,7 +109,7 @@ class InMemoryLogTest {
     }
 
     @Test
-    void whatIsKeptForOthersTakesNoRoomFromWhatWaitsToBeApplied() {
+    void blocksRetainedForPeersDoNotCountAsUnapplied() {
         appendDurable(4);
         log.trim(4, 1, 2L * LENGTH, 8, 2L * LENGTH);
         assertThat(log.firstIndex()).isEqualTo(1);
@@ -117,7 +117,7 @@ class InMemoryLogTest {
     }
 
     @Test
-    void manyBlocksStayInOrderWhileOldOnesGo() {
+    void blocksStayInOrderWhileOldOnesAreEvicted() {
         List<Long> expected = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             long first = 2L * i + 1;

@@ -22,7 +22,7 @@ class LeaderQueriesTest {
     private static final long MS = 1_000_000;
 
     @Test
-    void theSuccessorIsTheVoterWhoseLogIsFurthestOfThoseHeard() {
+    void successorsAreRecentlyHeardVotersOrderedByMatchIndex() {
         ProtocolNode leader = Solo.lead(Solo.config(false, false), 4, 1, 1);
         Solo.propose(leader);
         Solo.propose(leader);
@@ -47,7 +47,7 @@ class LeaderQueriesTest {
     }
 
     @Test
-    void whoDoesNotLeadHasNoSuccessor() {
+    void followerHasNoSuccessor() {
         ProtocolNode node = Solo.follower(3, 1);
         assertThat(node.raft().serving().voters(0)).isEmpty();
         assertThat(node.raft().isQuiet()).isFalse();
@@ -55,7 +55,7 @@ class LeaderQueriesTest {
     }
 
     @Test
-    void aLeaderIsQuietWhenEveryMemberHasEverythingAndKnowsIt() {
+    void leaderIsIdleWhenAllMembersHaveTheLogAndCommitIndex() {
         ProtocolNode leader = Solo.leader(3, 1);
         assertThat(leader.raft().isQuiet()).as("nobody has acknowledged").isFalse();
         leader.step(Solo.ack(2, 1, 1));
@@ -78,7 +78,7 @@ class LeaderQueriesTest {
     }
 
     @Test
-    void aLeaderWithAReadOrATransferUnderWayIsNotQuiet() {
+    void leaderWithAPendingReadOrTransferIsNotIdle() {
         ProtocolNode leader = Solo.leader(3, 1);
         leader.step(Solo.ack(2, 1, 1));
         leader.step(Solo.ack(3, 1, 1));
@@ -108,7 +108,7 @@ class LeaderQueriesTest {
     }
 
     @Test
-    void whoHasNothingToSayIsNotAskedForIt() {
+    void hasUpdateOnlyWhileOutputIsPending() {
         ProtocolNode node = Solo.follower(3, 1);
         node.raft().step(Solo.ack(2, 1, 1), 0);
         assertThat(node.raft().hasUpdate()).isFalse();
@@ -119,7 +119,7 @@ class LeaderQueriesTest {
     }
 
     @Test
-    void howFarAllHaveComeIsToldOncePerAdvance() {
+    void matchedByAllIsSentOncePerAdvance() {
         ProtocolNode leader = Solo.leader(3, 1);
         leader.step(Solo.ack(2, 1, 1));
         leader.step(Solo.ack(3, 1, 1));
@@ -130,9 +130,9 @@ class LeaderQueriesTest {
         assertThat(leader.takeSent()).as("no news").isEmpty();
     }
 
-    /** Else the others forget what a leader whose store is slow would lose with its power, and nobody could bring it back. */
+    /** Otherwise followers could compact entries that a leader with a slow store would lose in a power failure. */
     @Test
-    void whatAllHaveIsDurableAtTheLeaderToo() {
+    void matchedByAllIsBoundedByTheLeadersDurableIndex() {
         ProtocolNode leader = Solo.leader(3, 1);
         Solo.propose(leader);
         leader.step(Solo.ack(2, 1, 2));
@@ -147,7 +147,7 @@ class LeaderQueriesTest {
     }
 
     @Test
-    void readsThatAreInNoRoundYetAreGivenBackTooWhenLeadershipIsLost() {
+    void queuedReadsAreDroppedWhenLeadershipIsLost() {
         ProtocolNode leader = Solo.leader(3, 2, 1);
         leader.step(new LocalInput.Read(1)); // nothing of this term is committed
         leader.step(Solo.heartbeat(2, 9, 0));
@@ -155,7 +155,7 @@ class LeaderQueriesTest {
     }
 
     @Test
-    void moreReadsThanMayWaitAreRefusedAndServedOnesMakeRoom() {
+    void readsBeyondTheLimitAreRejectedUntilOthersAreServed() {
         ProtocolNode leader = Solo.leader(5, 1);
         leader.step(Solo.ack(2, 1, 1));
         leader.step(Solo.ack(3, 1, 1));
@@ -177,7 +177,7 @@ class LeaderQueriesTest {
     }
 
     @Test
-    void whatARestartedPeerGoesOnFromIsWhatThisOneHas() {
+    void restartStateIsACopyOfTheCurrentState() {
         ProtocolNode node = Solo.follower(3, 4, 1, 2, 4);
         node.step(Solo.replicate(2, 4, 3, 4, 2, 4));
         node.sync();
@@ -209,7 +209,7 @@ class LeaderQueriesTest {
     }
 
     @Test
-    void whatAllHaveStaysSoWhenAnEarlierWordOfItComesLater() {
+    void staleMatchedByAllDoesNotLowerTheIndex() {
         ProtocolNode node = Solo.follower(3, 1, 1, 1, 1, 1, 1);
         node.step(new MatchedByAll(GROUP, UID, 2, 1, 1, 5));
         node.step(new MatchedByAll(GROUP, UID, 2, 1, 1, 3));

@@ -45,9 +45,9 @@ class LinearizableReadTest {
                 .matches(m -> m.to() == 4 && m.requestId() == 77 && m.index() == 1);
     }
 
-    /** Its question says that it is in this term: with the leader that is a quorum of three, and none of five. */
+    /** The voter's ReadIndex request confirms the term: with the leader, that is a quorum of three but not of five. */
     @Test
-    void aVoterThatAsksIsAnsweredAtOnceWhereItMakesAQuorum() {
+    void readIndexIsAnsweredAtOnceIfRequesterCompletesAQuorum() {
         ProtocolNode leader = ready();
         leader.step(new ReadIndexRequest(GROUP, UID, 3, 1, 1, 77));
         assertThat(leader.takeSent()).containsExactly(new ReadIndexResponse(GROUP, UID, 1, 3, 1, 77, 1));
@@ -72,7 +72,7 @@ class LinearizableReadTest {
     }
 
     @Test
-    void answersThatNameNoRoundOrOneThatNeverWasConfirmNothing() {
+    void responsesWithMissingOrUnknownSequenceConfirmNoRead() {
         ProtocolNode leader = ready();
         leader.step(new LocalInput.Read(1));
         leader.step(Solo.answer(2, 1, 0));
@@ -81,7 +81,7 @@ class LinearizableReadTest {
     }
 
     @Test
-    void heartbeatAsksAgainForTheRoundThatWaits() {
+    void heartbeatRepeatsThePendingReadSequence() {
         ProtocolNode leader = ready();
         leader.step(new LocalInput.Read(1));
         leader.takeSent();
@@ -93,7 +93,7 @@ class LinearizableReadTest {
     }
 
     @Test
-    void readsAreGivenBackWhenLeadershipIsLost() {
+    void readsAreDroppedWhenLeadershipIsLost() {
         ProtocolNode leader = ready();
         leader.step(new LocalInput.Read(1));
         leader.step(new LocalInput.Read(2));
@@ -103,7 +103,7 @@ class LinearizableReadTest {
     }
 
     @Test
-    void readsWithoutALeaderAreGivenBackAtOnce() {
+    void readsWithoutALeaderAreDroppedAtOnce() {
         ProtocolNode node = Solo.follower(3, 1);
         node.step(new LocalInput.Read(1));
         assertThat(node.readsDropped()).containsExactly(1L);
@@ -126,9 +126,9 @@ class LinearizableReadTest {
         assertThat(node.readsDropped()).containsExactly(3L);
     }
 
-    /** Its callers ask again or are gone; kept for ever, they would be a leak in a group that nobody reads any more. */
+    /** The callers have retried or given up. Keeping the reads would leak memory in a group with no further reads. */
     @Test
-    void readsWhoseAnswerWasLostAreGivenBackAfterAWhile() {
+    void unansweredReadsAreDroppedAfterATimeout() {
         ProtocolNode node = Solo.follower(3, 1);
         node.step(Solo.heartbeat(2, 1, 0));
         node.step(new LocalInput.Read(1));
@@ -205,7 +205,7 @@ class LinearizableReadTest {
     }
 
     @Test
-    void readIsPlacedAtTheCommitIndexThoughLessIsApplied() {
+    void readIndexIsTheCommitIndexEvenIfApplyLags() {
         ProtocolNode leader = ready();
         Solo.propose(leader);
         leader.step(Solo.ack(2, 1, 2));
@@ -232,7 +232,7 @@ class LinearizableReadTest {
     }
 
     @Test
-    void replicaThatDoesNotLeadSaysSo() {
+    void followerRejectsReadIndexRequest() {
         ProtocolNode node = Solo.follower(3, 1);
         node.step(new ReadIndexRequest(GROUP, UID, 2, 1, 1, 7));
         assertThat(Solo.sent(node, ReadIndexResponse.class))

@@ -20,7 +20,7 @@ import io.flotilla.model.Message.SnapshotOffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Replication: thesis §3.5, §3.6.2, §10.2.1, flow control, and how others broke them. */
+/** Replication: thesis §3.5, §3.6.2, §10.2.1, flow control, and bugs known from other implementations. */
 class LogReplicationTest {
     @Test
     void section35FollowerAppendsAndAcknowledgesWhenDurable() {
@@ -71,7 +71,7 @@ class LogReplicationTest {
     }
 
     @Test
-    void entriesThatAreKnownAreNeitherCutNorWrittenAgain() {
+    void duplicateEntriesAreNeitherTruncatedNorRewritten() {
         ProtocolNode node = Solo.follower(3, 1, 1, 1, 1, 1);
         node.step(Solo.heartbeat(2, 1, 0));
         node.takeSent();
@@ -87,7 +87,7 @@ class LogReplicationTest {
     }
 
     @Test
-    void blockThatIsPartlyKnownIsCut() {
+    void onlyTheNewSuffixOfABlockIsWritten() {
         ProtocolNode node = Solo.follower(3, 2, 1, 1);
         ProtocolNode leader = Solo.leader(1, 2);
         EntryBlock block = blockOf(2, 3, 2);
@@ -109,14 +109,14 @@ class LogReplicationTest {
     }
 
     @Test
-    void whatIsCommittedIsNeverOverwritten() {
+    void overwritingCommittedEntriesStopsTheReplica() {
         ProtocolNode node = Solo.follower(3, 1, 1, 1);
         node.step(Solo.heartbeat(2, 1, 2));
         assertThatExceptionOfType(ProtocolError.class)
                 .isThrownBy(() -> node.step(Solo.replicate(3, 2, 0, 0, 0, 2, 2, 2)));
     }
 
-    /** One of the two logs went back or was damaged: whatever comes of it, no state machine may answer otherwise than the others. */
+    /** One of the two logs was rolled back or corrupted. The replica stops so that state machines cannot diverge. */
     @Test
     void aLeaderWithOtherTermsBelowTheCommitIndexStopsTheReplica() {
         List<Message> contradictions = List.of(
@@ -135,9 +135,9 @@ class LogReplicationTest {
         }
     }
 
-    /** They have no terms any more: a late message says nothing that could be checked. */
+    /** The terms of compacted entries are unknown, so a late message cannot be checked against them. */
     @Test
-    void whatIsForgottenIsNotCompared() {
+    void compactedEntriesAreNotCheckedForConflicts() {
         ProtocolNode node = Solo.follower(3, 3, 1, 2, 2);
         node.step(Solo.heartbeat(2, 3, 3));
         node.apply(3);
@@ -165,14 +165,14 @@ class LogReplicationTest {
     }
 
     @Test
-    void commitIsBoundedByWhatTheMessageVerified() {
+    void followerCommitsOnlyUpToTheLastMatchedEntry() {
         ProtocolNode node = Solo.follower(3, 2, 1, 1, 1, 1);
         node.step(Solo.replicate(2, 2, 2, 1, 4));
         assertThat(node.raft().commitIndex()).isEqualTo(2);
     }
 
     @Test
-    void heartbeatThatKnowsMoreThanTheLogMeansThatEntriesWereLost() {
+    void heartbeatCommittingBeyondTheLogStopsTheReplica() {
         ProtocolNode node = Solo.follower(3, 1, 1);
         assertThatExceptionOfType(ProtocolError.class)
                 .isThrownBy(() -> node.step(Solo.heartbeat(2, 1, 2)))
@@ -208,7 +208,7 @@ class LogReplicationTest {
     }
 
     @Test
-    void proposalsOfOneRoundLeaveInOneMessageAndOneWrite() {
+    void proposalsOfOneIterationShareOneMessageAndOneWrite() {
         ProtocolNode leader = Solo.leader(3, 1);
         leader.step(Solo.ack(2, 1, 1));
         leader.takeSent();
@@ -272,7 +272,7 @@ class LogReplicationTest {
     }
 
     @Test
-    void refusalLooksBackByWholeTerms() {
+    void rejectionBacktracksByWholeTerms() {
         ProtocolNode leader = Solo.leader(3, 9, 1, 1, 1, 4, 4, 5, 5, 6, 6, 6);
         leader.step(Solo.reject(2, 9, 10, 7, 4));
         assertThat(Solo.sentTo(2, leader, Replicate.class))
@@ -364,7 +364,7 @@ class LogReplicationTest {
     }
 
     @Test
-    void heartbeatTellsNobodyACommitIndexBeyondItsMatch() {
+    void heartbeatCommitIndexIsCappedAtTheMatchIndex() {
         ProtocolNode leader = Solo.leader(3, 1);
         leader.step(Solo.ack(2, 1, 1));
         leader.takeSent();
@@ -375,7 +375,7 @@ class LogReplicationTest {
     }
 
     @Test
-    void lateRefusalTakesNothingBack() {
+    void staleResponsesDoNotLowerTheMatchIndex() {
         ProtocolNode leader = Solo.leader(3, 2, 1, 1);
         leader.step(Solo.ack(2, 2, 3));
         leader.step(Solo.ack(3, 2, 3));
@@ -424,7 +424,7 @@ class LogReplicationTest {
     }
 
     @Test
-    void commitIsToldOnTheShortTickToThoseWhoDoNotKnowIt() {
+    void commitTickNotifiesOnlyFollowersWithALaggingCommitIndex() {
         ProtocolNode leader = Solo.leader(3, 1);
         assertThat(leader.raft().commitLagging()).isFalse();
         leader.step(Solo.ack(2, 1, 1));
@@ -455,7 +455,7 @@ class LogReplicationTest {
     }
 
     @Test
-    void rangeThatIsNotWhatTheLogSaysStopsTheReplica() {
+    void rangeReadWithWrongTermStopsTheReplica() {
         ProtocolNode leader = Solo.leader(3, 4, 1, 1, 1);
         leader.step(Solo.reject(2, 4, 3, 0, 0));
         leader.step(Solo.ack(2, 4, 0));
@@ -464,7 +464,7 @@ class LogReplicationTest {
     }
 
     @Test
-    void appliedBlocksLeaveMemoryOnceNobodyNeedsThem() {
+    void appliedBlocksLeaveMemoryOnceAllMembersHaveThem() {
         ProtocolNode leader = Solo.leader(3, 1);
         leader.step(Solo.ack(2, 1, 1));
         leader.apply(1);
@@ -493,7 +493,7 @@ class LogReplicationTest {
     }
 
     @Test
-    void startContradictionsAreRefused() {
+    void inconsistentInitialStateIsRejected() {
         assertThatExceptionOfType(ProtocolError.class)
                 .isThrownBy(() -> new RaftNode(
                         Solo.config(true, true),
@@ -518,7 +518,7 @@ class LogReplicationTest {
     }
 
     @Test
-    void aMemberThatAcknowledgesSomeOfAWindowThatIsNeverEmptyIsNotSentTheRestAgain() {
+    void steadyProgressWithANonEmptyWindowCausesNoResend() {
         ProtocolNode leader = Solo.leader(3, 1);
         leader.step(Solo.ack(2, 1, 1));
         Solo.propose(leader);

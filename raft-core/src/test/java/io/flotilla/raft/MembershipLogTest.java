@@ -24,7 +24,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** The newest membership of the log is in force, committed or not, and goes with its entry (thesis §4.1). */
+/** The latest membership in the log applies, committed or not, and is reverted with its entry (thesis §4.1). */
 class MembershipLogTest {
     private static final Membership THREE = ProtocolCluster.membership(3, 0);
     private static final Membership FIVE = ProtocolCluster.membership(5, 0);
@@ -38,7 +38,7 @@ class MembershipLogTest {
     }
 
     @Test
-    void followerTakesAMembershipWithItsEntryAndGivesItBackWithIt() {
+    void followerAdoptsMembershipOnAppendAndRevertsOnTruncation() {
         ProtocolNode node = Solo.follower(3, 2, 1);
         node.step(replicate(2, 1, 1, entry(FIVE, 2, 2)));
         assertThat(node.raft().membership()).isEqualTo(FIVE);
@@ -93,9 +93,11 @@ class MembershipLogTest {
         assertThat(leader.raft().commitIndex()).isEqualTo(3);
     }
 
-    /** Its log may be the only one that can go on (reference: A is replaced, C is dead, the final entry is in A's log alone). */
+    /**
+     * Its log may be the only one that can win an election: A is replaced, C is down, and only A has the final entry.
+     */
     @Test
-    void voterOfTheLastCommittedMembershipStandsThoughTheNewestLeavesItOut() {
+    void voterStartsElectionWhileItsRemovalIsUncommitted() {
         Membership others = Membership.ofVoters(new TreeMap<>(THREE.voters().tailMap(2L)));
         ProtocolNode node = Solo.follower(3, 2, 1);
         node.step(replicate(2, 1, 1, entry(others, 2, 2)));
@@ -109,7 +111,7 @@ class MembershipLogTest {
     }
 
     @Test
-    void whoWasRemovedForGoodIsNotHeardAndWhoIsNewIs() {
+    void removedMemberIsIgnoredButUnknownNewMemberIsNot() {
         ProtocolNode node = Solo.follower(3, 2, 1);
         TreeMap<Long, String> two = new TreeMap<>(THREE.voters().headMap(3L));
         Membership later = Membership.of(Membership.ofVoters(two).members(), new TreeSet<>(), 4);
@@ -129,7 +131,7 @@ class MembershipLogTest {
     }
 
     @Test
-    void learnerStandsOnceItIsAVoter() {
+    void promotedLearnerStartsItsElectionTimer() {
         ProtocolNode node = learner();
         assertThat(node.raft().role()).isEqualTo(RoleKind.LEARNER);
         node.step(replicate(2, 0, 0, entry(THREE, 1, 2)));
@@ -160,7 +162,7 @@ class MembershipLogTest {
     }
 
     @Test
-    void whatIsCommittedIsForgottenWhenAnotherFollows() {
+    void membershipIsCompactedOnlyOnceALaterOneReplacesIt() {
         MembershipLog log = new MembershipLog(List.of(new MembershipEntry(1, 1, THREE)));
         log.append(new MembershipEntry(5, 2, FIVE));
         assertThat(log.committed(4).membership()).isEqualTo(THREE);
@@ -174,7 +176,7 @@ class MembershipLogTest {
     }
 
     @Test
-    void aMemberKnowsWhatAChangeMakesOfIt() {
+    void jointMembershipKeepsRolesAndTargetsThroughTheCodec() {
         TreeMap<Long, Member> members = new TreeMap<>();
         members.put(1L, Member.of("a", MemberRole.VOTER));
         members.put(2L, Member.of("b", MemberRole.LEAVING));

@@ -15,8 +15,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * What a replica holds for its peers can be queried, and is released once no longer needed
- * ({@code Invariant.BOUNDED}).
+ * The resources that a replica holds for its peers can be queried, and are released once no longer needed ({@code
+ * Invariant.BOUNDED}).
  */
 class RaftGaugesTest {
     private static Map<String, Long> of(ProtocolNode node) {
@@ -35,14 +35,14 @@ class RaftGaugesTest {
         return leader;
     }
 
-    /** What is applied leaves memory with the round that follows. */
+    /** Applied entries leave memory in the next iteration. */
     private static void applyAll(ProtocolNode node) {
         node.apply(100);
         node.step(new LocalInput.HeartbeatDue());
     }
 
     @Test
-    void aLeaderTellsWhatIsNotAcknowledgedAndNotApplied() {
+    void leaderReportsUnacknowledgedAndUnappliedEntries() {
         ProtocolNode leader = leader();
         assertThat(of(leader)).isEmpty();
         Solo.propose(leader);
@@ -66,7 +66,7 @@ class RaftGaugesTest {
     }
 
     @Test
-    void whatIsUnderWayToASilentMemberIsNotCounted() {
+    void messagesToAnUnresponsiveMemberAreNotCountedInFlight() {
         ProtocolNode leader = leader();
         Solo.propose(leader);
         leader.sync();
@@ -79,7 +79,7 @@ class RaftGaugesTest {
     }
 
     @Test
-    void silenceIsCountedFromWhenAMemberWasHeardLast() {
+    void memberTimeoutRunsFromItsLastResponse() {
         ProtocolNode leader = leader();
         leader.advanceTo(Solo.TIMEOUT - 1);
         leader.step(Solo.answer(2, 1, 0));
@@ -95,7 +95,7 @@ class RaftGaugesTest {
     }
 
     @Test
-    void whatMayBeLostIsNotUnderWay() {
+    void messagesToAnUnreachableMemberAreNotCountedInFlight() {
         ProtocolNode leader = leader();
         Solo.propose(leader);
         assertThat(of(leader)).containsEntry("replicates_in_flight", 2L);
@@ -104,7 +104,7 @@ class RaftGaugesTest {
     }
 
     @Test
-    void nothingIsUnderWayToAMemberThatNeedsASnapshot() {
+    void nothingIsInFlightToAMemberThatNeedsASnapshot() {
         RaftConfig narrow =
                 new RaftConfig(ProtocolCluster.config(1).key(), UID, Solo.TIMEOUT, false, true, 1 << 20, 2, 1, 1 << 16);
         ProtocolNode leader = Solo.lead(narrow, 3, 0, 1);
@@ -125,7 +125,7 @@ class RaftGaugesTest {
     }
 
     @Test
-    void aFollowerTellsWhatItHasNotPromisedYet() {
+    void followerReportsAcksThatWaitForDurability() {
         ProtocolNode node = Solo.follower(3, 1);
         node.step(Solo.heartbeat(2, 1, 0));
         assertThat(of(node)).isEmpty();
@@ -161,7 +161,7 @@ class RaftGaugesTest {
     }
 
     @Test
-    void aStoreThatHangsMakesAFollowerHoldABoundedNumberOfPromises() {
+    void followerWithAStalledStoreHoldsABoundedNumberOfAcks() {
         ProtocolNode node = Solo.follower(3, 1);
         for (int last = 0; last < 5_000; last++) {
             node.step(Solo.replicate(2, 1, last, last == 0 ? 0 : 1, 0, 1));

@@ -12,7 +12,7 @@ import io.flotilla.model.Update;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A leader that needs entries from the store for a member: what the store answers, and what happens meanwhile. */
+/** A leader reads entries from the log store for a member: the results, and events during the read. */
 class RangeReadTest {
     /** Leads term 2; entries 1 to 3 are in the store alone, 4 is its own. Replica 2 needs all of them. */
     private static ProtocolNode reading() {
@@ -78,7 +78,7 @@ class RangeReadTest {
     }
 
     @Test
-    void whatIsCompactedIsNotAskedForAtAll() {
+    void compactedRangeIsNotRequested() {
         ProtocolNode leader = Solo.leader(3, 2, 1, 1, 1);
         leader.step(Solo.reject(2, 2, 3, 0, 0));
         commitAll(leader);
@@ -89,7 +89,7 @@ class RangeReadTest {
     }
 
     @Test
-    void anAcknowledgementThatComesWhileTheStoreReadsIsGoneOnFrom() {
+    void ackDuringARangeReadAdvancesTheNextRead() {
         ProtocolNode leader = reading();
         leader.step(Solo.ack(2, 2, 2));
         assertThat(leader.ranges()).extracting(Update.RangeWanted::low).containsExactly(1L, 3L);
@@ -108,14 +108,14 @@ class RangeReadTest {
     }
 
     @Test
-    void anAcknowledgementOfExactlyWhatTheStoreReadsFirstIsGoneOnFromToo() {
+    void ackOfTheFirstEntryBeingReadAdvancesTheNextRead() {
         ProtocolNode leader = reading();
         leader.step(Solo.ack(2, 2, 1));
         assertThat(leader.ranges()).extracting(Update.RangeWanted::low).containsExactly(1L, 2L);
     }
 
     @Test
-    void aRangeLeavesInMessagesThatAreFilledToTheirLimit() {
+    void rangeIsSentInMessagesFilledToTheirLimit() {
         int two = 2 * DurableImage.entry(Solo.UID, 1, 1).length();
         for (int limit : new int[] {two - 1, two, two + 1}) {
             ProtocolNode leader = reading(1 << 20, limit);
@@ -128,7 +128,7 @@ class RangeReadTest {
     }
 
     @Test
-    void theStoreIsAskedForWhatTheWindowHasRoomForAndForOneMessageAtLeast() {
+    void rangeReadSizeIsTheFreeWindowButAtLeastOneMessage() {
         int one = DurableImage.entry(Solo.UID, 1, 1).length();
         ProtocolNode roomy = reading(10 * one, one);
         assertThat(roomy.ranges().getFirst().maxBytes()).isEqualTo(10 * one);
@@ -142,7 +142,7 @@ class RangeReadTest {
     }
 
     @Test
-    void aRangeThatIsMoreThanTheWindowTakesIsReadInParts() {
+    void rangeLargerThanTheWindowIsReadInParts() {
         int one = DurableImage.entry(Solo.UID, 1, 1).length();
         ProtocolNode leader = reading(1 << 20, 2, one);
         leader.readRange();
@@ -159,7 +159,7 @@ class RangeReadTest {
     }
 
     @Test
-    void aReplicateTellsTheCommitIndexUpToItsOwnEnd() {
+    void appendEntriesCarriesTheCommitIndex() {
         ProtocolNode leader = Solo.leader(3, 1);
         leader.step(Solo.ack(2, 1, 1));
         assertThat(leader.raft().commitLagging()).isTrue();
@@ -168,7 +168,7 @@ class RangeReadTest {
     }
 
     @Test
-    void aProbeWithoutEntriesTellsNoCommitBeyondWhatItProbes() {
+    void emptyProbeConveysNoCommitBeyondTheProbedIndex() {
         ProtocolNode leader = Solo.leader(3, 2, 1, 1, 1);
         leader.step(Solo.ack(3, 2, 4));
         leader.step(new LocalInput.CommitDue());

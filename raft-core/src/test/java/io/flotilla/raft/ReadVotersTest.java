@@ -8,7 +8,7 @@ import io.flotilla.model.Message.Heartbeat;
 import io.flotilla.model.Update.ReadReady;
 import org.junit.jupiter.api.Test;
 
-/** Whom a leader asks whether it still leads. */
+/** The voters that a leader queries to confirm its leadership for a read. */
 class ReadVotersTest {
     private static final long MS = 1_000_000L;
 
@@ -25,7 +25,7 @@ class ReadVotersTest {
         return leader;
     }
 
-    /** Begins a round; the members that are asked. */
+    /** Starts a quorum confirmation and returns the members queried. */
     private Long[] read() {
         leader.step(new LocalInput.Read(++rounds));
         return asked(leader);
@@ -43,7 +43,7 @@ class ReadVotersTest {
         leader.step(Solo.answer(id, 1, rounds));
     }
 
-    /** Everybody is asked in one round of many: goes on to the next of those. */
+    /** An occasional round queries all voters: reads until the next such round. */
     private void readUntilAllAreAsked() {
         while (read().length < 2) {
             answer(2);
@@ -52,7 +52,7 @@ class ReadVotersTest {
     }
 
     @Test
-    void asManyAreAskedAsMakeAQuorum() {
+    void queriesOnlyEnoughVotersForAQuorum() {
         assertThat(read()).containsExactly(2L);
         answer(2);
         assertThat(leader.reads()).extracting(ReadReady::readId).containsExactly(1L);
@@ -63,13 +63,13 @@ class ReadVotersTest {
     }
 
     @Test
-    void everybodyIsAskedForMany() {
+    void queriesAllVotersForALargeBatchOfReads() {
         leader.step(new LocalInput.Read(1, 8));
         assertThat(asked(leader)).containsExactly(2L, 3L);
     }
 
     @Test
-    void othersAreAskedWhenTheyAreLateAndUntilTheyAnswerAgain() {
+    void queriesOtherVotersUntilALateVoterRespondsAgain() {
         read();
         pass(4 * MS);
         leader.step(new LocalInput.CommitDue());
@@ -89,7 +89,7 @@ class ReadVotersTest {
     }
 
     @Test
-    void aMemberThatNothingReachesIsNotAsked() {
+    void unreachableVoterIsNotQueried() {
         read();
         answer(2);
         leader.step(new LocalInput.Unreachable(2));
@@ -97,7 +97,7 @@ class ReadVotersTest {
     }
 
     @Test
-    void whoAnswersMuchSoonerTimeAndAgainIsPreferred() {
+    void consistentlyFasterVoterIsPreferred() {
         for (int time = 1; time <= 8; time++) {
             readUntilAllAreAsked();
             pass(MS);

@@ -61,7 +61,7 @@ class ReconfigurationTest {
         }
     }
 
-    /** Whoever is removed may have heard of the first entry only. */
+    /** A removed member may have received only the first entry. */
     @Test
     void theOutcomeOfAChangeIsKnownFromItsFirstEntryOn() {
         Membership before = ProtocolCluster.membership(3, 0);
@@ -92,7 +92,7 @@ class ReconfigurationTest {
     }
 
     @Test
-    void learnerWhoseStoreIsMetLaterVotesThen() {
+    void learnerIsPromotedOnceItsStoreIncarnationIsKnown() {
         ProtocolNode leader = led();
         change(leader, voters(1, 2, 3, 4), stores(1, 2, 3));
         cluster.join(4);
@@ -133,9 +133,9 @@ class ReconfigurationTest {
         assertThat(leader.raft().membership().voters()).containsOnlyKeys(1L, 2L, 4L);
     }
 
-    /** If it voted beside the one that it replaces, the two that are left would be two of four for ever. */
+    /** If the replacement voted alongside the old voter, the two survivors would permanently be two of four. */
     @Test
-    void aSuccessorThatDiesAsItBeginsToVoteStopsNobody() {
+    void replacementFailingAtPromotionDoesNotBlockTheGroup() {
         ProtocolNode leader = led();
         change(leader, voters(1, 2, 3), stores(1, 2, 3));
         cluster.join(4);
@@ -153,7 +153,7 @@ class ReconfigurationTest {
         assertThat(leader.raft().membership().isChanging()).isFalse();
     }
 
-    /** Otherwise it could neither end nor be taken back. */
+    /** Otherwise the change could neither complete nor be reverted. */
     @Test
     void jointEntryWaitsForAMajorityOfTheNewVoters() {
         ProtocolNode leader = led();
@@ -167,7 +167,7 @@ class ReconfigurationTest {
     }
 
     @Test
-    void anotherLeaderGoesOnWithTheChange() {
+    void newLeaderCompletesTheChange() {
         ProtocolNode leader = led();
         cluster.join(4);
         change(leader, voters(1, 2, 4), stores(1, 2, 3, 4));
@@ -200,7 +200,7 @@ class ReconfigurationTest {
     }
 
     @Test
-    void whatIsImpossibleIsRefused() {
+    void changeWithoutVotersOrDuringAnotherIsRejected() {
         ProtocolNode leader = led();
         long last = leader.raft().lastIndex();
         leader.raft().step(new LocalInput.Reconfigure(new TreeMap<>(), stores(1, 2, 3)), cluster.nowNs());
@@ -211,7 +211,7 @@ class ReconfigurationTest {
         assertThat(refusal(leader)).isEqualTo(Reason.IN_PROGRESS);
     }
 
-    /** A learner never stands, and so it asks nobody for anything: it must find out all the same. */
+    /** A learner never starts an election, so it requests no votes. It must still learn of its removal. */
     @Test
     void learnerThatWasAwayLearnsThatItWasRemoved() {
         ProtocolNode leader = led();
@@ -228,9 +228,9 @@ class ReconfigurationTest {
         assertThat(learner.isRemoved()).isTrue();
     }
 
-    /** It asks for votes, since it hears nobody, and costs the others no election. */
+    /** The removed voter times out and requests votes, which must not cause an election among the others. */
     @Test
-    void voterThatWasAwayLearnsThatItWasRemovedAndDisturbsNobody() {
+    void partitionedVoterLearnsOfItsRemovalWithoutDisruption() {
         ProtocolNode leader = led();
         cluster.isolate(3);
         change(leader, voters(1, 2), stores(1, 2, 3));
@@ -248,9 +248,9 @@ class ReconfigurationTest {
         return refused == null ? null : refused.reason();
     }
 
-    /** With it an empty log would come back under the old id. A learner was never spoken to before its store is known. */
+    /** Otherwise an empty log would return under the old id. A learner is not contacted before its store is known. */
     @Test
-    void aLostFounderDoesNotCountWithTheNextStoreOfItsHost() {
+    void wipedInitialMemberIsNotBoundToItsHostsNewStore() {
         SortedMap<Long, Member> members = new TreeMap<>();
         members.put(1L, Member.of("a", MemberRole.VOTER));
         members.put(2L, Member.of("b", MemberRole.VOTER));

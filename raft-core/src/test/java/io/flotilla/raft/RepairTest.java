@@ -23,7 +23,7 @@ class RepairTest {
     }
 
     @Test
-    void repairsOnTwoHostsAreToldApart() {
+    void repairsOnDifferentHostsAreDistinguishable() {
         assertThat(Repair.separatesTerms(Repair.nextTerm(17, 1), Repair.nextTerm(17, 2)))
                 .isTrue();
     }

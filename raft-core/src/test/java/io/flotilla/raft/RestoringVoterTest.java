@@ -30,7 +30,7 @@ class RestoringVoterTest {
     }
 
     @Test
-    void jointEntryWaitsForARestoredMajorityWhateverTheOrderOfAcknowledgements() {
+    void jointEntryWaitsForARestoredMajorityDespiteReorderedAcks() {
         acknowledge(3, true);
         leader.step(Solo.ack(3, TERM, 1)); // sent before the snapshot was installed
         assertThat(leader.raft().membership().isJoint()).isFalse();

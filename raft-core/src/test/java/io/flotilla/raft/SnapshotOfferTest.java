@@ -27,7 +27,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** A snapshot takes the place of a log only where that lacks what it ends with (Ongaro 2014, Figure 5.3). */
+/** A snapshot replaces a log only if the log lacks the snapshot's last entry (Ongaro 2014, Figure 5.3). */
 class SnapshotOfferTest {
     /** A follower whose log has entries of terms 1, 1, 1 and 2, of which the first two are committed. */
     private final RaftNode follower = new RaftNode(
@@ -48,20 +48,20 @@ class SnapshotOfferTest {
     }
 
     @Test
-    void oneThatEndsBehindTheLogIsWanted() {
+    void snapshotBeyondTheLogIsAccepted() {
         assertThat(offer(2, 9, 2).snapshotOffer).isNotNull();
         assertThat(follower.lacks(9, 2)).isTrue();
         assertThat(follower.leaderId()).isEqualTo(2);
     }
 
     @Test
-    void oneThatEndsWithAnotherTermThanTheLogHasThereIsWanted() {
+    void snapshotWithAConflictingLastTermIsAccepted() {
         assertThat(offer(3, 4, 3).snapshotOffer).isNotNull();
         assertThat(follower.term()).isEqualTo(3);
     }
 
     @Test
-    void oneThatTheLogHoldsTellsWhatIsCommitted() {
+    void snapshotCoveredByTheLogOnlyAdvancesTheCommitIndex() {
         Update update = offer(2, 3, 1);
         assertThat(update.snapshotOffer).isNull();
         assertThat(follower.commitIndex()).isEqualTo(3);
@@ -69,16 +69,16 @@ class SnapshotOfferTest {
     }
 
     @Test
-    void anOlderOneAndOneOfAnEarlierTermChangeNothing() {
+    void oldSnapshotAndStaleTermOfferChangeNothing() {
         assertThat(offer(2, 1, 1).snapshotOffer).isNull();
         assertThat(offer(1, 9, 1).snapshotOffer).isNull();
         assertThat(follower.commitIndex()).isEqualTo(2);
         assertThat(follower.lastIndex()).isEqualTo(4);
     }
 
-    /** The log knows no term there, and still has all of it. */
+    /** The terms of compacted entries are unknown, but the replica already has their effects. */
     @Test
-    void oneThatEndsInWhatTheLogHasForgottenChangesNothing() {
+    void snapshotWithinTheCompactedPrefixChangesNothing() {
         TermRuns terms = new TermRuns(5, 1);
         terms.append(6, 9, 2);
         RaftNode compacted = new RaftNode(
@@ -98,9 +98,9 @@ class SnapshotOfferTest {
                 .isInstanceOf(ProtocolError.class);
     }
 
-    /** It takes entries and votes, and has no state machine to serve with. */
+    /** The replica appends entries and votes, but has no state machine to serve requests. */
     @Test
-    void aReplicaWhoseMachineRecoversVotesAndNeverStandsNotEvenByOrder() {
+    void restoringReplicaVotesButNeverStartsAnElection() {
         RaftConfig may = Solo.config(false, true);
         RaftConfig config = new RaftConfig(
                 may.key(),
@@ -126,9 +126,9 @@ class SnapshotOfferTest {
         assertThat(Solo.sent(caretaker, VoteResponse.class)).singleElement().matches(VoteResponse::granted);
     }
 
-    /** It knows only who invited it, replica 5: that does not make 3 a former member. */
+    /** The new member knows only replica 5, which invited it. That does not make replica 3 a former member. */
     @Test
-    void aMemberWithoutALogHearsLeadersThatItDoesNotKnowAndRemovesNobody() {
+    void newMemberAcceptsUnknownLeaderAndReportsNoRemoval() {
         Membership known = new Membership(
                 new TreeMap<>(Map.of(5L, "h5")), new TreeMap<>(Map.of(1L, "h1")), new TreeMap<>(), new TreeSet<>());
         RaftNode joined = new RaftNode(

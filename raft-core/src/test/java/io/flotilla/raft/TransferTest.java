@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Handing leadership over: thesis §3.10, and how others broke it. */
+/** Leadership transfer: thesis §3.10, and bugs known from other implementations. */
 class TransferTest {
     @ParameterizedTest
     @CsvSource({"1, is already the leader", "4, not a voter", "9, not a voter", "0, not a voter", "-1, not a voter"})
@@ -49,7 +49,7 @@ class TransferTest {
     }
 
     @Test
-    void whoResignsLeadsNoMoreInItsTermAndKnowsNoLeader() {
+    void leaderStepsDownToFollowerInTheSameTerm() {
         ProtocolNode leader = Solo.leader(3, 1);
         leader.step(new LocalInput.Transfer(2));
         leader.step(new LocalInput.StepDown());
@@ -105,7 +105,7 @@ class TransferTest {
     }
 
     @Test
-    void aTransferAfterOneWhoseOrderWasLostOrdersItsOwnTarget() {
+    void transferAfterALostTimeoutNowNotifiesTheNewTarget() {
         ProtocolNode leader = Solo.leader(3, 1);
         leader.step(Solo.ack(2, 1, 1));
         leader.step(Solo.ack(3, 1, 1));
@@ -146,7 +146,7 @@ class TransferTest {
     }
 
     @Test
-    void theTargetStandsWithoutAskingFirst() {
+    void targetStartsElectionWithoutPreVote() {
         ProtocolNode target = Solo.node(Solo.config(true, true), 3, 0, new io.flotilla.model.HardState(1, 0, 0));
         target.step(Solo.heartbeat(2, 1, 0));
         target.step(new TimeoutNow(GROUP, UID, 2, 1, 1));
@@ -157,7 +157,7 @@ class TransferTest {
     }
 
     @Test
-    void aLateTimeoutNowOfAnEarlierTermOrOfAnotherThanTheLeaderStartsNothing() {
+    void timeoutNowFromStaleTermOrNonLeaderIsIgnored() {
         ProtocolNode node = Solo.follower(3, 3);
         node.step(Solo.heartbeat(2, 3, 0));
         node.step(new TimeoutNow(GROUP, UID, 2, 1, 1));
