@@ -62,7 +62,7 @@ class AnswerChecksTest {
     }
 
     @Test
-    void whatIsAcknowledgedIsCommittedAtItsIndexInItsTermWithItsAnswer() {
+    void acceptsAckMatchingCommittedIndexTermAndResult() {
         FactsDriver tap = committed();
         Operation first = Operation.propose(GROUP, new byte[] {'a'}, "a");
         Operation second = Operation.propose(GROUP, new byte[] {'b'}, "b");
@@ -72,7 +72,7 @@ class AnswerChecksTest {
     }
 
     @Test
-    void whatIsAcknowledgedAndNotThereIsNoticed() {
+    void detectsAckOfUncommittedCommandOrWithWrongResult() {
         String words = "was acknowledged and is not committed";
         Operation operation = Operation.propose(GROUP, new byte[] {'a'}, "a");
         breaks(
@@ -94,7 +94,7 @@ class AnswerChecksTest {
     }
 
     @Test
-    void whatWasRefusedIsNotCommittedBeforeOrAfter() {
+    void detectsCommitOfRejectedCommand() {
         breaks(Invariant.NO_PHANTOMS, "was refused and is committed", () -> {
             FactsDriver tap = committed();
             fails(tap, proposed(tap, "a"), true);
@@ -107,7 +107,7 @@ class AnswerChecksTest {
     }
 
     @Test
-    void whatNobodyKnowsMayBeCommittedOrNot() {
+    void commandWithUnknownOutcomeMayBeCommitted() {
         FactsDriver tap = committed();
         fails(tap, proposed(tap, "b"), false);
         fails(tap, proposed(tap, "c"), false);
@@ -130,7 +130,7 @@ class AnswerChecksTest {
     }
 
     @Test
-    void aReadThatFailedSaysNothingOfAnyCommand() {
+    void failedReadDoesNotConstrainCommits() {
         FactsDriver tap = committed();
         fails(tap, read(tap), true);
         fails(tap, read(tap), false);
@@ -141,7 +141,7 @@ class AnswerChecksTest {
     }
 
     @Test
-    void aReadSeesAllThatWasCommittedWhenItBegan() {
+    void readMustSeeAllEntriesCommittedBeforeItBegan() {
         FactsDriver tap = committed();
         succeeds(tap, read(tap), 4, 0, 0);
         Operation late = read(tap);
@@ -159,7 +159,7 @@ class AnswerChecksTest {
     }
 
     @Test
-    void aReadSeesWhatAReadBeforeItSaw() {
+    void readMustNotBeOlderThanAnEarlierRead() {
         FactsDriver tap = FactsDriver.led();
         succeeds(tap, read(tap), 7, 0, 0); // from where its replica was
         Operation next = read(tap);
@@ -177,7 +177,7 @@ class AnswerChecksTest {
     }
 
     @Test
-    void aWriteHappensAfterWhatHadHappenedBeforeItWasCalled() {
+    void writeMustFollowOperationsCompletedBeforeItsCall() {
         FactsDriver tap = committed();
         Operation beside = proposed(tap, "a");
         succeeds(tap, proposed(tap, "b"), 4, 2, answerAt(4));
@@ -192,7 +192,7 @@ class AnswerChecksTest {
     }
 
     @Test
-    void whatAReplicaShowsDoesNotGoBack() {
+    void staleReadsAreMonotonicPerReplicaUntilRestart() {
         FactsDriver tap = committed();
         Operation beside = stale(tap, 2);
         succeeds(tap, stale(tap, 2), 4, 0, 0);
@@ -209,7 +209,7 @@ class AnswerChecksTest {
     }
 
     @Test
-    void aStaleReadOrAFailureIsNoWitness() {
+    void staleAndFailedReadsDoNotConstrainLaterReads() {
         FactsDriver tap = committed();
         succeeds(tap, read(tap), 4, 0, 0);
         succeeds(tap, stale(tap, 2), 1, 0, 0);

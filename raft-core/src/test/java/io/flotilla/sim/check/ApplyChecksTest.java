@@ -25,7 +25,7 @@ class ApplyChecksTest {
     }
 
     @Test
-    void everyMachineAppliesEveryCommandInOrder() {
+    void everyStateMachineAppliesEveryCommandInOrder() {
         FactsDriver tap = committed();
         for (long replica = 1; replica <= 2; replica++) {
             tap.applies(replica, 3, "a");
@@ -49,7 +49,7 @@ class ApplyChecksTest {
     }
 
     @Test
-    void noCommandIsAppliedTwiceInALife() {
+    void noCommandIsAppliedTwiceWithoutARestart() {
         FactsDriver tap = committed();
         tap.applies(1, 3, "a");
         breaks(Invariant.STATE_MACHINE_SAFETY, "applies 3 after 3", () -> tap.applies(1, 3, "a"));
@@ -66,7 +66,7 @@ class ApplyChecksTest {
     }
 
     @Test
-    void aMachineThatOpensWithCommandsGoesOnBehindThem() {
+    void reopenedStateMachineResumesAfterItsAppliedIndex() {
         FactsDriver tap = committed();
         tap.facts.onStart(tap.hostOf(1), GROUP, 1);
         tap.facts.onMachineOpen(GROUP, 1, 4);
@@ -79,7 +79,7 @@ class ApplyChecksTest {
     }
 
     @Test
-    void whatIsAppliedIsWhatIsCommittedThere() {
+    void detectsApplyThatDiffersFromTheCommittedEntry() {
         breaks(
                 Invariant.STATE_MACHINE_SAFETY,
                 "applies at 3 what is not committed there",
@@ -91,7 +91,7 @@ class ApplyChecksTest {
     }
 
     @Test
-    void whatIsAppliedIsDurableHere() {
+    void detectsApplyOfEntryNotDurableLocally() {
         FactsDriver tap = committed();
         tap.applies(3, 3, "a");
         tap.applies(3, 4, "b");
@@ -99,7 +99,7 @@ class ApplyChecksTest {
     }
 
     @Test
-    void onlyWhoLedKnowsACommitFirst() {
+    void detectsApplyBeforeLeaderAnnouncesCommit() {
         FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "a"));
         tap.saves(2, commands(3, 2, "a"));
@@ -123,7 +123,7 @@ class ApplyChecksTest {
     }
 
     @Test
-    void machinesAreInTheSameStateAtTheSameIndex() {
+    void detectsDifferentStatesAtTheSameIndex() {
         FactsDriver tap = committed();
         tap.facts.onApply(GROUP, 1, 3, hashOf("a"), 50, 60);
         breaks(
@@ -138,7 +138,7 @@ class ApplyChecksTest {
     }
 
     @Test
-    void machinesGiveTheSameAnswers() {
+    void detectsDifferentResultsAtTheSameIndex() {
         FactsDriver tap = committed();
         tap.facts.onApply(GROUP, 1, 3, hashOf("a"), 50, 60);
         tap.facts.onApply(GROUP, 1, 4, hashOf("b"), 51, 61);

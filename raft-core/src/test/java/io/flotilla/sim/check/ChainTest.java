@@ -55,7 +55,7 @@ class ChainTest {
     }
 
     @Test
-    void whatIsAppendedReplacesEverythingFromThereOn() {
+    void appendReplacesTheSuffixFromItsIndex() {
         Chain chain = chain("a", "b", "c");
         chain.append(commands(2, 2, "x"));
         assertThat(chain.last()).isEqualTo(2);
@@ -83,7 +83,7 @@ class ChainTest {
     }
 
     @Test
-    void commandsOfAnyLengthAreToldApartInEachByte() {
+    void hashDependsOnLengthAndEveryByte() {
         for (int length = 0; length <= 17; length++) {
             byte[] bytes = new byte[length];
             long hash = Chain.hashOf(new UnsafeBuffer(bytes), 0, length);

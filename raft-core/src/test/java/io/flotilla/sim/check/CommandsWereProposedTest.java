@@ -13,7 +13,7 @@ class CommandsWereProposedTest {
     private static final byte[] COMMAND = "a".getBytes(StandardCharsets.UTF_8);
 
     @Test
-    void whatSomebodyAskedForMayBeCommitted() {
+    void proposedCommandMayBeCommitted() {
         FactsDriver tap = FactsDriver.led();
         tap.asks(3, COMMAND);
         tap.savesUnasked(1, null, commands(3, 2, "a"));
@@ -23,7 +23,7 @@ class CommandsWereProposedTest {
     }
 
     @Test
-    void whatNobodyAskedForIsNoticedWhenItIsCommitted() {
+    void detectsCommitOfCommandNeverProposed() {
         FactsDriver tap = FactsDriver.led();
         tap.savesUnasked(1, null, commands(3, 2, "a"));
         tap.savesUnasked(2, null, commands(3, 2, "a"));
@@ -31,7 +31,7 @@ class CommandsWereProposedTest {
     }
 
     @Test
-    void onlyTheHostThatWasAskedForwards() {
+    void onlyTheHostThatReceivedAProposalMayForwardIt() {
         FactsDriver tap = FactsDriver.led();
         breaks(Invariant.ISOLATION, "for which nobody was asked", () -> tap.forwards(2, COMMAND));
         FactsDriver asked = FactsDriver.led();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 /** {@link CommitRule}, and how the {@link Facts} extend the oracle from the disks. */
 class CommitChecksTest {
     @Test
-    void whatAQuorumHasDurablyMayBeCommittedAndOneLessMayNot() {
+    void commitRequiresADurableQuorum() {
         FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "a"));
         breaks(Invariant.COMMIT_RULE, "commits 3, which no quorum has durably", () -> tap.commits(1, 2, 3));
@@ -52,7 +52,7 @@ class CommitChecksTest {
     }
 
     @Test
-    void theRuleCountsDisksThatAgreeWithTheTellersHistory() {
+    void commitRuleCountsDisksMatchingTheReportersLog() {
         FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "a"));
         ReplicaFacts reporter = tap.group.replica(1);
@@ -65,7 +65,7 @@ class CommitChecksTest {
     }
 
     @Test
-    void aReplicateTellsTheCommitIndexAsAHeartbeatDoes() {
+    void commitIndexInAppendEntriesIsChecked() {
         FactsDriver tap = FactsDriver.led();
         breaks(
                 Invariant.COMMIT_RULE,
@@ -100,7 +100,7 @@ class CommitChecksTest {
     }
 
     @Test
-    void anEntryOfTheOwnTermCommitsWhatIsBeforeIt() {
+    void currentTermEntryCommitsEarlierEntries() {
         FactsDriver tap = figure37();
         tap.saves(2, empty(3, 4));
         tap.saves(1, empty(3, 4));
@@ -112,7 +112,7 @@ class CommitChecksTest {
 
     /** The leader lost its term before a heartbeat carried the commit index, and next sends it in a later term. */
     @Test
-    void whatALeaderCommittedInAnEarlierTermItMayTellLater() {
+    void reelectedLeaderMayAnnounceItsEarlierCommit() {
         FactsDriver tap = FactsDriver.led();
         tap.elects(1, 3);
         assertThat(tap.group.replica(1).mayHaveCommitted).isEqualTo(2);
@@ -125,7 +125,7 @@ class CommitChecksTest {
     }
 
     @Test
-    void theFoundingEntryIsCommittedByBeingFounded() {
+    void bootstrapEntryIsCommittedFromTheStart() {
         FactsDriver tap = FactsDriver.founded(3);
         tap.elects(2, 2);
         tap.commits(2, 2, 1);
@@ -134,7 +134,7 @@ class CommitChecksTest {
     }
 
     @Test
-    void aLoneVoterCommitsWhatIsOnItsDisk() {
+    void singleVoterCommitsOnlyDurableEntries() {
         FactsDriver tap = FactsDriver.founded(1);
         tap.saves(1, 2, 1, commands(2, 1, "a"));
         tap.applies(1, 2, "a");
@@ -153,7 +153,7 @@ class CommitChecksTest {
     }
 
     @Test
-    void theOracleGoesOnFromWhereItWas() {
+    void oracleExtendsFromItsLastCommittedIndex() {
         FactsDriver tap = FactsDriver.led();
         tap.commits(1, 2, 2);
         tap.saves(1, commands(3, 2, "a", "b"));
@@ -170,7 +170,7 @@ class CommitChecksTest {
     }
 
     @Test
-    void whatAQuorumHasOfATermIsCountedInEachHistory() {
+    void quorumIndexIsComputedPerTermAcrossDivergentLogs() {
         FactsDriver tap = FactsDriver.founded(3);
         tap.saves(1, commands(2, 2, "a", "b"), empty(4, 3));
         tap.saves(2, commands(2, 2, "a"), empty(3, 4));
@@ -187,7 +187,7 @@ class CommitChecksTest {
     }
 
     @Test
-    void aGroupIsFoundedWhenEveryMemberHasAnEntryOfALeader() {
+    void groupIsBootstrappedOnceEveryMemberHasALeadersEntry() {
         FactsDriver tap = FactsDriver.founded(3);
         tap.saves(1, empty(2, 2));
         tap.saves(2, empty(2, 2));

@@ -44,7 +44,7 @@ class DurabilityChecksTest {
     }
 
     @Test
-    void aVoteThatTheDiskNoLongerHasIsNotTold() {
+    void detectsSentVoteThatIsNoLongerOnDisk() {
         FactsDriver tap = FactsDriver.founded(3);
         tap.saves(2, 2, 1);
         tap.saves(2, 3, 1);
@@ -56,7 +56,7 @@ class DurabilityChecksTest {
     }
 
     @Test
-    void anAcknowledgementCoversWhatIsOnDiskAndNoMore() {
+    void detectsAckBeyondTheDurableLog() {
         FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "a", "b"));
         tap.saves(2, commands(3, 2, "a"));
@@ -69,7 +69,7 @@ class DurabilityChecksTest {
     }
 
     @Test
-    void whatIsAcknowledgedIsTheLeadersLog() {
+    void detectsAckOfEntriesThatDifferFromTheLeaders() {
         FactsDriver tap = FactsDriver.led();
         tap.saves(2, commands(3, 1, "old"));
         tap.saves(1, commands(3, 2, "new", "newer"));
@@ -79,7 +79,7 @@ class DurabilityChecksTest {
                 () -> tap.says(ack(2, 1, 2, 3)));
     }
 
-    /** Thesis §10.2.1: a leader sends what is not on its own disk yet. */
+    /** Thesis §10.2.1: a leader sends entries that are not on its own disk yet. */
     @Test
     void aFollowerMayHaveMoreOnDiskThanItsLeader() {
         FactsDriver tap = FactsDriver.led();
@@ -89,9 +89,9 @@ class DurabilityChecksTest {
         assertThat(tap.disk(1).last()).isEqualTo(2);
     }
 
-    /** Until its own write in this term is done, a new leader's disk may still hold what it has overwritten in memory. */
+    /** Until its first write in this term completes, a new leader's disk may hold entries overwritten in memory. */
     @Test
-    void aLeadersDiskIsNoWitnessBeforeItHasTheTerm() {
+    void ackIsNotComparedUntilLeadersDiskHasAnEntryOfItsTerm() {
         FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "lost"));
         tap.elects(2, 3);
@@ -102,7 +102,7 @@ class DurabilityChecksTest {
     }
 
     @Test
-    void anAcknowledgementToWhoLeadsNoMoreIsComparedWithNothing() {
+    void ackToDeposedLeaderIsNotChecked() {
         FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "a"));
         tap.saves(2, commands(3, 2, "a"));
@@ -126,7 +126,7 @@ class DurabilityChecksTest {
     }
 
     @Test
-    void aStoreFindsWhatWasDurable() {
+    void storeMustRecoverExactlyTheDurableState() {
         opens(FactsDriver.led(), new HardState(2, 1, 0), terms(2, 2));
         opens(FactsDriver.led(), new HardState(2, 1, 1), terms(2, 2)); // the commit index is a hint
         breaks(Invariant.RECOVERY, "finds", () -> opens(FactsDriver.led(), new HardState(1, 1, 0), terms(2, 2)));
@@ -137,7 +137,7 @@ class DurabilityChecksTest {
     }
 
     @Test
-    void aStoreFindsEveryReplicaThatItHad() {
+    void storeMustRecoverEveryReplica() {
         FactsDriver tap = FactsDriver.led();
         breaks(
                 Invariant.RECOVERY,
@@ -157,7 +157,7 @@ class DurabilityChecksTest {
     }
 
     @Test
-    void aWipedDiskNeedNotHaveWhatItHad() {
+    void wipedDiskIsExemptFromTheRecoveryCheck() {
         FactsDriver tap = FactsDriver.led();
         assertThat(tap.group.replica(1).isLost()).isFalse();
         tap.facts.onWipe(GROUP, 1);
@@ -167,7 +167,7 @@ class DurabilityChecksTest {
     }
 
     @Test
-    void aMachineOpensWithWhatIsCommitted() {
+    void detectsStateMachineOpenedBeyondTheCommitIndex() {
         FactsDriver tap = FactsDriver.led();
         tap.commits(1, 2, 2);
         tap.facts.onMachineOpen(GROUP, 1, 2);

@@ -20,7 +20,7 @@ class ElectionChecksTest {
     }
 
     @Test
-    void aTermHasOneLeaderWhateverItSays() {
+    void detectsSecondLeaderOfATermFromAnyLeaderMessage() {
         List<Message> leadersWords = List.of(
                 heartbeat(2, 2, 0),
                 new Message.Replicate(GROUP, UID, 2, 1, 2, 2, 2, 0, List.of()),
@@ -34,7 +34,7 @@ class ElectionChecksTest {
     }
 
     @Test
-    void theSameLeaderSpeaksOnAndLeadsLaterTermsWithOthersInBetween() {
+    void leaderMaySendLateMessagesAndBeReelected() {
         FactsDriver tap = FactsDriver.led();
         tap.says(heartbeat(1, 2, 0));
         tap.elects(2, 3);
@@ -48,7 +48,7 @@ class ElectionChecksTest {
     }
 
     @Test
-    void answersMakeNobodyALeader() {
+    void responsesDoNotMarkTheSenderAsLeader() {
         FactsDriver tap = FactsDriver.led();
         tap.says(new Message.HeartbeatResponse(GROUP, UID, 2, 1, 2, 0));
         tap.says(FactsDriver.ack(2, 1, 2, 2));
@@ -58,7 +58,7 @@ class ElectionChecksTest {
     }
 
     @Test
-    void aVoteIsForOneCandidateSaidOrSaved() {
+    void detectsSecondVoteInATermWhetherSentOrPersisted() {
         FactsDriver said = FactsDriver.founded(3);
         said.saves(3, 2, 1);
         said.says(vote(3, 1, 2, true));
@@ -74,7 +74,7 @@ class ElectionChecksTest {
     }
 
     @Test
-    void whoStandsHasVotedForItself() {
+    void voteRequestCountsAsAVoteForItself() {
         FactsDriver tap = FactsDriver.founded(3);
         tap.saves(1, 2, 1);
         tap.stands(1, 2);
@@ -105,7 +105,7 @@ class ElectionChecksTest {
     }
 
     @Test
-    void nobodySaysATermThatIsNotOnItsDisk() {
+    void detectsSentTermAboveTheDurableTerm() {
         FactsDriver tap = FactsDriver.founded(3);
         tap.saves(2, 5, 0);
         tap.says(preVote(2, 5, false));
@@ -117,7 +117,7 @@ class ElectionChecksTest {
     }
 
     @Test
-    void aPreVoteAndItsGrantNameTheTermThatWouldBeARefusalDoesNot() {
+    void preVoteAndGrantMayCarryAFutureTermButRejectionMayNot() {
         FactsDriver tap = FactsDriver.founded(3);
         tap.says(new Message.PreVote(GROUP, UID, 1, 2, 2, 1, 1));
         tap.says(preVote(2, 2, true));
@@ -126,7 +126,7 @@ class ElectionChecksTest {
     }
 
     @Test
-    void aLeaderHasWhatWasCommittedBeforeItsTerm() {
+    void detectsLeaderMissingEntriesCommittedInEarlierTerms() {
         FactsDriver tap = FactsDriver.led();
         tap.commits(1, 2, 2);
         tap.saves(1, commands(3, 2, "a"));
@@ -141,7 +141,7 @@ class ElectionChecksTest {
     }
 
     @Test
-    void aLeaderWithExactlyWhatWasCommittedIsRight() {
+    void acceptsLeaderWithExactlyTheCommittedEntries() {
         FactsDriver tap = FactsDriver.led();
         tap.commits(1, 2, 2);
         tap.saves(1, commands(3, 2, "a")); // committed by nobody
@@ -150,7 +150,7 @@ class ElectionChecksTest {
     }
 
     @Test
-    void aLeaderWithAnotherHistoryIsNoticedThoughItsLogIsAsLong() {
+    void detectsLeaderWithAConflictingLogOfEqualLength() {
         FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "a"));
         tap.saves(2, commands(3, 2, "a"));
@@ -165,7 +165,7 @@ class ElectionChecksTest {
 
     /** A leader that was paused may learn of its election after its successor has committed. */
     @Test
-    void whatWasCommittedInLaterTermsIsNotAskedFor() {
+    void leaderNeedNotHaveEntriesCommittedInLaterTerms() {
         FactsDriver tap = FactsDriver.founded(3);
         tap.saves(1, 2, 1);
         tap.saves(3, 2, 1);

@@ -27,14 +27,14 @@ class FactsTest {
     }
 
     @Test
-    void frameOfNonsenseIsNoticedWhereMessagesAreExpected() {
+    void detectsMalformedMessageControlAndRequestFrames() {
         breaks(Invariant.WELL_FORMED, "sends a bad frame", () -> hears(FactsDriver.led(), FrameType.MESSAGES));
         breaks(Invariant.WELL_FORMED, "sends a bad frame", () -> hears(FactsDriver.led(), FrameType.CONTROL));
         breaks(Invariant.WELL_FORMED, "sends a bad frame", () -> hears(FactsDriver.led(), FrameType.REQUEST));
     }
 
     @Test
-    void whatHostsSayToOneAnotherIsOfNoGroup() {
+    void hostLevelFramesAreNotCheckedAsGroupMessages() {
         FactsDriver tap = FactsDriver.led();
         for (FrameType type : FrameType.values()) {
             if (type != FrameType.MESSAGES && type != FrameType.CONTROL && type != FrameType.REQUEST) {
@@ -45,7 +45,7 @@ class FactsTest {
     }
 
     @Test
-    void aReplicateWithEntriesIsHeardToo() {
+    void appendEntriesWithEntriesIsCheckedToo() {
         FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "a"));
         tap.says(new Message.Replicate(GROUP, UID, 1, 2, 2, 2, 2, 2, List.of(commands(3, 2, "a"))));
@@ -57,7 +57,7 @@ class FactsTest {
     }
 
     @Test
-    void everyReplicaIsWhereTheWorldHasIt() {
+    void replicaPlacementMatchesTheWorld() {
         World world = World.still(
                 Shape.plain().with(Setting.HOSTS, 5).with(Setting.VOTERS, 3).with(Setting.GROUPS, 12));
         for (long group = 1; group <= 12; group++) {
@@ -97,7 +97,7 @@ class FactsTest {
     }
 
     @Test
-    void noMachineIsClosedWhileItChanges() {
+    void detectsStateMachineClosedDuringUpdateOrSync() {
         FactsDriver tap = FactsDriver.led();
         tap.facts.onMachineClosing(GROUP, 1, false);
         breaks(
@@ -107,7 +107,7 @@ class FactsTest {
     }
 
     @Test
-    void aFarIndexFitsAtOnce() {
+    void statesAndResultsCanBeRecordedAtAnyIndex() {
         FactsDriver tap = new FactsDriver();
         assertThat(tap.group.stateAt(MANY, 5)).isEqualTo(5);
         assertThat(tap.group.stateAt(MANY, 6)).isEqualTo(5);

@@ -16,7 +16,7 @@ class IsolationTest {
     }
 
     @Test
-    void aMessageGoesFromOneMemberOfTheGroupsPresentIncarnationToAnother() {
+    void messageMustGoToAnotherMemberOfTheSameIncarnation() {
         FactsDriver tap = FactsDriver.led();
         tap.says(from1(UID, 2));
         tap.says(from1(UID, 3));
@@ -30,14 +30,14 @@ class IsolationTest {
     }
 
     @Test
-    void aHostSpeaksForItsOwnReplicas() {
+    void hostMaySendOnlyForItsOwnReplicas() {
         FactsDriver tap = FactsDriver.led();
         tap.says(heartbeat(1, 2, 0), 1);
         breaks(Invariant.ISOLATION, "host h1 speaks for group 1 replica 1", () -> tap.says(heartbeat(1, 2, 0), 2));
     }
 
     @Test
-    void whoLostItsDiskTakesNoPart() {
+    void detectsMessageFromWipedReplica() {
         FactsDriver tap = FactsDriver.led();
         tap.facts.onWipe(GROUP, 2);
         tap.says(heartbeat(1, 2, 0));
@@ -48,7 +48,7 @@ class IsolationTest {
     }
 
     @Test
-    void whatAWipedDiskKeepsAfterwardsCountsForNothing() {
+    void writesAfterAWipeAreIgnored() {
         FactsDriver tap = FactsDriver.led();
         tap.facts.onWipe(GROUP, 2);
         tap.saves(2, 1, 0, FactsDriver.founding());

@@ -18,7 +18,7 @@ class LogChecksTest {
     }
 
     @Test
-    void whoLeadsNoMoreMayOverwriteAndSoMayFollowers() {
+    void deposedLeaderAndFollowersMayOverwriteEntries() {
         FactsDriver tap = FactsDriver.led();
         tap.saves(1, commands(3, 2, "a"));
         tap.saves(3, commands(3, 2, "a"));
@@ -79,7 +79,7 @@ class LogChecksTest {
     }
 
     @Test
-    void whatIsCommittedIsNotOverwritten() {
+    void detectsOverwriteOfCommittedEntries() {
         FactsDriver tap = committed();
         breaks(Invariant.COMMITTED_STAYS, "no longer as committed up to 3", () -> tap.saves(2, empty(3, 3)));
         FactsDriver earlier = committed();
@@ -99,7 +99,7 @@ class LogChecksTest {
      * commit.
      */
     @Test
-    void whatIsCommittedElsewhereMayBeReplacedWhereNobodyKnewAndAQuorumKeepsIt() {
+    void unawareReplicaMayOverwriteCommittedEntryKeptByAQuorum() {
         FactsDriver tap = committed();
         tap.saves(3, commands(3, 2, "a"));
         tap.saves(3, empty(3, 3));
@@ -112,7 +112,7 @@ class LogChecksTest {
     }
 
     @Test
-    void whatIsCommittedIsNotCutOff() {
+    void detectsTruncationOfCommittedEntries() {
         FactsDriver tap = committed();
         breaks(
                 Invariant.COMMITTED_STAYS,
@@ -121,7 +121,7 @@ class LogChecksTest {
     }
 
     @Test
-    void whatIsCommittedMayBeWrittenAgainAndTheRestOverwritten() {
+    void committedEntriesMayBeRewrittenAndLaterOnesOverwritten() {
         FactsDriver tap = committed();
         tap.saves(2, empty(2, 2), commands(3, 2, "a"));
         tap.saves(2, empty(4, 3));
@@ -131,7 +131,7 @@ class LogChecksTest {
     }
 
     @Test
-    void whereItIsNotDurableYetAnythingMayStandAtACommittedIndex() {
+    void laggingReplicaMayHoldAnyEntryAtACommittedIndex() {
         FactsDriver tap = committed();
         tap.saves(3, commands(3, 1, "b"));
         tap.saves(3, empty(3, 3));
