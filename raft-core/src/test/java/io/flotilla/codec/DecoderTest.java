@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What decoders refuse, skip and keep. */
+/** Input that decoders reject, skip or keep. */
 class DecoderTest {
     private static final long UID = 77;
 
@@ -64,7 +64,7 @@ class DecoderTest {
     }
 
     @Test
-    void whatIsSaidOfASnapshotIsReadAsItWasSaidAndMustBePossible() throws BadFrameException {
+    void snapshotDescriptionRoundTripsAndIsValidated() throws BadFrameException {
         HostRequest.SnapshotHeld held = new HostRequest.SnapshotHeld(0, 1, UID, 0, 2, "host-b", 3, 4, 5, 6);
         List<HostRequest> read = new ArrayList<>();
         byte[] frame = frameOf(held);

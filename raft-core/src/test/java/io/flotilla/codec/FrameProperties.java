@@ -21,7 +21,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 /** Messages survive their frame, and no bytes break the decoder. */
 class FrameProperties {
     @Property(tries = 500)
-    void whatIsWrittenIsRead(@ForAll long seed, @ForAll @IntRange(min = 0, max = 60) int count)
+    void writtenMessagesRoundTrip(@ForAll long seed, @ForAll @IntRange(min = 0, max = 60) int count)
             throws BadFrameException {
         List<Message> messages = messages(seed, count);
         List<Message> read = Frames.decode(Frames.of(FrameType.MESSAGES, messages));

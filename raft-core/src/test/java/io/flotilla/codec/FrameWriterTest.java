@@ -70,7 +70,7 @@ class FrameWriterTest {
     }
 
     @Test
-    void answersFalseWhenFullAndKeepsWhatIsThere() throws BadFrameException {
+    void returnsFalseWhenFullAndKeepsEarlierMessages() throws BadFrameException {
         writer.begin(FrameType.CONTROL);
         int added = 0;
         while (writer.add(new ReplicateAck(1, UID, 2, 1, 3, added))) {
@@ -83,7 +83,7 @@ class FrameWriterTest {
     }
 
     @Test
-    void refusesWhatNeverFits() {
+    void rejectsMessageLargerThanAFrame() {
         EntryBlock half = block(Limits.MAX_FRAME_BYTES / 2, 1);
         EntryBlock other = block(Limits.MAX_FRAME_BYTES / 2, 2);
         Replicate tooBig = new Replicate(1, UID, 1, 2, 4, 0, 0, 0, List.of(half, other));

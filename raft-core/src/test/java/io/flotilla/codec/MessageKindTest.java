@@ -18,7 +18,7 @@ class MessageKindTest {
 
     @ParameterizedTest
     @EnumSource
-    void aKindIsFoundByItsCodeAndSaidByItsMessage(MessageKind kind) {
+    void kindMatchesItsCodeAndItsMessage(MessageKind kind) {
         assertThat(MessageKind.of(kind.code())).isEqualTo(kind);
         assertThat(any.ofKind(kind).kind()).isEqualTo(kind);
     }
