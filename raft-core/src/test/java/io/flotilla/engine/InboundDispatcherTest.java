@@ -35,7 +35,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Whom a host lets in, and from when on it counts what that one says (handshake of WIRE.md). */
+/** The peers that a host accepts, and when it starts to process their frames (handshake of WIRE.md). */
 class InboundDispatcherTest {
     private long nowNs = 1;
     private final Clock clock = () -> nowNs;
@@ -68,7 +68,7 @@ class InboundDispatcherTest {
         }
     }
 
-    /** Nobody runs an agent but {@link #runAll}. */
+    /** Only {@link #runAll} runs agents. */
     private AgentRunner.Running add(EngineAgent agent, AgentRunner.FailureListener onFailure) {
         agents.add(agent);
         return new AgentRunner.Running() {
@@ -121,7 +121,7 @@ class InboundDispatcherTest {
     }
 
     @Test
-    void whoIsNotWhoWasCalledIsRefused() throws HandshakeRefusedException {
+    void mismatchedHandshakeIsRefused() throws HandshakeRefusedException {
         int max = Limits.MAX_FRAME_BYTES;
         assertRefused(of(2, "sim", "h2", 5, max), null, null, Reason.VERSION);
         assertRefused(of(1, "other", "h2", 5, max), null, null, Reason.DEPLOYMENT);
@@ -133,7 +133,7 @@ class InboundDispatcherTest {
     }
 
     @Test
-    void aRefusalIsToldUntilTheHostComesWithItsOwnStore() throws HandshakeRefusedException {
+    void refusalIsReportedUntilTheHostReturnsWithItsOriginalStore() throws HandshakeRefusedException {
         int max = Limits.MAX_FRAME_BYTES;
         accept(of(1, "sim", "h2", 5, max), null, null);
         assertRefused(of(1, "sim", "h2", 6, max), null, null, Reason.STORE_INCARNATION);
@@ -180,13 +180,13 @@ class InboundDispatcherTest {
     }
 
     @Test
-    void whoWantsAnotherHostOrHasTheNameOfThisOneIsRefused() {
+    void handshakeForAnotherHostOrWithTheLocalIdIsRefused() {
         assertRefused(calling("h2", "h3"), null, null, Reason.HOST);
         assertRefused(calling("h1", "h1"), null, null, Reason.HOST);
     }
 
     @Test
-    void whatAHostSaysCountsWhenItsPinIsOnDisk() throws Exception {
+    void framesAreDroppedUntilThePeersIncarnationIsDurable() throws Exception {
         accept(of(1, "sim", "h2", 5, Limits.MAX_FRAME_BYTES), null, null);
         byte[] frame = TestFrames.frame(FrameType.CONTROL, new byte[0]);
         transport.listener().onFrame("h2", new UnsafeBuffer(frame), 0, frame.length);
@@ -206,7 +206,10 @@ class InboundDispatcherTest {
                 .doesNotThrowAnyException();
     }
 
-    /** Ids are random, and an earlier incarnation of this host may have had more workers: neither is a fault of who answers. */
+    /**
+     * Ids are random, and an earlier incarnation of this host may have had more workers: neither is the responder's
+     * fault.
+     */
     @Test
     void anAnswerThatBelongsToNoWorkerIsLeftAlone() throws HandshakeRefusedException {
         FrameWriter writer = new FrameWriter();

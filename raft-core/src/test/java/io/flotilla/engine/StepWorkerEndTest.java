@@ -25,8 +25,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Requests that are offered while a worker ends are answered, whether its last turn, its end or whoever offered them sees them first (real threads). Lincheck
- * cannot drive it: what must hold is not what a call returns, but that a future is settled once all threads have come to rest.
+ * Requests offered while a worker shuts down are answered, whether its last iteration, its shutdown or the caller sees
+ * them first (real threads). Lincheck cannot test this: the property is not a call's return value, but that each future
+ * is complete once all threads are idle.
  */
 class StepWorkerEndTest {
     private static final int ROUNDS = 100;
@@ -86,7 +87,7 @@ class StepWorkerEndTest {
         }
     }
 
-    /** Everything is at rest: what was taken is answered. */
+    /** Once all threads are idle, every accepted request must be answered. */
     private void judge() {
         synchronized (taken) {
             for (ReadRequest request : taken) {
@@ -114,7 +115,7 @@ class StepWorkerEndTest {
 
     /** The narrowest of the gaps, without luck: the last thing that the end does lets somebody offer. */
     @Test
-    void whatIsOfferedByWhoIsToldOfTheEndIsAnswered() throws Exception {
+    void requestOfferedFromAShutdownCallbackFails() throws Exception {
         StepWorker worker = StillWorker.make();
         ReadRequest request = new ReadRequest(7, "question", TimeUnit.HOURS.toNanos(1));
         CompletableFuture<@Nullable InitialState> stopped = new CompletableFuture<>();

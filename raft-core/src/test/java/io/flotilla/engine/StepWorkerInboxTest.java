@@ -7,7 +7,7 @@ import io.flotilla.engine.worker.InboundBatch;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What waits in the inbox of the network is bounded in number and in bytes, and only what waits counts. */
+/** The network inbox is bounded in count and in bytes, and only queued batches count. */
 class StepWorkerInboxTest {
     private static final String WAITING = "inbound_bytes";
     private static final int ENOUGH = 1 << 20;
@@ -40,7 +40,7 @@ class StepWorkerInboxTest {
     }
 
     @Test
-    void whatIsDroppedDoesNotCount() {
+    void droppedBatchIsNotCountedAsWaiting() {
         int taken = offerUntilFull(10);
         assertThat(worker.offer(new InboundBatch("h2", new PeerIncarnations("h1", 1), 10)))
                 .isFalse();
