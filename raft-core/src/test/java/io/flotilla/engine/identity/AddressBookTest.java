@@ -87,7 +87,7 @@ class AddressBookTest {
     }
 
     @Test
-    void whatAHostSaysComesBeforeMembershipsAndTheseBeforeTheConfiguration() {
+    void addressOrderIsAdvertisedThenMembershipThenConfigured() {
         book.onMembership(membership("h1", "else:1", "h2", "member:2", "h3", "", "h4", "member:4"));
         assertThat(transport.last()).isEqualTo(Map.of("h2", List.of("member:2", "told:2"), "h4", List.of("member:4")));
         assertThat(met("h2", "said:2")).as("to be recorded").isTrue();
@@ -110,7 +110,7 @@ class AddressBookTest {
     }
 
     @Test
-    void aNewWordOfTheUserTakesThePlaceOfWhatWasLearned() {
+    void changedConfiguredAddressReplacesLearnedOnes() {
         book.onMembership(membership("h2", "member:2", "h3", "member:3"));
         met("h2", "said:2");
         book.setConfiguredAddresses(Map.of("h2", "told:22"));
@@ -169,7 +169,7 @@ class AddressBookTest {
     }
 
     @Test
-    void anOlderReleaseThatSaysNothingIsReachedAsBefore() {
+    void peerAdvertisingNoAddressKeepsItsConfiguredOne() {
         assertThat(met("h2", "")).isFalse();
         assertThat(met("h3", "")).isFalse();
         assertThat(transport.last()).isEqualTo(Map.of("h2", List.of("told:2")));
@@ -177,7 +177,7 @@ class AddressBookTest {
 
     /** A host that left long ago is on record still, and nobody needs it. */
     @Test
-    void whatIsOnRecordWaitsUntilSomebodyNeedsTheHost() {
+    void persistedAddressIsUsedOnlyOnceTheHostIsNeeded() {
         for (String host : List.of("h2", "h3", "h4")) {
             records.put(AddressBook.key(host), RecordCodec.encode(new AddressRecord(host + ":9")));
         }
@@ -191,7 +191,7 @@ class AddressBookTest {
     }
 
     @Test
-    void strangersAreCalledBackUpToABound() {
+    void addressesOfUnknownHostsAreBounded() {
         for (int i = 0; i <= AddressBook.MAX_UNKNOWN_HOSTS; i++) {
             met("stranger" + i, "there:" + (i + 1));
         }

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class FeatureReportsTest {
     @ParameterizedTest
     @CsvSource({"7, 4, 1", "7, 5, 1", "7, 6, 2", "8, 6, 1"})
-    void onlyAReportOfALaterOpeningOfTheSameStoreReplacesWhatIsKnown(long store, long opening, long expected) {
+    void onlyLaterOpeningOfTheSameStoreReplacesFeatures(long store, long opening, long expected) {
         FeatureReports reports = new FeatureReports();
         reports.onReport(new PeerFeatures("c", 7, 5, 1));
         reports.onReport(new PeerFeatures("c", store, opening, 2));

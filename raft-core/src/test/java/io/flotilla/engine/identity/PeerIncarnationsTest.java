@@ -23,7 +23,7 @@ class PeerIncarnationsTest {
     }
 
     @Test
-    void whoHasPinnedOurPresentStoreIsNotMissing() {
+    void peerIsPendingUntilItHasPersistedOurCurrentIncarnation() {
         assertThat(pins.beginPinnedBy("h2", 6))
                 .as("another incarnation of ours")
                 .isFalse();
