@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What a caller is told of a failure on the leader's host: the same cause, the same words, and above all the same outcome. */
+/** A failure on the leader's host reaches the caller with the same cause, message and, above all, outcome. */
 class ForwardedFailureTest {
     @ParameterizedTest
     @EnumSource(Outcome.class)
@@ -38,7 +38,7 @@ class ForwardedFailureTest {
     }
 
     @Test
-    void whatIsNotOursSaysNothingOfTheOutcome() {
+    void foreignExceptionHasUnknownOutcome() {
         FlotillaException told =
                 ForwardedFailure.toException(ForwardedFailure.toResponse(1, new IllegalStateException("a bug")), 1);
         assertThat(told).isInstanceOf(FlotillaException.Unavailable.class).hasMessageContaining("a bug");
