@@ -106,7 +106,7 @@ class ApplyPoolTest {
     }
 
     @Test
-    void whoCameBackMakesRoomForAnotherReplacement() throws InterruptedException {
+    void unstuckThreadFreesItsReplacementSlot() throws InterruptedException {
         for (int i = 1; i <= Limits.MAX_REPLACED_THREADS + 2; i++) {
             int expected = i;
             CountDownLatch begun = new CountDownLatch(1);
@@ -182,7 +182,7 @@ class ApplyPoolTest {
     }
 
     @Test
-    void stoppingDoesNotWaitForWhatHangs() {
+    void stopDoesNotWaitForStuckTasks() {
         hangAndReport(1);
         assertThat(pool.stop(0, cause)).isFalse();
     }
