@@ -16,7 +16,7 @@ class SendRateTest {
     }
 
     @Test
-    void whatIsSentWaitsForWhatWasSentBefore() {
+    void chunkIsDelayedByEarlierChunks() {
         SendRate rate = new SendRate(100_000);
         assertThat(rate.chunkBytes()).isEqualTo(10_000);
         assertThat(rate.waitNs(10_000, 5)).isZero();
