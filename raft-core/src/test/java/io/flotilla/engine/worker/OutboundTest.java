@@ -20,7 +20,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What goes into which frame, and which requests never left: their callers are told that nothing happened, so it must be true of each. */
+/**
+ * Assignment of messages to frames, and tracking of unsent requests. Their callers are notified that nothing happened,
+ * so that must be true of each.
+ */
 class OutboundTest {
     private final ArrayDeque<Boolean> taken = new ArrayDeque<>();
     /** Of control frames, which overtake others, and of others. */
@@ -43,7 +46,7 @@ class OutboundTest {
     private final Outbound outbound = new Outbound(new PeerLinks(transport, () -> 0, 1 << 20, 1), () -> 0, () -> {});
 
     @Test
-    void whatBringsNoEntriesOvertakesWhatDoes() {
+    void messageWithoutEntriesUsesAControlFrame() {
         taken.addAll(List.of(true, true));
         EntryBlock block = EntryBlockBuilder.single(EntryKind.COMMAND, new byte[1_000], 1, 3, 7);
         outbound.send("h2", new Message.Replicate(1, 7, 1, 2, 3, 0, 0, 0, List.of(block)));
@@ -56,7 +59,7 @@ class OutboundTest {
         assertThat(flushes).as("with nothing to send").isEqualTo(1);
     }
 
-    /** Whoever else completes a request, or this thread between its turns, has to wake the worker to send the answer. */
+    /** Completing a request on another thread, or between iterations, must wake the worker to send the response. */
     @Test
     void onlyTheWorkersThreadIsInItsTurnAndOnlyUntilTheFlush() {
         assertThat(outbound.isInIteration()).isFalse();
@@ -69,14 +72,14 @@ class OutboundTest {
     }
 
     @Test
-    void whatWasInAFrameThatWasTakenHasLeft() {
+    void requestInAnAcceptedFrameCountsAsSent() {
         taken.addAll(List.of(true, false));
         sendInFramesOfTheirOwn(1, 2);
         assertThat(outbound.unsentRequestIds()).containsExactly(2L);
     }
 
     @Test
-    void whatWasInTheFrameBehindADroppedOneHasLeft() {
+    void requestInTheFrameAfterADroppedOneCountsAsSent() {
         taken.addAll(List.of(false, true));
         sendInFramesOfTheirOwn(3, 4);
         assertThat(outbound.unsentRequestIds()).containsExactly(3L);
