@@ -60,7 +60,7 @@ public class FaultTest {
     }
 
     @Test
-    void aHostWhoseStoreHangsLeadsNoLongerThanItMust() {
+    void hostWithAStalledStoreGivesUpLeadership() {
         SimGroups sim = new SimGroups(33, 4, true);
         for (long replica = 1; replica <= 3; replica++) {
             sim.startHost(replica, CounterMachine.factory());
@@ -93,7 +93,10 @@ public class FaultTest {
         }
     }
 
-    /** Found by seed 1797609256033: its followers lacked what only the store that hung could have given them, so nobody could take over. */
+    /**
+     * Found by seed 1797609256033: the followers lacked entries that only the stalled store had, so none could become
+     * leader.
+     */
     @Test
     void leaderWithAStalledStoreStepsDownWithoutASuccessor() {
         SimGroups sim = SimGroups.ready(40, 1);
@@ -125,7 +128,10 @@ public class FaultTest {
         sim.await(sim.propose(2, 1, "and serve"));
     }
 
-    /** Found by seed 1797574179023: a worker believed what another had noted while the store still hung, and gave away what it had just been given. */
+    /**
+     * Found by seed 1797574179023: a worker trusted a stall that another had recorded earlier, and transferred away
+     * leaderships it had just received.
+     */
     @Test
     void hostKeepsNewLeadershipsAfterAStoreStall() {
         SimGroups sim = new SimGroups(39, 4, EngineConfig.DEFAULT.withWorkers(2, 1));
@@ -148,7 +154,7 @@ public class FaultTest {
     }
 
     @Test
-    void aHostWhoseStoreIsMerelySlowGoesOnLeading() {
+    void hostWithASlowStoreKeepsLeadership() {
         SimGroups sim = new SimGroups(34, 4, true);
         for (long replica = 1; replica <= 3; replica++) {
             sim.startHost(replica, CounterMachine.factory());
@@ -170,7 +176,7 @@ public class FaultTest {
         assertThat(sim.host(slow).leader(1).term()).isEqualTo(term);
     }
 
-    /** Nothing else wakes the worker of a follower that nobody speaks to. */
+    /** Nothing else wakes the worker of a follower that receives no messages. */
     @Test
     void followerCampaignsAfterItsElectionTimeout() {
         int electionMs = 250;
@@ -406,7 +412,9 @@ public class FaultTest {
         }
     }
 
-    /** Where blocks are cut has no meaning: what is stored behind the commit index may be replaced yet, be it in the same block. */
+    /**
+     * Block boundaries have no meaning: entries after the commit index may still be replaced, even in the same block.
+     */
     @Test
     void replayEndsAtTheCommitIndexInTheMiddleOfABlock() throws LogDbException {
         SimGroups sim = SimGroups.ready(64, 1);

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Stopping ends what it stops, whatever state that is in, and leaves nobody waiting. */
+/** Stopping succeeds in any state and leaves no caller waiting. */
 class StopTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
@@ -109,7 +109,7 @@ class StopTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aReplicaWhoseMachineThrewCanBeStopped(boolean applyWithStep) {
+    void quarantinedReplicaCanBeStopped(boolean applyWithStep) {
         SimGroups sim = new SimGroups(52, 1, applyWithStep);
         sim.startHost(1, FaultTest.poisonedBy('p'));
         sim.startHost(2, CounterMachine.factory());
@@ -156,7 +156,10 @@ class StopTest {
         sim.await(waiting);
     }
 
-    /** Two batches are under way and a third is gathered: who is told that it has stopped may start again from what is on disk. */
+    /**
+     * Two batches are in flight and a third is being collected. Once the stop completes, the caller may restart from
+     * the state on disk.
+     */
     @Test
     void stopWaitsForAllPendingWrites() throws LogDbException {
         SimGroups sim = SimGroups.ready(59, 1);
@@ -252,7 +255,7 @@ class StopTest {
         return thread;
     }
 
-    /** It had a commit index to tell; who tells it to a replica that is gone arms its timer again. */
+    /** The leader had a commit index to announce; doing so for a stopped replica would arm its timer again. */
     @Test
     void aLeaderThatIsStoppedWhileMembersLagLeavesNoTimer() {
         SimGroups sim = SimGroups.ready(58, 1);
@@ -265,7 +268,10 @@ class StopTest {
         assertThat(sim.host(leader).info().underWay()).isEmpty();
     }
 
-    /** Found by seed 1000501: the first of the two acted when it was gone, armed its timer, stood for election and wrote beside the second. */
+    /**
+     * Found by seed 1000501: the first of the two replicas acted after it was stopped, armed its timer, started an
+     * election and wrote concurrently with the second.
+     */
     @Test
     void aReplicaThatIsStoppedInTheTurnOfItsStartIsGone() {
         SimGroups sim = SimGroups.ready(54, 1);

@@ -113,7 +113,7 @@ class UnconfiguredPeerTest {
     }
 
     @Test
-    void clientThatServersCannotDialIsToldSo() {
+    void timeoutExplainsThatServersCannotDialTheClient() {
         advertised = "behind-nat:1";
         startClient();
         NodeHost client = fleet.host(5);
@@ -137,7 +137,7 @@ class UnconfiguredPeerTest {
     }
 
     @Test
-    void clientWithoutConnectionsIsToldSo() {
+    void timeoutExplainsThatTheClientIsNotConnected() {
         startClient();
         stage.partition(List.of("h5"), SERVERS.keySet());
         stage.runFor(2_000);
