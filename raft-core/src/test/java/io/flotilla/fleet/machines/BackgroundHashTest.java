@@ -145,7 +145,7 @@ class BackgroundHashTest {
     }
 
     @Test
-    void hashThatOutlastsTheCheckIsToldToStop() {
+    void hashThatOutlastsTheCheckIsSignalledToStop() {
         startWithHash(stop -> {
             fleet.until(stop::isStopped);
             return COMMAND;
@@ -156,7 +156,7 @@ class BackgroundHashTest {
     }
 
     @Test
-    void hostWhoseApplyThreadsAreBusyIsNotTakenForSilent() {
+    void checkWaitsForAHostWithBusyApplyThreads() {
         start(1, replica -> new Background(total -> stop -> COMMAND), 2);
         fleet.stage.hang("h2", "hash-0", "hash-1");
         CompletableFuture<ConsistencyReport> check = check(1, LONG);
