@@ -170,7 +170,7 @@ class MembershipChangeTest {
     }
 
     @Test
-    void aHostWhoseDiskWasLostIsReplacedByAskingForItAgain() {
+    void addingAWipedHostAgainReplacesItsReplica() {
         started();
         long lost = sim.leaderOf(1, 1) % 3 + 1;
         long other = lost % 3 + 1;
@@ -224,7 +224,7 @@ class MembershipChangeTest {
                 .isTrue();
     }
 
-    /** Those that it asks are gone, and their hosts hold nobody. */
+    /** The members that it knows are gone, and their hosts have no replica of the group. */
     @Test
     void aHostWhoseWholeGroupMovedAwayLearnsThatItWasRemoved() {
         started();
@@ -246,7 +246,10 @@ class MembershipChangeTest {
                 .isTrue();
     }
 
-    /** It has forgotten what it acknowledged. The founder that stands has never met it: for that one, whatever store comes is the first. */
+    /**
+     * The wiped member has lost entries that it acknowledged. The candidate, an initial member, has never completed a
+     * handshake with it, and so takes any store incarnation for the first.
+     */
     @Test
     void wipedMemberDoesNotVote() {
         started();
@@ -275,7 +278,7 @@ class MembershipChangeTest {
         assertThat(sim.await(sim.host(other).read(1, "count", TIMEOUT))).isEqualTo(6L);
     }
 
-    /** Their start scripts still name the founders, of whom the third has been away all the time. */
+    /** Their start scripts still list the initial members, the third of which has been down the whole time. */
     @Test
     void removedAndWipedInitialMembersBootstrapNoSecondGroup() {
         started();
