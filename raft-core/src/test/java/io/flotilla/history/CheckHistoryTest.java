@@ -47,7 +47,7 @@ class CheckHistoryTest {
     }
 
     @Test
-    void aMalformedFileSaysWhere() throws IOException {
+    void malformedFileReportsLineAndColumn() throws IOException {
         Path file = file(WRITE.formatted("x") + "{}");
         assertThat(run(file)).isEqualTo(2);
         assertThat(problems.toString(UTF_8)).isEqualTo(file + ": line 2, column 2: expected the field \"process\"\n");
@@ -55,7 +55,7 @@ class CheckHistoryTest {
     }
 
     @Test
-    void whatIsNoFileIsSaid() {
+    void reportsDirectoryMissingFileAndMissingArgument() {
         assertThat(run(directory)).isEqualTo(2);
         assertThat(run(directory.resolve("none"))).isEqualTo(2);
         assertThat(CheckHistory.run(List.of(), new PrintStream(out), new PrintStream(problems)))

@@ -40,7 +40,7 @@ class GrowthTest {
     }
 
     @Test
-    void whatIsUnderWayMayBeSeen() throws Exception {
+    void readMaySeeAPendingAppend() throws Exception {
         add(2, EventType.INVOKE, Function.APPEND, "b");
         append(1, "ab");
         read(1, "abb");
@@ -48,7 +48,7 @@ class GrowthTest {
     }
 
     @Test
-    void whatWasAppendedBeforeIsSeen() throws Exception {
+    void readMustSeeCompletedAppends() throws Exception {
         append(1, "a");
         append(1, "b");
         add(2, EventType.INVOKE, Function.APPEND, "ab");
@@ -59,7 +59,7 @@ class GrowthTest {
     }
 
     @Test
-    void whatMayNotHaveHappenedNeedNotBeSeen() throws Exception {
+    void readNeedNotSeeAnIndeterminateAppend() throws Exception {
         add(2, EventType.INVOKE, Function.APPEND, "b");
         append(1, "a");
         add(2, EventType.INFO, Function.APPEND, "b");

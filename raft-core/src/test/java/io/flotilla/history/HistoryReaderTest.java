@@ -55,7 +55,7 @@ class HistoryReaderTest {
     }
 
     @Test
-    void aReadThatIsOkSaysWhatItFound() {
+    void successfulReadRequiresAValue() {
         String invoke = line(2, "invoke", "read", "\"x\"", "null", 6) + "\n";
         assertThatThrownBy(() -> read(
                         FIRST + invoke + "{\"process\":2,\"type\":\"ok\",\"f\":\"read\",\"key\":\"x\",\"time\":7}"))
@@ -127,7 +127,7 @@ class HistoryReaderTest {
     }
 
     @Test
-    void whatIsWrittenIsReadAgain() throws Exception {
+    void eventsRoundTrip() throws Exception {
         List<Event> events = List.of(
                 new Event(
                         1,

@@ -28,7 +28,7 @@ class LinearizabilityProperties {
         assertThat(verdict.isLinearizable()).isEqualTo(BruteForceChecker.explains(operations));
     }
 
-    /** However few configurations are kept: what is refuted has no order, and an order that is found holds. */
+    /** However few configurations are kept, a refuted history has no valid order, and any order found is valid. */
     @Property(tries = 4_000, shrinking = ShrinkingMode.OFF, afterFailure = AfterFailureMode.SAMPLE_ONLY)
     void fewConfigurationsDecideNothingWrong(@ForAll long seed) {
         List<Operation> operations = SmallHistories.of(seed);
@@ -69,7 +69,7 @@ class LinearizabilityProperties {
      * values.
      */
     @Property(tries = 300, shrinking = ShrinkingMode.OFF, afterFailure = AfterFailureMode.SAMPLE_ONLY)
-    void whatARegisterDidIsNotRefuted(@ForAll long seed) {
+    void registerHistoryIsNotRefuted(@ForAll long seed) {
         SeededRandom random = new SeededRandom(seed);
         List<Function> functions = new ArrayList<>(List.of(Function.READ));
         for (int i = random.nextInt(5); i >= 0; i--) {
@@ -136,7 +136,7 @@ class LinearizabilityProperties {
     }
 
     @Property(tries = 300, shrinking = ShrinkingMode.OFF, afterFailure = AfterFailureMode.SAMPLE_ONLY)
-    void whatARegisterDidIsLinearizable(@ForAll long seed) {
+    void registerHistoryIsLinearizable(@ForAll long seed) {
         var shape = new SimulatedRegister.Shape(120, 2 + (int) (seed & 7), 2, ALL, (int) (seed >>> 8 & 3), 6);
         History history = SimulatedRegister.history(SimulatedRegister.run(seed, shape));
         assertThat(new LinearizabilityChecker().check(history).isLinearizable()).isTrue();

@@ -109,7 +109,7 @@ class LinearizabilityWorkTest {
      * could.
      */
     @Test
-    void whatStandsBehindAnotherPieceIsNotWritten() {
+    void suffixThatNeedsAnAppendIsRefutedInFewSteps() {
         List<Event> events = new ArrayList<>();
         for (int process = 0; process < 40; process++) {
             Function function = process == 0 ? APPEND : process < 38 ? WRITE : READ;

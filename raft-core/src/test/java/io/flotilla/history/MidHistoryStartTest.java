@@ -24,7 +24,7 @@ class MidHistoryStartTest {
     }
 
     @Test
-    void whatWasBeforeIsNotKnown() throws Exception {
+    void violationBeforeTheStartIsNotDetected() throws Exception {
         done(Function.WRITE, "a");
         done(Function.READ, "b");
         done(Function.WRITE, "c");
@@ -33,7 +33,7 @@ class MidHistoryStartTest {
     }
 
     @Test
-    void whatContradictsItselfLaterIsRefuted() throws Exception {
+    void violationAfterTheStartIsDetected() throws Exception {
         done(Function.WRITE, "a");
         done(Function.READ, "a");
         done(Function.WRITE, "b");
@@ -42,7 +42,7 @@ class MidHistoryStartTest {
     }
 
     @Test
-    void whatEndsWithoutAContradictionProvesNothing() throws Exception {
+    void consistentSuffixIsInconclusive() throws Exception {
         done(Function.WRITE, "a");
         done(Function.READ, "a");
         done(Function.WRITE, "b");
@@ -52,7 +52,7 @@ class MidHistoryStartTest {
     }
 
     @Test
-    void withoutAWriteToComeNothingCanBeTold() throws Exception {
+    void suffixWithoutAWriteIsInconclusive() throws Exception {
         done(Function.APPEND, "a");
         done(Function.READ, "a");
         done(Function.READ, "b");

@@ -41,7 +41,7 @@ class SweepTest {
     }
 
     @Test
-    void theShorterOneMayBeToldLater() throws Exception {
+    void concurrentReadMayReturnTheShorterValueLater() throws Exception {
         invokeRead(3);
         invokeRead(4);
         add(3, EventType.OK, Function.READ, "ab");
