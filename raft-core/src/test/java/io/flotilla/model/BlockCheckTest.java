@@ -8,7 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A block whose checksum is right and whose header or entries are not; whoever sends can compute checksums. */
+/** Blocks with a valid checksum but an invalid header or entries: any sender can compute checksums. */
 class BlockCheckTest {
     private static final long UID = 7;
 
@@ -30,7 +30,7 @@ class BlockCheckTest {
         "2, 2, 'block codec must be 0 or 1, found 2'",
         "3, 1, 'reserved byte must be 0, found 1'"
     })
-    void whatALaterReleaseMayMeanIsNotTakenForWhatThisOneKnows(int offset, byte value, String problem) {
+    void unknownFormatValuesAreRejected(int offset, byte value, String problem) {
         byte[] bytes = EntryBlockBuilder.single(EntryKind.COMMAND, new byte[3], 1, 1, UID)
                 .bytes();
         bytes[offset] = value;

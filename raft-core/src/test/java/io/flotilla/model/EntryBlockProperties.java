@@ -12,12 +12,12 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Blocks as bytes: what was put in comes out, and bytes that are not a block are never taken for one. */
+/** Blocks round-trip through bytes, and bytes that are not a block are never accepted as one. */
 class EntryBlockProperties {
     private static final long GROUP_UID = 0x1122334455667788L;
 
     @Property(tries = 300)
-    void whatWasPutInComesOut(@ForAll long seed) {
+    void blockRoundTrips(@ForAll long seed) {
         SeededRandom random = new SeededRandom(seed);
         List<byte[]> payloads = payloads(random);
         EntryBlock built = build(payloads, 10, 3);
