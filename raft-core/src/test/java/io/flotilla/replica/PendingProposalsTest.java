@@ -28,7 +28,7 @@ class PendingProposalsTest {
     }
 
     @Test
-    void whatWasAppliedBeforeIsNotTakenAndWhatComesLaterStays() {
+    void takesOnlyBatchesInTheAppliedRange() {
         ProposalBatch first = batch(1, 2);
         ProposalBatch second = batch(3, 2);
         pending.onAppended(first);
@@ -42,7 +42,7 @@ class PendingProposalsTest {
     }
 
     @Test
-    void whatWaitedTooLongIsTakenOutAndOnlyOnce() {
+    void expiredProposalIsRemovedOnce() {
         Proposal late = proposal(5);
         Proposal inTime = proposal(6);
         pending.waiting().add(late);
@@ -58,9 +58,9 @@ class PendingProposalsTest {
         assertThat(pending.takeWaiting()).as("is appended still").containsExactly(inTime);
     }
 
-    /** The last one took 100, and the one under way has taken as long. */
+    /** The last batch took 100, and the one in flight has taken as long. */
     @Test
-    void whatCannotBeDoneInTimeIsTakenOutAndNotAppended() {
+    void proposalThatWouldMissItsDeadlineIsShed() {
         pending.onApplied(batchOf(0), 100);
         pending.onAppended(batchOf(1_000));
         Proposal hopeless = proposal(1_400);
@@ -76,7 +76,7 @@ class PendingProposalsTest {
     }
 
     @Test
-    void aStallThatIsOverCostsNobodyWhoWaits() {
+    void pastStallShedsNoWaitingProposal() {
         pending.onApplied(batchOf(0), 5_000);
         pending.onAppended(batchOf(5_000));
         pending.waiting().add(proposal(5_041));

@@ -74,7 +74,7 @@ class PendingReadsTest {
     }
 
     @Test
-    void anAnswerServesWhatWasAskedForBeforeItsQuestionAndNothingElse() {
+    void readIndexServesOnlyReadsQueuedBeforeItsRequest() {
         ask();
         reads.issueBatch(10);
         ask();
@@ -101,7 +101,7 @@ class PendingReadsTest {
     }
 
     @Test
-    void whatIsGivenBackIsWhatWasLastAskedForUnderThatName() {
+    void dropReturnsOnlyReadsLastIssuedUnderThatRequestId() {
         ask();
         long lost = reads.issueBatch(10);
         ask();
@@ -136,7 +136,7 @@ class PendingReadsTest {
     }
 
     @Test
-    void whatIsServedDroppedOrLateWaitsNoMore() {
+    void servedDroppedAndExpiredReadsAreNoLongerPending() {
         ask();
         long id = reads.issueBatch(0);
         reads.onIndex(id, 1);

@@ -7,7 +7,7 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.model.MemoryBudget;
 import org.junit.jupiter.api.Test;
 
-/** What a group's limit borrows of the host's budget. */
+/** A group's limit borrows memory from the host's budget. */
 class ProposalLimitTest {
     private final MemoryBudget memory = new MemoryBudget(4 * PORTION_BYTES);
     private final ProposalLimit limit = new ProposalLimit(3 * PORTION_BYTES, memory);
@@ -25,14 +25,14 @@ class ProposalLimitTest {
     }
 
     @Test
-    void givesBackWhatIsFarMoreThanItNeeds() {
+    void returnsExcessMemoryToTheHost() {
         assertThat(limit.tryAcquire(3 * PORTION_BYTES)).isTrue();
         limit.release(3 * PORTION_BYTES - 1);
         assertThat(memory.reservedBytes()).isEqualTo(PORTION_BYTES);
     }
 
     @Test
-    void refusesWhatIsBeyondItsOwnLimitAndCountsNothing() {
+    void rejectsRequestOverTheGroupLimitWithoutCountingIt() {
         assertThat(limit.tryAcquire(3 * PORTION_BYTES)).isTrue();
         assertThat(limit.tryAcquire(1)).isFalse();
         assertThat(limit.bytes()).isEqualTo(3 * PORTION_BYTES);
@@ -40,7 +40,7 @@ class ProposalLimitTest {
     }
 
     @Test
-    void refusesWhatTheHostHasNotAndCountsNothing() {
+    void rejectsRequestOverTheHostBudgetWithoutCountingIt() {
         ProposalLimit other = new ProposalLimit(3 * PORTION_BYTES, memory);
         assertThat(other.tryAcquire(3 * PORTION_BYTES)).isTrue();
         assertThat(limit.tryAcquire(PORTION_BYTES + 1)).isFalse();
@@ -50,7 +50,7 @@ class ProposalLimitTest {
     }
 
     @Test
-    void whoIsRetiredAdmitsNothingAndHoldsNothing() {
+    void retiredLimitAdmitsNothingAndHoldsNoMemory() {
         assertThat(limit.tryAcquire(10)).isTrue();
         limit.retire();
         assertThat(memory.reservedBytes()).isZero();
