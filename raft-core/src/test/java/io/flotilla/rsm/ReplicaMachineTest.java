@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a replica's machine is given, in which order, and what is known of it. */
+/** The calls that a replica's state machine receives, their order, and the indexes tracked for it. */
 class ReplicaMachineTest {
     private static final long UID = 7;
 
@@ -66,7 +66,7 @@ class ReplicaMachineTest {
     }
 
     @Test
-    void whatIsSyncedEndsWithACommand() throws Exception {
+    void syncReturnsTheIndexOfTheLastCommand() throws Exception {
         assertThat(machine.sync()).isZero();
         machine.apply(List.of(block(EntryKind.EMPTY, 1, 2), block(EntryKind.COMMAND, 3, 2)), 1, 5, null);
         assertThat(machine.sync()).isEqualTo(4);
@@ -76,7 +76,7 @@ class ReplicaMachineTest {
     }
 
     @Test
-    void aBatchIsWhatIsAppliedOfItsBlocksAndACommandWithoutAResultHasNone() throws Exception {
+    void batchCoversOnlyTheAppliedRangeAndResultsDefaultToZero() throws Exception {
         Answers some = new Answers(batch -> {
             if (batch.command().index() <= 3) {
                 batch.result(batch.command().index());
@@ -110,7 +110,7 @@ class ReplicaMachineTest {
         assertThat(results).containsExactly("1=1", "2=0 2", "3=0 3", "4=4");
     }
 
-    /** Whoever closes a host does not wait for a machine that is busy. */
+    /** Closing a host does not wait for a busy state machine. */
     @Test
     void aMachineThatSyncsIsBusy() throws Exception {
         OnDiskCounter.Disks disks = new OnDiskCounter.Disks();
@@ -125,7 +125,7 @@ class ReplicaMachineTest {
         assertThat(onDisk.isBusy()).isFalse();
     }
 
-    /** Answers commands as it is told. */
+    /** Answers commands through the given callback. */
     private static final class Answers implements NoSnapshots.Concurrent {
         private final Consumer<CommandBatch> answer;
         private final List<String> seen = new ArrayList<>();
