@@ -69,7 +69,7 @@ class SimAgentsTest {
     }
 
     @Test
-    void anAgentWhoseTimeIsAlwaysPastSpins() {
+    void detectsSpinningAgentWithDeadlineAlwaysInThePast() {
         EngineAgent agent = new Counting() {
             @Override
             long deadlineNs(long nowNs) {

@@ -153,7 +153,7 @@ class SimHostTest {
     }
 
     @Test
-    void whatDoesNotEndInTimeIsNoticedUnlessItsHostWasPaused() {
+    void detectsOverdueCallUnlessItsHostWasPaused() {
         World world = running(Setup.USUAL);
         SimHost host = host(world);
         host.mustEnd(CompletableFuture.completedFuture(1), 1_000 * MS, "what has ended");

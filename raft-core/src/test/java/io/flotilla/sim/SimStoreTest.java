@@ -108,7 +108,7 @@ class SimStoreTest {
     }
 
     @Test
-    void whatAStoreFindsIsComparedWithWhatWasDurable() throws LogDbException {
+    void recoveredStateIsCheckedAgainstDurableState() throws LogDbException {
         store.save(batch(1, 1, 0));
         host.disk().crash();
         open();
@@ -122,7 +122,7 @@ class SimStoreTest {
     }
 
     @Test
-    void aBitThatTurnsOnItsWayIsSaidAndNothingOfTheBlockIsGivenOut() throws LogDbException {
+    void corruptReadThrows() throws LogDbException {
         store.save(batch(1, 1, 0));
         host.disk().flipReads(1, LATER_NS);
         assertThatThrownBy(() -> store.read(KEY, 1, 2, 1 << 20))
