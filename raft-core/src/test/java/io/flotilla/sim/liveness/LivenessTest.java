@@ -183,7 +183,7 @@ class LivenessTest {
     }
 
     @Test
-    void peaceIsWhatFollowsAQuietRun() {
+    void recoveryPhasePassesAfterAQuietRun() {
         RunReport report = run(world ->
                 assertThat(world.hosts()).as("a seed that gives no host up").allMatch(SimHost::isUp));
         assertThat(report.events()).isGreaterThan(2_000);
@@ -210,7 +210,7 @@ class LivenessTest {
     }
 
     @Test
-    void whoeverWaitsForItsDeadlineAfterAShortCutIsNoticed() {
+    void detectsRequestWaitingForItsDeadlineAfterABriefPartition() {
         BiFunction<World, Long, Operation> look = looks((world, group) -> {
             hangFollowers(world);
             return USUAL_LOOK.apply(world, group);
@@ -299,7 +299,7 @@ class LivenessTest {
     }
 
     @Test
-    void whatIsNeverAnsweredIsNotRest() {
+    void unansweredProposalFailsTheIdleCheck() {
         World world = World.still(Shape.plain());
         try (Quiet quiet = new Quiet()) {
             world.hosts().forEach(SimHost::start);
