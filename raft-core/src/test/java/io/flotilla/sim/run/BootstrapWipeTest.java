@@ -58,7 +58,7 @@ class BootstrapWipeTest {
     }
 
     @Test
-    void whoForgotWhatItPromisedSpeaksNoMore() throws Exception {
+    void wipedInitialMemberStaysInactive() throws Exception {
         Seeds seeds =
                 new Seeds(Replay.command("raft-core", "BootstrapWipeTest"), Setup.USUAL, BootstrapWipeTest::scenario);
         Campaign.Result result = seeds.run(1, SEEDS, 2);

@@ -75,7 +75,7 @@ class HandOverTest {
     /** All logs are equally long, so only its missing responses show that a host is down. */
     @ParameterizedTest
     @ValueSource(longs = {2, 3, 4, 5})
-    void leadershipIsNotHandedToWhoIsSilent(long silent) {
+    void leadershipIsNotTransferredToACrashedHost(long silent) {
         World world = World.still(Shape.plain().with(Setting.HOSTS, 5).with(Setting.VOTERS, 5));
         try (Quiet quiet = new Quiet()) {
             SimHost leader = leadingGroup1(world);

@@ -55,7 +55,7 @@ class KillThenPowerLossTest {
     }
 
     @Test
-    void whatWasReadAfterAKillIsNotTakenForDurable() throws Exception {
+    void dataReadAfterAKillIsNotAssumedDurable() throws Exception {
         Seeds seeds = new Seeds(
                 Replay.command("raft-core", "KillThenPowerLossTest"), Setup.USUAL, KillThenPowerLossTest::scenario);
         Campaign.Result result = seeds.run(1, SEEDS, 2);

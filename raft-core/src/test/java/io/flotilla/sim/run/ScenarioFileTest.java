@@ -53,7 +53,7 @@ class ScenarioFileTest {
                 "simulation 12;seed 1;hosts 3;voters 5 | expected at least as many hosts as voters, found 3 and 5",
                 "simulation 12;hosts 3 | expected a line \"seed NUMBER\" somewhere, found none",
             })
-    void aBadFileSaysLineColumnAndWhatWasExpected(String text, String message) {
+    void badFileReportsLineColumnAndExpectedInput(String text, String message) {
         assertThatThrownBy(() -> ScenarioFile.parse(text.strip().replace(';', '\n')))
                 .isInstanceOf(ScenarioFile.BadScenarioException.class)
                 .hasMessageContaining(message.strip());

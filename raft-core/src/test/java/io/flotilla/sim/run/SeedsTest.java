@@ -43,7 +43,7 @@ class SeedsTest {
     }
 
     @Test
-    void theFirstSeedThatFailsIsToldWithCommandsThatRunItAgain() {
+    void firstFailingSeedIsReportedWithReplayCommands() {
         Seeds forgetful = seeds(Setup.USUAL.withWrite(CanaryTest::forgetVotes));
         String told =
                 String.valueOf(catchThrowable(() -> forgetful.run(2, 1, 1)).getMessage());
@@ -71,7 +71,7 @@ class SeedsTest {
     }
 
     @Test
-    void aSeedOfAnotherVersionSaysSo() {
+    void seedOfAnotherVersionIsRejected() {
         System.setProperty("sim.seed", "7");
         System.setProperty("sim.version", "1");
         assertThatThrownBy(() -> seeds(Setup.USUAL).run(1, 1, 1))
