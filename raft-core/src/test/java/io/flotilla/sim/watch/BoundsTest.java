@@ -20,7 +20,7 @@ class BoundsTest {
     private static final long MANY = 1L << 30;
 
     @Test
-    void whatHoldsMoreThanItMayIsNoticed() {
+    void detectsMemoryUseAboveTheBound() {
         World world = World.still(Shape.plain());
         try (Quiet quiet = new Quiet()) {
             world.hosts().forEach(SimHost::start);

@@ -63,7 +63,7 @@ class OperatorTest {
     }
 
     @Test
-    void aReplicaWhoseMachineThrewTakesPartAgainOnceItIsResumed() {
+    void replicaIsActiveAgainAfterResumingItsFailedStateMachine() {
         failMachine();
         world.runFor(RESTART_NS / 2 + RESTART_NS);
         assertThat(node().info(GROUP).status()).isEqualTo("ok");
@@ -96,7 +96,7 @@ class OperatorTest {
     }
 
     @Test
-    void aReplicaThatStartsFromWhatFailedInMemoryIsNoticed() {
+    void detectsRestartFromFailedInMemoryState() {
         new Operator(world, host).onMachineThrew(GROUP, MS);
         assertNoticed(Invariant.LOUD_DAMAGE, "h1 starts group 1 from what failed in memory");
     }
