@@ -109,7 +109,7 @@ class SnapshotFileTest {
     }
 
     @Test
-    void whatIsNotCommittedIsNeverSeen() throws IOException {
+    void uncommittedFileIsNeverVisible() throws IOException {
         FileSnapshotStorage storage = new FileSnapshotStorage(directory);
         try (NewFile file = storage.create("given up")) {
             file.write(1);
