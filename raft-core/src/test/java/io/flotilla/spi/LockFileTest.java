@@ -42,7 +42,7 @@ class LockFileTest {
     }
 
     @Test
-    void aSecondTryInTheSameProcessIsRefusedAndTakesTheLockFromNobody() throws Exception {
+    void secondAttemptInTheSameProcessFailsAndKeepsTheLockHeld() throws Exception {
         Path file = directory.resolve("lock");
         LockFile held = Objects.requireNonNull(LockFile.tryLock(file));
         assertThat(LockFile.tryLock(file)).isNull();
@@ -56,7 +56,7 @@ class LockFileTest {
     }
 
     @Test
-    void whatCannotBeOpenedIsNotHeld() throws IOException {
+    void failedOpenLeavesNoLockHeld() throws IOException {
         Path link = Files.createSymbolicLink(directory.resolve("link"), directory.resolve("target"));
         assertThatThrownBy(() -> LockFile.tryLock(link)).isInstanceOf(IOException.class);
         Files.delete(link);
