@@ -23,7 +23,7 @@ class InMemoryLogDbTest extends LogDbContract {
     }
 
     @Test
-    void aCrashKeepsWhatWasSaved() throws LogDbException {
+    void savedEntriesSurviveACrash() throws LogDbException {
         disk.open().save(batch(append(KEY, 1, block(KEY, 1, 3, 1))));
         disk.crash();
 
@@ -44,7 +44,7 @@ class InMemoryLogDbTest extends LogDbContract {
     }
 
     @Test
-    void aDiskThatLiesLosesWhatItDidNotSync() throws LogDbException {
+    void crashLosesWritesWhenSyncsAreIgnored() throws LogDbException {
         LogDb db = disk.open();
         db.save(batch(append(KEY, 1, block(KEY, 1, 3, 1))));
         disk.setSyncsIgnored(true);
@@ -56,7 +56,7 @@ class InMemoryLogDbTest extends LogDbContract {
     }
 
     @Test
-    void anHonestSyncBringsWhatWasOnlyWrittenAlong() throws LogDbException {
+    void realSyncAlsoPersistsEarlierUnsyncedWrites() throws LogDbException {
         LogDb db = disk.open();
         disk.setSyncsIgnored(true);
         db.save(batch(append(KEY, 1, block(KEY, 1, 3, 1))));
