@@ -91,7 +91,7 @@ final class TidyTest {
     }
 
     @Test
-    void strangerAtTheTopIsFound(@TempDir Path directory) throws IOException {
+    void unexpectedTopLevelFileIsFound(@TempDir Path directory) throws IOException {
         Files.createFile(directory.resolve("README.md"));
         Files.createFile(directory.resolve(".gitignore"));
         Files.createFile(directory.resolve("notes.txt"));
