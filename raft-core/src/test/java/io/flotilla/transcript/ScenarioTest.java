@@ -50,7 +50,7 @@ class ScenarioTest {
                 "add-nodes voters=(1*x) | line 2, column 21: expected a number, found \"x\"",
                 "campaign 9 | line 2, no node 9 among [1, 2, 3]",
             })
-    void aBadDirectiveSaysLineColumnAndWhatWasExpected(String directive, String message) {
+    void badDirectiveReportsLineColumnAndExpectedInput(String directive, String message) {
         assertThatThrownBy(() -> ScenarioFile.run(List.of("add-nodes voters=(1,2,3)", directive)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith(message);
