@@ -34,8 +34,17 @@ public final class SoloHost implements AutoCloseable {
 
     /** @param locks of the directory that are held: one more while the host has it */
     public SoloHost(EngineConfig engine, @Nullable Executor completions, LogDbFactory logDb, AtomicInteger locks) {
-        NodeHostConfig.Builder config = NodeHostConfig.builder(
-                        "solo", "h1", Path.of("in-memory"), logDb, CapturedTransport.factory())
+        this(engine, completions, logDb, locks, Path.of("in-memory"));
+    }
+
+    /** @param files holds the snapshots. Test processes share the default directory, and each host that opens empties it */
+    public SoloHost(EngineConfig engine, LogDbFactory logDb, Path files) {
+        this(engine, null, logDb, new AtomicInteger(), files);
+    }
+
+    private SoloHost(
+            EngineConfig engine, @Nullable Executor completions, LogDbFactory logDb, AtomicInteger locks, Path files) {
+        NodeHostConfig.Builder config = NodeHostConfig.builder("solo", "h1", files, logDb, CapturedTransport.factory())
                 .listenAddress("h1:1")
                 .directoryGuard(directory -> {
                     locks.incrementAndGet();

@@ -11,6 +11,7 @@ import io.flotilla.fleet.SoloHost;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.testkit.InMemoryDisk;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -19,6 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** A restore that hangs in {@code startAllAsync} delays only its own group. The host has real threads. */
 class SlowStartTest {
@@ -26,9 +28,11 @@ class SlowStartTest {
 
     private final Map<Long, HostCounter> counters = new TreeMap<>();
     private final InMemoryDisk disk = new InMemoryDisk();
-    private SoloHost solo = open();
 
-    SlowStartTest() {
+    private SoloHost solo;
+
+    SlowStartTest(@TempDir Path directory) {
+        solo = open(directory, disk);
         for (long group = 1; group <= GROUPS; group++) {
             HostCounter counter = new HostCounter(StateMachineKind.IN_MEMORY, 0);
             counters.put(group, counter);
@@ -37,11 +41,11 @@ class SlowStartTest {
             solo.host.snapshot(group, TIMEOUT).join();
         }
         solo.close();
-        solo = open();
+        solo = open(directory, disk);
     }
 
-    private SoloHost open() {
-        return new SoloHost(EngineConfig.DEFAULT.withStuckAfterMs(500), null, disk.factory());
+    private static SoloHost open(Path directory, InMemoryDisk disk) {
+        return new SoloHost(EngineConfig.DEFAULT.withStuckAfterMs(500), disk.factory(), directory);
     }
 
     private StateMachineFactory factoryOf(long group) {
