@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Replication runs at the speed of the link and the disk. All times are virtual, so the bounds are free of noise. */
 @Tag("long")
+@Tag("release")
 class LinkSpeedTest {
     private static final Shape REGIONS =
             Deployment.FAST.with(Setting.ROUND_TRIP_US, 80_000).with(Setting.SOCKET_KB, 16 << 10);

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** How {@code flotilla-kv lock} starts and stops its command. */
 @Tag("long")
+@Tag("release")
 class LockCommandTest extends NodesTestBase {
     /** Ignores SIGTERM, and after two seconds keeps appending to the file $0. */
     private static final String WORKER = "(trap '' TERM; sleep 2; while echo >> $0; do sleep 0.05; done) & ";

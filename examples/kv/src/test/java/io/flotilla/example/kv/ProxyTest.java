@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** Clients behind a real nginx with the manual's configuration. Skipped without nginx or Chromium. */
 @Tag("long")
+@Tag("release")
 class ProxyTest extends NodesTestBase {
     /** The proxy takes the HTTP address of this unused node. */
     private static final int PROXY = 8;
