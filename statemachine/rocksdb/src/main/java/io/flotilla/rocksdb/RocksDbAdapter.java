@@ -43,7 +43,15 @@ class RocksDbAdapter implements DirectoryStateMachine {
                 timeMs = batch.command().timeMs();
                 batch.result(machine.update(batch.command(), view));
             }
-            database().commit(view, new Database.Progress(batch.lastIndex(), timeMs));
+            commit(view, batch.lastIndex());
+        }
+    }
+
+    private void commit(BatchView view, long index) throws RocksDBException {
+        database().commit(view, new Database.Progress(index, timeMs));
+        // RocksDB's own stall at the limit could wait forever for the memtables of idle groups, which nothing flushes.
+        if (stores.isOverMemoryLimit()) {
+            database().flush();
         }
     }
 
@@ -103,7 +111,7 @@ class RocksDbAdapter implements DirectoryStateMachine {
         try (BatchView view = database().newBatch()) {
             timeMs = timer.timeMs();
             ((RocksDbStateMachine.Timed) machine).onTimer(timer, view);
-            database().commit(view, new Database.Progress(timer.index(), timeMs));
+            commit(view, timer.index());
         }
     }
 

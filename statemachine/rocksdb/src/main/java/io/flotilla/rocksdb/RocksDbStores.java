@@ -49,7 +49,7 @@ public final class RocksDbStores implements AutoCloseable {
      *
      * @param root see {@link StateMachineFactory#inDirectory}
      * @param memoryBytes the native memory for cached blocks, indexes and memtables of all groups, at least 8 MiB. Memtables
-     *     are flushed once they take half of it
+     *     are flushed once they take half of it. If flushes fall behind and they take all of it, updates wait for them
      * @throws IllegalArgumentException if {@code memoryBytes} is too small
      */
     public RocksDbStores(Path root, long memoryBytes) {
@@ -92,6 +92,11 @@ public final class RocksDbStores implements AutoCloseable {
     public synchronized long usedMemoryBytes() {
         requireOpen();
         return cache.getUsage();
+    }
+
+    /** Whether the memory that cannot be evicted, which is mostly memtables, exceeds the limit. */
+    synchronized boolean isOverMemoryLimit() {
+        return !closed && cache.getPinnedUsage() > memoryBytes;
     }
 
     /** The caller closes the options after its database. */

@@ -23,6 +23,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.CompressionType;
+import org.rocksdb.RateLimiter;
+import org.rocksdb.RocksDB;
 
 class RocksDbContractTest extends DirectoryStateMachineContract {
     private static final long MEMORY_BYTES = 16 << 20;
@@ -115,8 +117,14 @@ class RocksDbContractTest extends DirectoryStateMachineContract {
     }
 
     @Test
-    void groupsShareTheMemoryLimit(@TempDir Path directory) throws Exception {
-        RocksDbStores stores = stores(directory);
+    void groupsShareTheMemoryLimitWhileFlushesAreSlow(@TempDir Path directory) throws Exception {
+        RocksDB.loadLibrary();
+        RateLimiter slowDisk = new RateLimiter(20 << 20);
+        RocksDbStores stores = new RocksDbStores(
+                directory,
+                MEMORY_BYTES,
+                options -> options.setRateLimiter(slowDisk).setCompressionType(CompressionType.NO_COMPRESSION));
+        opened.add(stores);
         StateMachineFactory factory = stores.factory((group, replica) -> new Notes() {
             @Override
             public Result update(Command command, WriteView store) {
@@ -128,22 +136,22 @@ class RocksDbContractTest extends DirectoryStateMachineContract {
         for (int group = 0; group < 20; group++) {
             machines.add(open(factory, group));
         }
+        long peakBytes = 0;
         for (int index = 1; index <= 30; index++) {
             for (ManagedStateMachine machine : machines) {
                 machine.update(commands(index, "key " + index));
+                peakBytes = Math.max(peakBytes, stores.usedMemoryBytes());
             }
-        }
-        for (ManagedStateMachine machine : machines) {
-            machine.sync();
         }
 
         // The groups have written 60 MB, and none has filled a memtable of its own.
-        assertThat(stores.usedMemoryBytes()).isBetween(1L << 20, 2 * MEMORY_BYTES);
+        assertThat(peakBytes).isBetween(1L << 20, MEMORY_BYTES * 5 / 4);
         stores.close(); // the databases may outlive it
         for (ManagedStateMachine machine : machines) {
             machine.update(commands(31, "last"));
             machine.close();
         }
+        slowDisk.close();
     }
 
     @Test
