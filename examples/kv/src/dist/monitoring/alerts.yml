@@ -21,7 +21,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has replicas that know no leader"
-          remedy: Bring back a majority of their nodes. If those are lost, restore a backup or use flotilla-kv repair.
+          remedy: Run flotilla-kv status on each node, because this one may only be cut off. Bring back a majority.
       - alert: FlotillaReplicaFailed
         expr: flotilla_replicas{role=~"quarantined|failed"} > 0
         for: 30s

@@ -210,13 +210,22 @@ record ClusterState(
                                         "error",
                                         text,
                                         "wait for an election; if this lasts, check the network between their nodes, and read their logs")));
-        describe(groups, group -> group.leader().isEmpty() && !hasMajorityUp(group), "have no leader")
-                .ifPresent(
-                        text -> problems.add(
-                                new ClusterStatus.Problem(
-                                        "error",
-                                        text,
-                                        "bring back a majority of their nodes; if those are lost, restore a backup or see: flotilla-kv repair --help")));
+        describe(
+                        groups,
+                        group -> group.leader().isEmpty() && !hasMajorityUp(group) && !hasLostMajority(group),
+                        "have no leader")
+                .ifPresent(text -> problems.add(new ClusterStatus.Problem(
+                        "error",
+                        text,
+                        "bring back a majority of their nodes, or the network to them, because they may be serving without "
+                                + settings.hostId()
+                                + "; if they are gone for good, see \"Recover from quorum loss\" in operations.md")));
+        describe(
+                        groups,
+                        group -> group.leader().isEmpty() && hasLostMajority(group),
+                        "have no leader, and have lost their majority with its disks")
+                .ifPresent(text -> problems.add(new ClusterStatus.Problem(
+                        "error", text, "restore a backup, or see: flotilla-kv repair --help")));
         describe(groups, anyReplica(replica -> replica.state().equals("quarantined")), "have a quarantined replica")
                 .ifPresent(text -> problems.add(new ClusterStatus.Problem(
                         "error", text, "fix the cause in that node's log, then send it POST /raft/resume?group=N")));
@@ -256,6 +265,15 @@ record ClusterState(
                                 && !Set.of("lost", "removed").contains(replica.state()))
                         .toList();
         return 2 * Collections.frequency(voters, true) > voters.size();
+    }
+
+    /** Whether too many voters are known to have lost their data. A silent node may only be cut off from this one. */
+    private static boolean hasLostMajority(ClusterStatus.Group group) {
+        List<Boolean> lost = group.replicas().stream()
+                .filter(replica -> !replica.move().equals("joining"))
+                .map(replica -> replica.state().equals("lost"))
+                .toList();
+        return !lost.isEmpty() && 2 * Collections.frequency(lost, false) <= lost.size();
     }
 
     /** Whether a node has answered, or is only too slow to answer in time: its connection still makes progress. */

@@ -68,7 +68,7 @@ class ClusterStateTest {
     }
 
     @Test
-    void restoreIsSuggestedOnlyWithoutAMajority() throws KvConfigException {
+    void restoreIsSuggestedOnlyIfAMajorityIsKnownToBeLost() throws KvConfigException {
         assertThat(problems(leaderless(Set.of("n3")), Set.of()))
                 .anyMatch(problem -> problem.contains("have no leader"))
                 .noneMatch(problem -> problem.contains("restore") || problem.contains("repair"));
@@ -78,7 +78,14 @@ class ClusterStateTest {
                 .noneMatch(problem -> problem.contains("restore") || problem.contains("repair"));
         connected.clear();
         assertThat(problems(leaderless(Set.of("n2", "n3")), Set.of()))
-                .as("nodes that are silent, although no link to them is reported as bad")
+                .as("silent nodes, which may serve on the other side of a partition")
+                .anyMatch(problem -> problem.contains("may be serving without n1"))
+                .noneMatch(problem -> problem.contains("restore") || problem.contains("repair"));
+        List<ClusterView.Replica> wiped =
+                List.of(Views.voter("n1", ReplicaRole.FOLLOWER), Views.lost("n2"), Views.lost("n3"));
+        assertThat(problems(
+                        new ClusterView(SETTLED.hosts(), List.of(new ClusterView.Group(0, "", 2, 1, 9, wiped))),
+                        Set.of()))
                 .anyMatch(problem -> problem.contains("restore a backup"));
     }
 
