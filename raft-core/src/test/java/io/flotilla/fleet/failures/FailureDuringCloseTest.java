@@ -15,6 +15,7 @@ import java.io.OutputStream;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -38,6 +39,33 @@ class FailureDuringCloseTest {
         try (SoloHost second = new SoloHost(EngineConfig.DEFAULT, null, disk.factory())) {
             assertThat(second.host.groups().startAll(group -> factory).get(1L))
                     .hasMessageContaining("did not complete the command at index " + storedIndex);
+        }
+    }
+
+    @Test
+    void closeGivesUpOnAStoreThatHangsInItsLastWrite() {
+        CompletableFuture<Boolean> hung = new CompletableFuture<>();
+        CompletableFuture<Boolean> released = new CompletableFuture<>();
+        AtomicInteger locks = new AtomicInteger();
+        SoloHost solo = new SoloHost(EngineConfig.DEFAULT, null, disk.factory(), locks).start(1, factory);
+        try {
+            disk.setStall(() -> {
+                if (Thread.currentThread().getName().contains("last-write")) {
+                    hung.complete(true);
+                    released.join();
+                }
+            });
+            var unused = solo.host.propose(1, Fleet.COMMAND, SoloHost.TIMEOUT);
+            assertThat(updating).succeedsWithin(SoloHost.TIMEOUT).isEqualTo(true);
+
+            assertThat(CompletableFuture.runAsync(solo::close)).succeedsWithin(SoloHost.TIMEOUT);
+
+            assertThat(hung).isCompleted();
+            assertThat(locks)
+                    .as("the directory stays locked while the write may continue")
+                    .hasValue(1);
+        } finally {
+            released.complete(true);
         }
     }
 
