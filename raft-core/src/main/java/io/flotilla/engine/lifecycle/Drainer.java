@@ -1,5 +1,6 @@
 package io.flotilla.engine.lifecycle;
 
+import io.flotilla.FlotillaException;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.routing.PeerRequestServer;
@@ -240,9 +241,9 @@ public final class Drainer {
                 || leader.raft().serving().hasResponsiveVoter(notDraining, timers.protocolNowNs());
     }
 
-    /** Called when the worker has stopped, so nothing is led here any more. */
-    public void close() {
-        waiters.forEach(waiter -> waiter.done.complete(List.of()));
+    /** Fails the drains that still wait, because their groups may have no successor. The worker has stopped. */
+    public void close(FlotillaException cause) {
+        waiters.forEach(waiter -> waiter.done.completeExceptionally(cause));
         waiters.clear();
     }
 }

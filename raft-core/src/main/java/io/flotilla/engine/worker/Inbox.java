@@ -9,7 +9,6 @@ import io.flotilla.request.GroupCallRequest;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.Request;
-import java.util.List;
 import org.agrona.concurrent.ManyToOneConcurrentArrayQueue;
 import org.agrona.concurrent.ManyToOneConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
@@ -200,7 +199,7 @@ public final class Inbox {
                 } else if (control instanceof Control.SaveClocks save) {
                     save.durable().completeExceptionally(cause);
                 } else if (control instanceof Control.Drain drain) {
-                    drain.done().complete(List.of());
+                    drain.done().completeExceptionally(cause);
                 } else if (control instanceof Control.Delete delete) {
                     delete.done().completeExceptionally(cause);
                 }
