@@ -112,6 +112,7 @@ final class ArchitectureTest {
                     "",
                     ".lifecycle",
                     ".hibernation",
+                    ".liveness",
                     ".snapshot",
                     ".routing",
                     ".log",

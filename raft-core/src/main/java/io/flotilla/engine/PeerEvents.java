@@ -76,7 +76,7 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
     /** Lets a queued replica bypass the election pacer, because a caller on another host waits for its group. */
     private void wakeIfQueued(long groupId) {
         Replica replica = parts.groups.find(groupId);
-        if (replica != null && replica.sleep().queued) {
+        if (replica != null && replica.sleep().isQueued()) {
             parts.hibernation.onRequest(replica);
         }
     }

@@ -23,7 +23,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
                 || parts.reclaimer.isOutdated()
                 || parts.snapshotScheduler.transferWatch().hasWork();
         return Math.min(
-                parts.groupTimers.nextDueNs(),
+                parts.timerEntries.nextDueNs(),
                 parts.timers.nextDeadlineNs(parts.groups, callersWait, loaded, parts.hibernation.nextBeatNs()));
     }
 

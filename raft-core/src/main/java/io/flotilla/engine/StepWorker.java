@@ -133,7 +133,7 @@ public final class StepWorker implements EngineAgent {
         work += drainNetwork(work < EVENTS_PER_ITERATION) + parts.hibernation.applyLapses();
         groups.process();
         parts.userCode.flush();
-        work += drainControls(CONTROLS_PER_ITERATION) + parts.groupTimers.run(nowNs) + drainRequests();
+        work += drainControls(CONTROLS_PER_ITERATION) + parts.timerEntries.run(nowNs) + drainRequests();
         work += timers.run(periodic, groups);
         groups.process();
         work += parts.outbound.serveWaiters();

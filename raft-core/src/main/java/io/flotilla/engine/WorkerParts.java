@@ -3,7 +3,6 @@ package io.flotilla.engine;
 import io.flotilla.FlotillaException;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.hibernation.Hibernation;
-import io.flotilla.engine.hibernation.LossDetector;
 import io.flotilla.engine.lifecycle.BootstrapConflicts;
 import io.flotilla.engine.lifecycle.Drainer;
 import io.flotilla.engine.lifecycle.InitialMemberChecks;
@@ -11,6 +10,7 @@ import io.flotilla.engine.lifecycle.InitialMemberStarts;
 import io.flotilla.engine.lifecycle.Lifecycle;
 import io.flotilla.engine.lifecycle.RemovalProbe;
 import io.flotilla.engine.lifecycle.ReplicaDeletion;
+import io.flotilla.engine.liveness.LossDetector;
 import io.flotilla.engine.log.AppendFlow;
 import io.flotilla.engine.log.Compaction;
 import io.flotilla.engine.log.LogReclaimer;
@@ -28,11 +28,11 @@ import io.flotilla.engine.snapshot.SnapshotSender;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Admission;
 import io.flotilla.engine.worker.Counters;
-import io.flotilla.engine.worker.GroupTimers;
 import io.flotilla.engine.worker.Inbox;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.RefusedAppends;
 import io.flotilla.engine.worker.StartingReplicas;
+import io.flotilla.engine.worker.TimerEntryScheduler;
 import io.flotilla.engine.worker.Timers;
 
 /** Creates and connects the parts of one step worker. Each part uses only the parts that are created before it. */
@@ -46,7 +46,7 @@ final class WorkerParts {
     final StartingReplicas starting = new StartingReplicas();
     final Inbox inbox;
     final Timers timers;
-    final GroupTimers groupTimers;
+    final TimerEntryScheduler timerEntries;
     final Admission admission;
     final ActiveReplicas groups;
     final Outbound outbound;
@@ -77,7 +77,7 @@ final class WorkerParts {
         EngineConfig config = context.config();
         inbox = new Inbox(MemoryShares.inboundFrames(config));
         timers = new Timers(config, context.clock().nanoTime());
-        groupTimers = new GroupTimers(inbox);
+        timerEntries = new TimerEntryScheduler(inbox);
         admission =
                 new Admission(inbox, timers, context.links(), context.limits().groupsInProgress());
         groups = new ActiveReplicas(timers, admission, config, context.limits());
@@ -120,7 +120,7 @@ final class WorkerParts {
                 outbound,
                 context.incarnations(),
                 new LossDetector(groups, timers, outbound, writes));
-        groups.setPolicy(hibernation);
+        groups.setHooks(hibernation);
         memberChecks = new InitialMemberChecks(groups, context.incarnations(), context.events(), outbound);
         memberStarts =
                 new InitialMemberStarts(lifecycle, deletion, context.peers(), context.events(), timers, outbound);
@@ -135,7 +135,7 @@ final class WorkerParts {
                 inbox,
                 context,
                 timers,
-                groupTimers,
+                timerEntries,
                 groups,
                 writes,
                 outbound,

@@ -18,9 +18,9 @@ import io.flotilla.engine.runtime.CallbackExecutor;
 import io.flotilla.engine.snapshot.SnapshotScheduler;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.ApplyWork;
-import io.flotilla.engine.worker.GroupTimers;
 import io.flotilla.engine.worker.Inbox;
 import io.flotilla.engine.worker.Outbound;
+import io.flotilla.engine.worker.TimerEntryScheduler;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.model.KnownStores;
@@ -65,7 +65,7 @@ final class WorkerServices implements ReplicaServices {
     private final Inbox inbox;
     private final EngineContext context;
     private final Timers timers;
-    private final GroupTimers groupTimers;
+    private final TimerEntryScheduler timerEntries;
     private final ActiveReplicas groups;
     private final PendingWrites writes;
     private final Outbound outbound;
@@ -88,7 +88,7 @@ final class WorkerServices implements ReplicaServices {
             Inbox inbox,
             EngineContext context,
             Timers timers,
-            GroupTimers groupTimers,
+            TimerEntryScheduler timerEntries,
             ActiveReplicas groups,
             PendingWrites writes,
             Outbound outbound,
@@ -102,7 +102,7 @@ final class WorkerServices implements ReplicaServices {
         this.inbox = inbox;
         this.context = context;
         this.timers = timers;
-        this.groupTimers = groupTimers;
+        this.timerEntries = timerEntries;
         this.groups = groups;
         this.writes = writes;
         this.outbound = outbound;
@@ -149,7 +149,7 @@ final class WorkerServices implements ReplicaServices {
 
     @Override
     public void onCommitted(Replica replica, Membership membership) {
-        groups.policy().onMembership(replica);
+        groups.hooks().onMembership(replica);
         context.addresses().onMembership(membership);
     }
 
@@ -312,9 +312,9 @@ final class WorkerServices implements ReplicaServices {
     @Override
     public void onLeadership(Replica replica) {
         if (replica.failure() != null) {
-            groups.policy().onGone(replica);
+            groups.hooks().onGone(replica);
         }
-        groups.policy().onLeadership(replica);
+        groups.hooks().onLeadership(replica);
     }
 
     @Override
@@ -394,7 +394,7 @@ final class WorkerServices implements ReplicaServices {
 
     @Override
     public void reschedule(GroupClock clock) {
-        groupTimers.reschedule(clock);
+        timerEntries.reschedule(clock);
     }
 
     @Override

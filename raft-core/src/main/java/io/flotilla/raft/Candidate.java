@@ -22,7 +22,7 @@ final class Candidate extends Contender {
     @Override
     void requestVotes() {
         Raft raft = raft();
-        Replicas replicas = raft.replicas();
+        IndexedMembership replicas = raft.replicas();
         for (int i = 0; i < replicas.size(); i++) {
             if (i != replicas.self() && replicas.isVoter(i)) {
                 raft.outbox()

@@ -38,7 +38,7 @@ final class Election {
      */
     void sendPreVote() {
         raft.timer().restart(raft.nowNs());
-        Replicas replicas = raft.replicas();
+        IndexedMembership replicas = raft.replicas();
         long maxCommittedId = raft.log()
                 .memberships()
                 .committed(raft.log().commit())
@@ -52,7 +52,7 @@ final class Election {
     }
 
     void sendPreVoteToVoters() {
-        Replicas replicas = raft.replicas();
+        IndexedMembership replicas = raft.replicas();
         for (int i = 0; i < replicas.size(); i++) {
             if (i != replicas.self() && replicas.isVoter(i)) {
                 sendPreVote(replicas.idAt(i));

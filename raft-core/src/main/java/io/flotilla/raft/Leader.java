@@ -475,7 +475,7 @@ final class Leader extends Role {
     }
 
     private void beginTransfer(long target) {
-        Replicas replicas = raft().replicas();
+        IndexedMembership replicas = raft().replicas();
         int position = replicas.positionOf(target);
         if (target == raft().selfId()) {
             raft().endTransfer(target, false, "replica " + target + " is already the leader");

@@ -79,7 +79,7 @@ final class LeaderLease {
         if (round == 0) {
             return;
         }
-        Replicas replicas = raft.replicas();
+        IndexedMembership replicas = raft.replicas();
         boolean[] answered = new boolean[informed.length];
         for (int i = 0; i < answered.length; i++) {
             Progress progress = replication.progress(replicas.idAt(i));

@@ -62,10 +62,10 @@ final class Raft {
     private final LeaseClock leaseClock = new LeaseClock();
 
     /** The current membership, indexed for quorum calculations. */
-    private Replicas replicas;
+    private IndexedMembership replicas;
 
     /**
-     * The membership instance for which {@link #replicas} was last looked up. Groups share {@code Replicas} objects, so
+     * The membership instance for which {@link #replicas} was last looked up. Groups share {@code IndexedMembership} objects, so
      * {@code replicas.membership()} may be an equal but different instance.
      */
     private Membership indexed;
@@ -102,7 +102,7 @@ final class Raft {
         this.nowNs = nowNs;
         MembershipLog memberships = new MembershipLog(start.memberships());
         indexed = memberships.current();
-        replicas = Replicas.of(indexed, config.key().replicaId());
+        replicas = IndexedMembership.of(indexed, config.key().replicaId());
         term = start.hardState().term();
         vote = start.hardState().vote();
         durability = new Durability(start.lastWriteId());
@@ -395,7 +395,7 @@ final class Raft {
         return log.memberships().current();
     }
 
-    Replicas replicas() {
+    IndexedMembership replicas() {
         return replicas;
     }
 
@@ -504,7 +504,7 @@ final class Raft {
             return;
         }
         indexed = membership();
-        replicas = Replicas.of(membership(), selfId());
+        replicas = IndexedMembership.of(membership(), selfId());
         left = replicas.self() < 0 && selfId() <= membership().highestReplicaId();
         if (role.kind() == RoleKind.FOLLOWER || role.kind() == RoleKind.LEARNER) {
             if (role.kind() != passiveKind()) {

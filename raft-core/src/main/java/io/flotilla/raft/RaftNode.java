@@ -443,7 +443,7 @@ public final class RaftNode {
     public SortedMap<Long, Long> matched() {
         SortedMap<Long, Long> matched = new TreeMap<>();
         if (raft.role() instanceof Leader leader) {
-            Replicas replicas = raft.replicas();
+            IndexedMembership replicas = raft.replicas();
             for (int i = 0; i < replicas.size(); i++) {
                 Progress progress = leader.replication().progress(replicas.idAt(i));
                 if (progress != null) {

@@ -22,7 +22,7 @@ final class Replication {
 
     private long lastIndexRecordedNs;
     /** The current membership. The arrays below are indexed by position in it. */
-    private Replicas replicas;
+    private IndexedMembership replicas;
     /** Each member's progress; null at this replica's position. */
     private @Nullable Progress[] progresses = {};
 
@@ -48,7 +48,7 @@ final class Replication {
 
     /** Adopts a new membership. Remaining members keep their progress; new ones are probed from the log's end. */
     void onMembership() {
-        Replicas before = replicas;
+        IndexedMembership before = replicas;
         @Nullable Progress[] known = progresses;
         boolean[] heard = active;
         replicas = raft.replicas();
@@ -66,7 +66,7 @@ final class Replication {
      * Whether a member's progress stays valid: its recorded store is unchanged, or it was a voter. If a learner's store
      * was not recorded yet, its acknowledgements may have come from another store.
      */
-    private static boolean isSameStore(Replicas before, Replicas after, long id) {
+    private static boolean isSameStore(IndexedMembership before, IndexedMembership after, long id) {
         Member was = before.membership().members().get(id);
         Member is = after.membership().members().get(id);
         return was != null

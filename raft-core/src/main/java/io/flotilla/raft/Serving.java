@@ -74,7 +74,7 @@ public final class Serving {
         if (winner == null || winner.state() == Progress.State.SNAPSHOT || !keepsUp(winner) || raft.withheld != null) {
             return false;
         }
-        Replicas replicas = raft.replicas();
+        IndexedMembership replicas = raft.replicas();
         long sinceNs = nowNs - LATE_RESPONSE_TIMEOUTS * raft.config().electionTimeoutNs();
         boolean[] votes = new boolean[replicas.size()];
         for (int i = 0; i < votes.length; i++) {
@@ -113,7 +113,7 @@ public final class Serving {
 
     /** Whether a member is a voter, and this leader lacks a quorum of voters that {@link #isReplicating replicate}. */
     public boolean isNeededForQuorum(long member, long nowNs) {
-        Replicas replicas = raft.replicas();
+        IndexedMembership replicas = raft.replicas();
         int position = replicas.positionOf(member);
         if (position < 0 || !replicas.isVoter(position)) {
             return false;

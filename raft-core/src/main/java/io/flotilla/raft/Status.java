@@ -38,7 +38,7 @@ final class Status {
         if (log.commit() < log.lastIndex()) {
             add(text, "waiting for a quorum: " + describeIndexes(log));
         }
-        Replicas replicas = raft.replicas();
+        IndexedMembership replicas = raft.replicas();
         if (!raft.membership().witnesses().isEmpty()
                 && WitnessFeed.highestIndexWithTwoCopies(raft, leader.replication(), nowNs) < 0) {
             add(text, "new data has a single copy, because no other full replica is keeping up");

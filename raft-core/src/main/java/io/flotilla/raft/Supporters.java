@@ -10,11 +10,11 @@ final class Supporters {
     private Supporters() {}
 
     /** Whether the leader and its supporters are a quorum, so that it needs no quorum check. */
-    static boolean areQuorum(Replication replication, Replicas replicas) {
+    static boolean areQuorum(Replication replication, IndexedMembership replicas) {
         return isQuorum(replication, replicas, progress -> progress.liveness() == Liveness.PULSES);
     }
 
-    private static boolean isQuorum(Replication replication, Replicas replicas, Predicate<Progress> counts) {
+    private static boolean isQuorum(Replication replication, IndexedMembership replicas, Predicate<Progress> counts) {
         @Nullable Progress[] progresses = replication.progresses();
         boolean[] counted = new boolean[progresses.length];
         for (int i = 0; i < counted.length; i++) {
@@ -25,7 +25,7 @@ final class Supporters {
     }
 
     /** The kind of heartbeats that the members need. They are not rate-limited while commits wait for a probe. */
-    static Heartbeats heartbeats(Replication replication, Replicas replicas) {
+    static Heartbeats heartbeats(Replication replication, IndexedMembership replicas) {
         Heartbeats needed = Heartbeats.NONE;
         boolean probesSupporter = false;
         for (Progress progress : replication.progresses()) {

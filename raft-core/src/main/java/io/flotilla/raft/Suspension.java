@@ -30,7 +30,7 @@ public final class Suspension {
         if (!(raft.role() instanceof Leader leader) || !leader.hasNothingPending() || !isSettled()) {
             return null;
         }
-        Replicas replicas = raft.replicas();
+        IndexedMembership replicas = raft.replicas();
         List<Long> partners = new ArrayList<>(replicas.size());
         boolean[] present = new boolean[replicas.size()];
         for (int i = 0; i < present.length; i++) {
@@ -71,7 +71,7 @@ public final class Suspension {
 
     /** Whether the members that are not down form a quorum. */
     public boolean hasQuorumWithout(LongPredicate isDown) {
-        Replicas replicas = raft.replicas();
+        IndexedMembership replicas = raft.replicas();
         boolean[] present = new boolean[replicas.size()];
         for (int i = 0; i < present.length; i++) {
             present[i] = !isDown.test(replicas.idAt(i));

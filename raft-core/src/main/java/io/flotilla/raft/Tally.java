@@ -9,10 +9,10 @@ import java.util.Arrays;
  * itself.
  */
 final class Tally {
-    private final Replicas replicas;
+    private final IndexedMembership replicas;
     private final Vote[] votes;
 
-    Tally(Replicas replicas) {
+    Tally(IndexedMembership replicas) {
         this.replicas = replicas;
         votes = new Vote[replicas.size()];
         Arrays.fill(votes, Vote.UNKNOWN);

@@ -37,7 +37,7 @@ final class WitnessFeed {
      * fewer than two such voters. The leader is one of the two if it stays.
      */
     static long highestIndexWithTwoCopies(Raft raft, Replication replication, long nowNs) {
-        Replicas replicas = raft.replicas();
+        IndexedMembership replicas = raft.replicas();
         long first = isStayingVoter(raft, raft.selfId()) ? Long.MAX_VALUE : -1;
         long second = -1;
         for (int i = 0; i < replicas.size(); i++) {

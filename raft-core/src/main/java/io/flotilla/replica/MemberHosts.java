@@ -125,7 +125,7 @@ final class MemberHosts {
         return i < 0 ? "" : hosts[i];
     }
 
-    /** Whether {@code store} is the store incarnation of that replica; see {@link Replica#isFrom}. */
+    /** Whether {@code store} is the store incarnation of that replica; see {@link Replica#acceptSender}. */
     boolean isStore(long replicaId, long store, boolean isFirst) {
         int i = positionOf(replicaId);
         return i < 0 || i >= members || (stores[i] == 0 ? isFirst : stores[i] == store);

@@ -190,7 +190,7 @@ public final class Replica extends Scheduled {
      * @param isFirstStore whether that is the first store seen for the host; a member without a recorded store is bound
      *     to that first store
      */
-    public boolean isFrom(Message message, String fromHost, long fromStore, boolean isFirstStore) {
+    public boolean acceptSender(Message message, String fromHost, long fromStore, boolean isFirstStore) {
         if (message.to() != replicaId) {
             return false;
         }
@@ -366,7 +366,9 @@ public final class Replica extends Scheduled {
     public void process(long nowNs) {
         touched = false;
         iterationNs = nowNs;
-        sleep.quiet = sleep.quiet && raft.isQuiet();
+        if (sleep.isQuiet() && !raft.isQuiet()) {
+            sleep.endQuiet();
+        }
         if (failure != null) {
             return;
         }

@@ -3,7 +3,17 @@ package io.flotilla.replica;
 import io.flotilla.model.Membership;
 import org.jspecify.annotations.Nullable;
 
-/** The step worker's state for the hibernation and heartbeat pacing of one replica. Owned by that worker. */
+/**
+ * The step worker's state for the hibernation and heartbeat pacing of one replica. Owned by that worker. Times are in
+ * protocol time, unless stated.
+ *
+ * <pre>
+ *            suspend            queueToWake
+ *   AWAKE ───────────▶ ASLEEP ─────────────▶ UNSURE
+ *     │      suspend
+ *     └──────────────▶ PARKED                 wake leads from each of the three back to AWAKE
+ * </pre>
+ */
 public final class SleepState {
     /** In every phase but {@link #AWAKE} the replica has no timer and sends nothing. */
     public enum Phase {
@@ -16,55 +26,187 @@ public final class SleepState {
         PARKED
     }
 
-    public Phase phase = Phase.AWAKE;
-    /** The replica's position in the list of awake replicas. */
-    public int position;
-    /** Whether the replica is in a queue of the election pacer. */
-    public boolean queued;
-    /** Whether the pacer has let the replica start an election since the replica last knew a leader. */
-    public boolean triedElection;
-    /**
-     * Whether the replica has received a vote request since it was queued, which shows that another replica is
-     * campaigning.
-     */
-    public boolean sawCandidate;
+    private Phase phase = Phase.AWAKE;
+    private int position;
+    private long sinceNs;
+    private boolean used;
+    private boolean awaitsLeader;
 
-    /**
-     * The membership at the time when the replica last offered or accepted an agreement to rely on pulses or to sleep.
-     * Its members are notified when that agreement ends. Null if there is no agreement.
-     */
-    public @Nullable Membership agreedIn;
+    private boolean queued;
+    private boolean triedElection;
+    private boolean sawCandidate;
 
-    /**
-     * The host of the leader whose offer the replica accepted; empty if the replica made the offer. Valid while {@link
-     * #agreedIn} is set.
-     */
-    public String agreedWith = "";
+    private @Nullable Membership agreedIn;
+    private String agreedWith = "";
+    private short leaderWorker;
 
-    /** The number of the leader's step worker, on whose pulses the replica relies. */
-    public short leaderWorker;
+    private boolean quiet;
+    private long heartbeatDueNs = Long.MIN_VALUE;
 
-    /** Whether the replica woke as a follower and has not heard from its leader since. */
-    public boolean awaitsLeader;
-    /** Whether the replica has had a request since it started or woke. */
-    public boolean used;
-    /**
-     * For an awake replica, the protocol time when it last started, woke, or got a request or an append. Otherwise,
-     * the protocol time when it was suspended.
-     */
-    public long sinceNs;
-
-    /** Whether the replica is a leader with nothing to send but heartbeats. */
-    public boolean quiet;
-    /** When the next heartbeat of an idle leader is due. */
-    public long heartbeatDueNs = Long.MIN_VALUE;
+    public Phase phase() {
+        return phase;
+    }
 
     public boolean isAwake() {
         return phase == Phase.AWAKE;
     }
 
+    /** The replica starts or wakes, and takes that position in the list of awake replicas. */
+    public void wake(int newPosition, long nowNs) {
+        phase = Phase.AWAKE;
+        position = newPosition;
+        sinceNs = nowNs;
+        used = false;
+        awaitsLeader = false;
+    }
+
+    public void suspend(Phase next, long nowNs) {
+        assert phase == Phase.AWAKE && (next == Phase.ASLEEP || next == Phase.PARKED) : phase + " to " + next;
+        phase = next;
+        sinceNs = nowNs;
+    }
+
+    public void queueToWake() {
+        assert phase == Phase.ASLEEP : phase;
+        phase = Phase.UNSURE;
+    }
+
+    /** The replica is removed. It counts as awake from now on, so that nothing resumes it. */
+    public void retire() {
+        phase = Phase.AWAKE;
+    }
+
+    /** The replica's position in the list of awake replicas. */
+    public int position() {
+        return position;
+    }
+
+    public void moveTo(int newPosition) {
+        assert phase == Phase.AWAKE : phase;
+        position = newPosition;
+    }
+
+    /**
+     * For an awake replica, when it last started, woke, or got a request or an append. Otherwise, when it was
+     * suspended.
+     */
+    public long sinceNs() {
+        return sinceNs;
+    }
+
+    /** Whether the replica has had a request since it started or woke. */
+    public boolean isUsed() {
+        return used;
+    }
+
     public void onRequest(long nowNs) {
         used = true;
         sinceNs = nowNs;
+    }
+
+    public void onAppend(long nowNs) {
+        sinceNs = nowNs;
+    }
+
+    /** Whether the replica woke as a follower and has not heard from its leader since. */
+    public boolean awaitsLeader() {
+        return awaitsLeader;
+    }
+
+    public void awaitLeader() {
+        awaitsLeader = true;
+    }
+
+    public void onLeaderHeard() {
+        awaitsLeader = false;
+    }
+
+    /** Whether the replica is in a queue of the election pacer. */
+    public boolean isQueued() {
+        return queued;
+    }
+
+    /** The pacer queues the replica, which may be queued already. */
+    public void enqueue() {
+        queued = true;
+        sawCandidate = false;
+    }
+
+    public void dequeue() {
+        queued = false;
+    }
+
+    /** Whether a vote request has arrived since the replica was queued, so another replica is campaigning. */
+    public boolean sawCandidate() {
+        return sawCandidate;
+    }
+
+    public void onVoteRequest() {
+        sawCandidate = true;
+    }
+
+    /** Whether the pacer has let the replica start an election since the replica last knew a leader. */
+    public boolean triedElection() {
+        return triedElection;
+    }
+
+    public void onElection() {
+        triedElection = true;
+    }
+
+    /** The next election counts as a first attempt. */
+    public void forgetElections() {
+        triedElection = false;
+    }
+
+    /**
+     * The membership at the time when the replica last offered or accepted an agreement to rely on pulses or to sleep.
+     * Its members are notified when that agreement ends. Null if there is no agreement.
+     */
+    public @Nullable Membership agreedIn() {
+        return agreedIn;
+    }
+
+    /** The host of the leader whose offer the replica last accepted; empty if the replica made the offer. */
+    public String agreedWith() {
+        return agreedWith;
+    }
+
+    public void agree(Membership members, String leaderHost) {
+        agreedIn = members;
+        agreedWith = leaderHost;
+    }
+
+    public void endAgreement() {
+        agreedIn = null;
+    }
+
+    /** The number of the leader's step worker, on whose pulses the replica relies. */
+    public int leaderWorker() {
+        return leaderWorker;
+    }
+
+    public void relyOnWorker(int worker) {
+        leaderWorker = (short) worker;
+        awaitsLeader = false;
+    }
+
+    /** Whether the replica is a leader that has had nothing to send since its last heartbeat. */
+    public boolean isQuiet() {
+        return quiet;
+    }
+
+    /** When the next heartbeat of an idle leader is due, in the worker's time. */
+    public long heartbeatDueNs() {
+        return heartbeatDueNs;
+    }
+
+    public void onHeartbeatSent(boolean isQuiet, long nextDueNs) {
+        quiet = isQuiet;
+        heartbeatDueNs = nextDueNs;
+    }
+
+    void endQuiet() {
+        quiet = false;
     }
 }

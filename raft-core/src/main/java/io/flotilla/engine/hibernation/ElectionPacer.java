@@ -100,15 +100,15 @@ final class ElectionPacer {
 
     /** Queues a suspended replica. It keeps its place if it is in a regular queue, or in the right retry queue. */
     void enqueue(Replica replica, boolean goesFirst, long nowNs) {
-        replica.sleep().sawCandidate = false;
+        boolean wasQueued = replica.sleep().isQueued();
+        replica.sleep().enqueue();
         RetryQueue retry = retryQueueOf(replica);
         if (later.isEmpty()) {
             laterSinceNs = nowNs;
         }
         boolean moved = (retry != failed && failed.waiting.remove(replica))
                 || (retry != unreachable && unreachable.waiting.remove(replica));
-        if (moved || !replica.sleep().queued) {
-            replica.sleep().queued = true;
+        if (moved || !wasQueued) {
             (retry != null ? retry.waiting : goesFirst ? first : later).add(replica);
         }
     }
@@ -161,9 +161,9 @@ final class ElectionPacer {
 
     private void start(List<Admitted> slots, Replica replica, boolean goesFirst, long nowNs, Consumer<Replica> wake) {
         SleepState state = replica.sleep();
-        state.queued = false;
-        if (state.phase == SleepState.Phase.PARKED
-                || state.phase == SleepState.Phase.UNSURE
+        state.dequeue();
+        if (state.phase() == SleepState.Phase.PARKED
+                || state.phase() == SleepState.Phase.UNSURE
                 || (goesFirst && isAwakeWithoutElection(replica))) {
             wake.accept(replica);
             occupySlot(slots, replica, replica.raft().leaderId() == 0, nowNs);
@@ -176,13 +176,15 @@ final class ElectionPacer {
      */
     private static boolean isAwakeWithoutElection(Replica replica) {
         return replica.isActive()
-                && !replica.sleep().sawCandidate
+                && !replica.sleep().sawCandidate()
                 && replica.raft().role() == RoleKind.FOLLOWER
                 && replica.raft().leaderId() == 0;
     }
 
     private static void occupySlot(List<Admitted> slots, Replica replica, boolean election, long nowNs) {
-        replica.sleep().triedElection |= election;
+        if (election) {
+            replica.sleep().onElection();
+        }
         slots.add(new Admitted(replica, election, nowNs + replica.electionTimeoutNs()));
     }
 
@@ -191,7 +193,7 @@ final class ElectionPacer {
         if (!canReachQuorum.test(replica)) {
             return unreachable;
         }
-        return replica.sleep().triedElection ? failed : null;
+        return replica.sleep().triedElection() ? failed : null;
     }
 
     /**
@@ -201,7 +203,7 @@ final class ElectionPacer {
      */
     private boolean isDue(Replica replica, long nowNs) {
         long timeoutNs = replica.electionTimeoutNs();
-        return replica.sleep().phase != SleepState.Phase.PARKED
+        return replica.sleep().phase() != SleepState.Phase.PARKED
                 || peerProgressNs == null
                 || nowNs - peerProgressNs >= timeoutNs
                 || nowNs - laterSinceNs >= MAX_DEFERRAL * timeoutNs;

@@ -2,6 +2,7 @@ package io.flotilla.engine.hibernation;
 
 import io.flotilla.codec.Handshake;
 import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.engine.liveness.HostPulses;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.model.LocalInput;
@@ -35,8 +36,8 @@ record ElectionScheduler(
      * Queues a sleeping replica so that it wakes and checks its peers. Does nothing unless its phase is {@code ASLEEP}.
      */
     void queueToWake(Replica replica) {
-        if (replica.sleep().phase == Phase.ASLEEP) {
-            replica.sleep().phase = Phase.UNSURE;
+        if (replica.sleep().phase() == Phase.ASLEEP) {
+            replica.sleep().queueToWake();
             pacer.enqueue(
                     replica,
                     replica.raft().role() != RoleKind.LEADER && campaignsFirst(replica),
@@ -48,7 +49,7 @@ record ElectionScheduler(
     void retrySooner(String host) {
         for (Replica replica : pacer.queuedRetries()) {
             if (replica.memberOn(host) != 0) {
-                replica.sleep().triedElection = false;
+                replica.sleep().forgetElections();
                 pacer.enqueue(replica, campaignsFirst(replica), timers.protocolNowNs());
             }
         }

@@ -8,12 +8,16 @@ import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostRequest.Sleep;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.flow.PeerLinks;
-import io.flotilla.engine.hibernation.HostPulses.Lapse;
 import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.engine.liveness.HostPulses;
+import io.flotilla.engine.liveness.HostPulses.Lapse;
+import io.flotilla.engine.liveness.LapseQueue;
+import io.flotilla.engine.liveness.LossDetector;
+import io.flotilla.engine.liveness.SupportAgreements;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Outbound;
-import io.flotilla.engine.worker.SleepPolicy;
+import io.flotilla.engine.worker.ReplicaHooks;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.model.LocalInput;
 import io.flotilla.model.Message;
@@ -35,7 +39,7 @@ import java.util.Map;
  * described in {@link SupportAgreements}. A leader that sleeps without a member's agreement also sends that member a
  * notice. The notified replica then wakes, and stays awake until it agrees with a leader again.
  */
-public final class Hibernation implements SleepPolicy {
+public final class Hibernation implements ReplicaHooks {
     /** The interval of {@link #retryUnstartedMembers}. */
     private static final long MEMBER_RETRY_NS = 60_000_000_000L;
 
@@ -107,7 +111,7 @@ public final class Hibernation implements SleepPolicy {
      */
     @Override
     public boolean onRequest(Replica replica, Request request) {
-        if (replica.sleep().phase == Phase.PARKED
+        if (replica.sleep().phase() == Phase.PARKED
                 && (request instanceof SnapshotRequest || (request instanceof ReadRequest read && read.index() >= 0))) {
             wake(replica);
         }
@@ -120,7 +124,7 @@ public final class Hibernation implements SleepPolicy {
      * @return false if the replica stays parked, because too many such elections are in progress
      */
     public boolean onRequest(Replica replica) {
-        if (replica.sleep().phase == Phase.PARKED && !pacer.tryAcquireUrgentSlot(replica, timers.protocolNowNs())) {
+        if (replica.sleep().phase() == Phase.PARKED && !pacer.tryAcquireUrgentSlot(replica, timers.protocolNowNs())) {
             return false;
         }
         if (!replica.sleep().isAwake()) {
@@ -152,17 +156,17 @@ public final class Hibernation implements SleepPolicy {
                 && message.from() == scheduler.firstCandidate(replica)) {
             pacer.onPeerProgress(timers.protocolNowNs());
         }
-        if (replica.sleep().awaitsLeader && message.from() == replica.raft().leaderId()) {
-            replica.sleep().awaitsLeader = false;
+        if (replica.sleep().awaitsLeader() && message.from() == replica.raft().leaderId()) {
+            replica.sleep().onLeaderHeard();
         }
         if (message instanceof Message.Replicate) {
-            replica.sleep().sinceNs = timers.protocolNowNs();
+            replica.sleep().onAppend(timers.protocolNowNs());
         } else if (message instanceof Message.PreVote preVote) {
             onPreVote(replica, preVote);
         } else if (message instanceof Message.ReadIndexRequest) {
             replica.sleep().onRequest(timers.protocolNowNs());
         } else if (message instanceof Message.RequestVote) {
-            replica.sleep().sawCandidate = true;
+            replica.sleep().onVoteRequest();
         }
         return true;
     }
@@ -186,7 +190,7 @@ public final class Hibernation implements SleepPolicy {
 
     private void wakeFor(Replica replica, Message message) {
         if (message.from() == replica.raft().leaderId()) {
-            boolean unsure = replica.sleep().phase == Phase.UNSURE;
+            boolean unsure = replica.sleep().phase() == Phase.UNSURE;
             groups.resume(replica);
             if (message instanceof Message.PreVote) {
                 // A PreVote from our leader means that it has restarted or stepped down.
@@ -215,13 +219,13 @@ public final class Hibernation implements SleepPolicy {
         groups.resume(replica);
         String leaderHost = leaderHost(replica);
         if (replica.raft().support().reliesOnPulses()) {
-            replica.sleep().awaitsLeader = true;
+            replica.sleep().awaitLeader();
         } else if (pulses.isLost(leaderHost)) {
             groups.input(replica, new LocalInput.LeaderLost());
         } else if (!leaderHost.isEmpty()) {
             // Wake the leader; otherwise this replica would time out although the leader is healthy.
             idle.wakeLeader(replica);
-            replica.sleep().awaitsLeader = true;
+            replica.sleep().awaitLeader();
         }
     }
 
@@ -249,7 +253,9 @@ public final class Hibernation implements SleepPolicy {
     public void onLeadership(Replica replica) {
         // End all support: a member that the new leader cannot reach would keep relying on the old leader's pulses.
         onGone(replica);
-        replica.sleep().triedElection &= replica.raft().leaderId() == 0;
+        if (replica.raft().leaderId() != 0) {
+            replica.sleep().forgetElections();
+        }
     }
 
     // ---- liveness of hosts ------------------------------------------------------------------------------------------
@@ -388,7 +394,7 @@ public final class Hibernation implements SleepPolicy {
         // A follower that woke while its leader's host was already silent need not wait out a second timeout.
         // Its election is urgent: it may have refused the pre-vote of a peer on which a request waits.
         if (replica.sleep().isAwake()
-                && replica.sleep().awaitsLeader
+                && replica.sleep().awaitsLeader()
                 && replica.failure() == null
                 && !replica.raft().support().reliesOnPulses()
                 && pulses.isLost(lapse.host())
@@ -420,7 +426,7 @@ public final class Hibernation implements SleepPolicy {
             return false;
         }
         long nowNs = timers.protocolNowNs();
-        if ((replica.sleep().used && !idle.hasIdleTimePassed(replica) && pacer.tryAcquireUrgentSlot(replica, nowNs))
+        if ((replica.sleep().isUsed() && !idle.hasIdleTimePassed(replica) && pacer.tryAcquireUrgentSlot(replica, nowNs))
                 || pacer.tryAcquireSlot(replica, nowNs)) {
             return true;
         }
@@ -439,7 +445,7 @@ public final class Hibernation implements SleepPolicy {
 
     public void wakeQueued() {
         pacer.wakeQueued(timers.protocolNowNs(), timers.backlogNs(), replica -> {
-            if (replica.sleep().phase != Phase.UNSURE || scheduler.campaignsFirst(replica)) {
+            if (replica.sleep().phase() != Phase.UNSURE || scheduler.campaignsFirst(replica)) {
                 wakeAndElect(replica);
             } else {
                 wake(replica);

@@ -2,8 +2,11 @@ package io.flotilla.engine.hibernation;
 
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostRequest.Sleep;
-import io.flotilla.engine.hibernation.HostPulses.Lapse;
 import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.engine.liveness.HostPulses;
+import io.flotilla.engine.liveness.HostPulses.Lapse;
+import io.flotilla.engine.liveness.LossDetector;
+import io.flotilla.engine.liveness.SupportAgreements;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
@@ -91,7 +94,7 @@ final class IdleReplicas {
             }
         }
         return isAwakeAndQuiescent(replica)
-                ? replica.sleep().sinceNs + IDLE_TIMEOUTS * replica.electionTimeoutNs()
+                ? replica.sleep().sinceNs() + IDLE_TIMEOUTS * replica.electionTimeoutNs()
                 : timers.protocolNowNs();
     }
 
@@ -106,7 +109,7 @@ final class IdleReplicas {
         Offer offer = offers.remove(leader.key().groupId());
         if (!enabled
                 || !(hasIdleTimePassed(leader)
-                        || (!state.used && (groups.awakeCount() > EAGER_SLEEP_THRESHOLD || pacer.hasBacklog())))) {
+                        || (!state.isUsed() && (groups.awakeCount() > EAGER_SLEEP_THRESHOLD || pacer.hasBacklog())))) {
             return;
         }
         List<Long> partners = partnersOf(leader);
@@ -147,11 +150,11 @@ final class IdleReplicas {
     }
 
     boolean hasIdleTimePassed(Replica replica) {
-        return timers.protocolNowNs() - replica.sleep().sinceNs >= IDLE_TIMEOUTS * replica.electionTimeoutNs();
+        return timers.protocolNowNs() - replica.sleep().sinceNs() >= IDLE_TIMEOUTS * replica.electionTimeoutNs();
     }
 
     private boolean isIdle(Replica replica) {
-        return replica.isIdle() && (!replica.sleep().used || hasIdleTimePassed(replica));
+        return replica.isIdle() && (!replica.sleep().isUsed() || hasIdleTimePassed(replica));
     }
 
     private @Nullable List<Long> partnersOf(Replica leader) {

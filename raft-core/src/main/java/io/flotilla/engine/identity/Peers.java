@@ -9,6 +9,23 @@ import org.jspecify.annotations.Nullable;
 
 /** What this host knows about other hosts: their stores, features, addresses and connections. Thread safe. */
 public record Peers(PeerIncarnations incarnations, AddressBook addresses, Transport transport) {
+    public boolean isOwn(String hostId) {
+        return incarnations.isOwn(hostId);
+    }
+
+    /** Whether the host is known to lack a feature. */
+    public boolean lacksFeature(String hostId, long feature) {
+        return incarnations.lacksFeature(hostId, feature);
+    }
+
+    public boolean isDraining(String hostId, long nowNs) {
+        return incarnations.loads().isDraining(hostId, nowNs);
+    }
+
+    public boolean acceptsLeaders(String hostId, long nowNs) {
+        return incarnations.loads().acceptsLeaders(hostId, nowNs);
+    }
+
     /** The store incarnation and address of every host that has completed a handshake and has the group's features. */
     public KnownStores stores(RaftNode raft, Membership membership) {
         return incarnations.storesFor(raft, membership).at(addresses.addresses());

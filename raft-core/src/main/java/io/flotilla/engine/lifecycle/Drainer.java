@@ -212,9 +212,7 @@ public final class Drainer {
     private boolean hasCandidate(Replica leader, Map<String, ConnectionInfo> connections) {
         for (String host : leader.raft().membership().voters().values()) {
             ConnectionInfo connection = connections.get(host);
-            if (connection != null
-                    && connection.connected()
-                    && peers.incarnations().loads().acceptsLeaders(host, timers.nowNs())) {
+            if (connection != null && connection.connected() && peers.acceptsLeaders(host, timers.nowNs())) {
                 return true;
             }
         }
@@ -235,8 +233,7 @@ public final class Drainer {
         }
         // A pause ends, a new leader has yet to hear from its voters, and a voter that is behind or blocked may
         // recover.
-        LongPredicate notDraining =
-                voter -> !peers.incarnations().loads().isDraining(leader.hostOf(voter), timers.nowNs());
+        LongPredicate notDraining = voter -> !peers.isDraining(leader.hostOf(voter), timers.nowNs());
         return !leader.raft().hasCommittedInTerm()
                 || leader.raft().serving().hasResponsiveVoter(notDraining, timers.protocolNowNs());
     }

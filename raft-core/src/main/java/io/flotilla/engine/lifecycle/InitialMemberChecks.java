@@ -52,14 +52,14 @@ public final class InitialMemberChecks {
     public boolean isAuthentic(Replica replica, Message message, InboundBatch batch) {
         long bound = peers.initialStores().storeOf(message.groupId(), batch.fromHost);
         boolean counts = bound == 0 ? batch.isFirstStore : bound == batch.fromStore;
-        if (replica.isFrom(message, batch.fromHost, batch.fromStore, counts)) {
+        if (replica.acceptSender(message, batch.fromHost, batch.fromStore, counts)) {
             return true;
         }
         // A replica that joined later cannot know the bound stores. It relies on point 2 of the class comment: the
         // sender is active, so its store was accepted.
         boolean accepted = bound == 0
                 && !counts
-                && replica.isFrom(message, batch.fromHost, batch.fromStore, true)
+                && replica.acceptSender(message, batch.fromHost, batch.fromStore, true)
                 && hasJoined(message.groupId());
         if (accepted) {
             peers.initialStores().rememberActiveStore(message.groupId(), batch.fromHost, batch.fromStore);

@@ -286,9 +286,9 @@ public final class Lifecycle {
         Replica replica = createReplica(handle, raft);
         add(replica);
         transferWatch.onStarted(replica);
-        groups.policy().onStarted(replica);
+        groups.hooks().onStarted(replica);
         if ((isOnlyVoter(replica) || (start.bootstrap() != null && campaignsFirst(handle)))
-                && groups.policy().tryAcquireElectionSlot(replica)) {
+                && groups.hooks().tryAcquireElectionSlot(replica)) {
             groups.input(replica, new LocalInput.Campaign());
         }
     }

@@ -34,7 +34,7 @@ public final class RemovalProbe {
         boolean changed = replica.setListed(WorkList.LEADERLESS, leaderless);
         // If the replica has tried an election, ask at once: a replica that the pacer suspends is seldom awake at two
         // checks in a row.
-        if (leaderless && (replica.sleep().triedElection || (!changed && !awaitsFirstElection(replica)))) {
+        if (leaderless && (replica.sleep().triedElection() || (!changed && !awaitsFirstElection(replica)))) {
             queryPeers(replica);
         }
     }
@@ -45,7 +45,7 @@ public final class RemovalProbe {
      */
     private boolean awaitsFirstElection(Replica replica) {
         return groups.areManyAwake()
-                && !replica.sleep().used
+                && !replica.sleep().isUsed()
                 && replica.raft().role() == RoleKind.FOLLOWER
                 && replica.raft().nextDeadlineNs() != Long.MAX_VALUE;
     }
@@ -72,7 +72,7 @@ public final class RemovalProbe {
             groups.touch(replica);
         } else if (replica.raft().role() == RoleKind.LEADER && replica.memberOn(fromHost) == orphan.replicaId()) {
             groups.touch(replica);
-            groups.policy().onLeaderlessMember(replica, fromHost);
+            groups.hooks().onLeaderlessMember(replica, fromHost);
         }
     }
 }

@@ -71,7 +71,7 @@ public final class Compaction {
         if (due && replica.raft().role() == RoleKind.LEADER) {
             groups.leaders().recordStores(replica, incarnations);
         }
-        if (timers.protocolNowNs() - replica.sleep().sinceNs >= IDLE_NS) {
+        if (timers.protocolNowNs() - replica.sleep().sinceNs() >= IDLE_NS) {
             announceMinMatch(replica, 1);
         } else if (due) {
             announceMinMatch(replica, MIN_ENTRIES);

@@ -101,9 +101,7 @@ final class LeaderLookup {
             return Result.PENDING;
         }
         Leader cached = cache.get(groupId);
-        if (cached != null
-                && !isSilent(cached.hostId)
-                && !peers.incarnations().loads().isDraining(cached.hostId, timers.nowNs())) {
+        if (cached != null && !isSilent(cached.hostId) && !peers.isDraining(cached.hostId, timers.nowNs())) {
             return Result.FOUND;
         }
         return start(groupId);
@@ -233,7 +231,7 @@ final class LeaderLookup {
      */
     private boolean acceptsRequests(String leaderHost) {
         return !leaderHost.isEmpty()
-                && !peers.incarnations().isOwn(leaderHost)
+                && !peers.isOwn(leaderHost)
                 && ((peers.incarnations().acceptsRequests(leaderHost) && !isSilent(leaderHost))
                         || !isConnected(peers.transport().connections().get(leaderHost)));
     }

@@ -285,7 +285,7 @@ public final class PeerRequestServer {
 
     /** Sends a response in the worker's current iteration, or else in the next. May be called on any thread. */
     private void respond(String toHost, HostRequest request, HostResponse response, long deadlineNs) {
-        if (outbound.isInIteration() && !host.peers().incarnations().isOwn(toHost)) {
+        if (outbound.isInIteration() && !host.peers().isOwn(toHost)) {
             responses.send(toHost, request, response, deadlineNs);
         } else {
             inbox.post(new WorkerEvent.Response(toHost, request, response, deadlineNs));
@@ -294,7 +294,7 @@ public final class PeerRequestServer {
 
     /** Delivers a response that was produced on another thread, or that answers a call from this host to itself. */
     public void deliver(WorkerEvent.Response answer) {
-        if (host.peers().incarnations().isOwn(answer.hostId())) {
+        if (host.peers().isOwn(answer.hostId())) {
             router.onResponse(answer.response(), answer.hostId());
         } else {
             responses.send(answer.hostId(), answer.request(), answer.response(), answer.deadlineNs());

@@ -100,7 +100,7 @@ public final class RequestRouter {
     private final CallbackExecutor userCode;
     private final RequestTable table = new RequestTable();
     private final LeaderLookup lookup;
-    private final TransferPacer transfers;
+    private final LeadershipTransferPacer transfers;
     private final StalledRequests stalled;
     private final LargeTransfers large;
 
@@ -130,7 +130,7 @@ public final class RequestRouter {
         this.outbound = outbound;
         this.userCode = userCode;
         this.lookup = new LeaderLookup(host.peers(), timers, outbound);
-        this.transfers = new TransferPacer(host.maxTransfers());
+        this.transfers = new LeadershipTransferPacer(host.maxTransfers());
         this.large = new LargeTransfers(
                 new IncomingResults(host.messageLimits(), host.memory().incomingResults()),
                 table,
@@ -205,7 +205,7 @@ public final class RequestRouter {
                 && !transfers.tryStart(replica, transfer, table.count(TRANSFER_QUEUED) > 0)) {
             // The leader is not woken until its transfer leaves the queue.
             failIfRefused(request, tryEnqueue(TRANSFER_QUEUED, nextTransferPosition++, new Entry(transfer)));
-        } else if (groups.policy().onRequest(replica, request)) {
+        } else if (groups.hooks().onRequest(replica, request)) {
             deliver(request, replica);
             groups.admission().onRequest(replica);
             groups.onPending(replica, request.deadlineNs());
@@ -247,7 +247,7 @@ public final class RequestRouter {
      * election pacing.
      */
     private void awaitReady(Replica replica, ReadyRequest ready) {
-        if (replica.sleep().phase == SleepState.Phase.ASLEEP) {
+        if (replica.sleep().phase() == SleepState.Phase.ASLEEP) {
             userCode.run(() -> ready.answer(null));
             return;
         }
@@ -268,7 +268,7 @@ public final class RequestRouter {
         if (request instanceof RoutedRequest<?> routed
                 && routed.routing() != Routing.LOCAL_ONLY
                 && !replica.leaderHost().isEmpty()
-                && !host.peers().incarnations().isOwn(replica.leaderHost())) {
+                && !host.peers().isOwn(replica.leaderHost())) {
             forward(routed, replica.leaderHost(), replica.groupUid());
         } else if (replica.handle().awaitsUpgrade() && !(request instanceof RoutedRequest)) {
             userCode.fail(
@@ -516,7 +516,7 @@ public final class RequestRouter {
     /** Sends a routed request, a transfer or a chunk request to a host, once. */
     public void forward(Request request, String toHost, long groupUid) {
         long features = Forwarding.requiredFeatures(request);
-        if (features != 0 && host.peers().incarnations().lacksFeature(toHost, features)) {
+        if (features != 0 && host.peers().lacksFeature(toHost, features)) {
             fail(request, RoutingErrors.olderRelease(toHost, request.groupId()));
             return;
         }
@@ -549,8 +549,7 @@ public final class RequestRouter {
     private void send(Entry entry, long requestId, long groupUid) {
         Request request = entry.request();
         HostRequest message = Forwarding.message(request, requestId, groupUid, timers.nowNs());
-        if (message instanceof HostRequest.CallHost
-                && host.peers().incarnations().isOwn(entry.host())) {
+        if (message instanceof HostRequest.CallHost && host.peers().isOwn(entry.host())) {
             table.add(FORWARDED, requestId, entry);
             inbox.post(new WorkerEvent.OwnCall(message, entry.host()));
             return;

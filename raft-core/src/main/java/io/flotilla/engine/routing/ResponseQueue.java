@@ -82,7 +82,7 @@ final class ResponseQueue {
 
     private void sendInPieces(
             String toHost, HostRequest request, HostResponse.ProposeOk ok, byte[] data, long deadlineNs) {
-        if (peers.incarnations().lacksFeature(toHost, GroupFeatures.LARGE_COMMANDS)) {
+        if (peers.lacksFeature(toHost, GroupFeatures.LARGE_COMMANDS)) {
             fail(toHost, request, olderReleaseError(request, toHost, data.length));
             return;
         }

@@ -50,7 +50,7 @@ public final class ActiveReplicas {
     /** The replicas that are awake. */
     private final ArrayList<Replica> replicas = new ArrayList<>();
 
-    private SleepPolicy policy = SleepPolicy.NEVER;
+    private ReplicaHooks hooks = ReplicaHooks.NONE;
     /** The replicas that have had an input in this iteration. */
     private final ArrayList<Replica> touched = new ArrayList<>();
 
@@ -91,13 +91,13 @@ public final class ActiveReplicas {
         return leaders;
     }
 
-    /** Sets the policy. It cannot be a constructor argument, because the policy depends on this object. */
-    public void setPolicy(SleepPolicy newPolicy) {
-        policy = newPolicy;
+    /** Sets the hooks. They cannot be a constructor argument, because they depend on this object. */
+    public void setHooks(ReplicaHooks newHooks) {
+        hooks = newHooks;
     }
 
-    public SleepPolicy policy() {
-        return policy;
+    public ReplicaHooks hooks() {
+        return hooks;
     }
 
     // ---- the set of replicas ----------------------------------------------------------------------------------------
@@ -108,12 +108,7 @@ public final class ActiveReplicas {
     }
 
     private void addToAwake(Replica replica) {
-        SleepState state = replica.sleep();
-        state.phase = SleepState.Phase.AWAKE;
-        state.used = false;
-        state.awaitsLeader = false;
-        state.sinceNs = timers.protocolNowNs();
-        state.position = replicas.size();
+        replica.sleep().wake(replicas.size(), timers.protocolNowNs());
         replicas.add(replica);
     }
 
@@ -121,8 +116,8 @@ public final class ActiveReplicas {
         memory.onInactive(replica);
         Replica last = replicas.remove(replicas.size() - 1);
         if (last != replica) {
-            last.sleep().position = replica.sleep().position;
-            replicas.set(last.sleep().position, last);
+            last.sleep().moveTo(replica.sleep().position());
+            replicas.set(last.sleep().position(), last);
         }
     }
 
@@ -132,14 +127,13 @@ public final class ActiveReplicas {
         replica.publishStatus(timers.protocolNowNs());
         removeFromAwake(replica);
         replica.releaseBuffers();
-        replica.sleep().phase = phase;
-        replica.sleep().sinceNs = timers.protocolNowNs();
+        replica.sleep().suspend(phase, timers.protocolNowNs());
         replicaTimers.onInactive(replica);
     }
 
     /** Restarts the timers of a suspended replica. */
     public void resume(Replica replica) {
-        long suspendedNs = timers.protocolNowNs() - replica.sleep().sinceNs;
+        long suspendedNs = timers.protocolNowNs() - replica.sleep().sinceNs();
         addToAwake(replica);
         input(replica, new LocalInput.Resume(suspendedNs));
     }
@@ -163,8 +157,8 @@ public final class ActiveReplicas {
             if (replica.sleep().isAwake()) {
                 removeFromAwake(replica);
             }
-            replica.sleep().phase = SleepState.Phase.AWAKE; // so that nothing resumes the replica
-            policy.onGone(replica);
+            replica.sleep().retire();
+            hooks.onGone(replica);
             replica.retire();
             replicaTimers.onInactive(replica);
         }
@@ -229,7 +223,7 @@ public final class ActiveReplicas {
     /** Schedules the replica for processing at the end of the iteration. */
     public void touch(Replica replica) {
         if (!replica.sleep().isAwake()) {
-            policy.wake(replica);
+            hooks.wake(replica);
         }
         if (replica.touch()) {
             touched.add(replica);
@@ -321,7 +315,7 @@ public final class ActiveReplicas {
     /** As {@link #runGuarded(Replica, Action)}, with an argument. */
     public <T> void runGuarded(Replica replica, T argument, Input<T> input) {
         if (!replica.sleep().isAwake()) {
-            policy.wake(replica);
+            hooks.wake(replica);
         }
         try {
             input.on(replica, argument, timers.protocolNowNs());

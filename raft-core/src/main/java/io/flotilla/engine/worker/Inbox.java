@@ -87,7 +87,7 @@ public final class Inbox {
 
     /**
      * Whether the request may be refused under overload. Administrative calls are exempt, because they may be needed to
-     * end the overload. Timer entries are exempt too, because {@link GroupTimers} limits them.
+     * end the overload. Timer entries are exempt too, because {@link TimerEntryScheduler} limits them.
      */
     private static boolean isSheddable(Request request) {
         Request local = request.future();

@@ -117,7 +117,7 @@ public final class Leaders {
     private boolean isRepeating(Replica leader) {
         return sendsFewer
                 && leader.raft().support().unansweredRounds() >= UNPACED_ROUNDS
-                && groups.policy().mayDelayRound(leader);
+                && groups.hooks().mayDelayRound(leader);
     }
 
     private void sendPacedRounds(int limit) {
@@ -136,7 +136,7 @@ public final class Leaders {
 
     private boolean isDue(Replica leader, Heartbeats kind) {
         SleepState state = leader.sleep();
-        boolean deferred = (state.quiet || sendsFewer) && state.heartbeatDueNs > timers.nowNs();
+        boolean deferred = (state.isQuiet() || sendsFewer) && state.heartbeatDueNs() > timers.nowNs();
         return heartbeatsNeededBy(leader) == kind && !deferred;
     }
 
@@ -145,9 +145,9 @@ public final class Leaders {
         leader.roundNs = timers.protocolNowNs();
         // A follower campaigns only after a whole election timeout without messages, so an idle leader sends just three
         // heartbeats per timeout.
-        leader.sleep().quiet = leader.raft().isQuiet();
-        leader.sleep().heartbeatDueNs = timers.nowNs() + leader.electionTimeoutNs() / 3 - timers.heartbeatPeriodNs();
-        groups.policy().onHeartbeat(leader);
+        long dueNs = timers.nowNs() + leader.electionTimeoutNs() / 3 - timers.heartbeatPeriodNs();
+        leader.sleep().onHeartbeatSent(leader.raft().isQuiet(), dueNs);
+        groups.hooks().onHeartbeat(leader);
     }
 
     /** Notifies the leaders that were streaming entries to a host that their messages may have been lost. */

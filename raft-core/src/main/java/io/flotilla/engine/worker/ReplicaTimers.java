@@ -207,12 +207,12 @@ final class ReplicaTimers {
             groups.input(replica, COMMIT_DUE);
         }
         if (isRunning(replica) && answerDueNs(replica) <= protocolNowNs) {
-            groups.policy().onUnanswered(replica);
+            groups.hooks().onUnanswered(replica);
         }
         if (isRunning(replica)
                 && replica.raft().nextDeadlineNs() <= protocolNowNs - timers.backlogNs()
                 && (!replica.raft().suspension().isElectionDue(protocolNowNs)
-                        || groups.policy().tryAcquireElectionSlot(replica))) {
+                        || groups.hooks().tryAcquireElectionSlot(replica))) {
             groups.input(replica, TICK);
         }
         if (isRunning(replica) && replica.maintenanceDueNs <= nowNs) {

@@ -9,11 +9,11 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /** An immutable membership as arrays, for {@link Quorum}. Each member has a position, in order of replica id. */
-final class Replicas {
+final class IndexedMembership {
     private record Key(Membership membership, long selfId) {}
 
-    private static final SharedValues<Key, Replicas> SHARED =
-            new SharedValues<>(key -> new Replicas(key.membership, key.selfId));
+    private static final SharedValues<Key, IndexedMembership> SHARED =
+            new SharedValues<>(key -> new IndexedMembership(key.membership, key.selfId));
 
     private final Membership membership;
     /** All member ids, ascending, including those that are only in the outgoing configuration. */
@@ -27,11 +27,11 @@ final class Replicas {
 
     private final boolean hasWitness;
 
-    static Replicas of(Membership membership, long selfId) {
+    static IndexedMembership of(Membership membership, long selfId) {
         return SHARED.get(new Key(membership, selfId));
     }
 
-    private Replicas(Membership membership, long selfId) {
+    private IndexedMembership(Membership membership, long selfId) {
         this.membership = membership;
         ids = toArray(membership.members().keySet());
         SortedSet<Long> deciding = new TreeSet<>(membership.voters().keySet());

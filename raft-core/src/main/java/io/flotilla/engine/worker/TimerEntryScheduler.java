@@ -14,7 +14,7 @@ import java.util.TreeSet;
  * through {@link Admission} like other proposals, and only a limited number at a time, so a burst of deadlines neither
  * overloads the hosts nor fills the request queue.
  */
-public final class GroupTimers {
+public final class TimerEntryScheduler {
     private static final int MAX_IN_FLIGHT = 512;
     /** A proposal stops counting against the limit after this time, so that stuck groups do not block the others. */
     private static final long SLOT_NS = 250_000_000L;
@@ -26,7 +26,7 @@ public final class GroupTimers {
             Comparator.<GroupClock>comparingLong(clock -> clock.queuedForNs).thenComparingLong(GroupClock::groupId));
     private final List<InFlight> inFlight = new ArrayList<>();
 
-    public GroupTimers(Inbox inbox) {
+    public TimerEntryScheduler(Inbox inbox) {
         this.inbox = inbox;
     }
 

@@ -1,10 +1,10 @@
-package io.flotilla.engine.hibernation;
+package io.flotilla.engine.liveness;
 
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.HostMessage.Support.Step;
-import io.flotilla.engine.hibernation.HostPulses.Lapse;
 import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.engine.liveness.HostPulses.Lapse;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
@@ -41,7 +41,7 @@ import java.util.List;
  * <p>If only one side believes in the agreement, the other side corrects it: the leader by heartbeats and a new offer,
  * the follower by a withdrawal, and at its election timeout by a notice.
  */
-final class SupportAgreements {
+public final class SupportAgreements {
     private final boolean enabled;
     private final ActiveReplicas groups;
     private final Timers timers;
@@ -52,7 +52,7 @@ final class SupportAgreements {
     /** Whether this worker has stopped sending pulses. Its leaders then send heartbeats. */
     private boolean paused;
 
-    SupportAgreements(
+    public SupportAgreements(
             boolean enabled,
             ActiveReplicas groups,
             Timers timers,
@@ -68,11 +68,11 @@ final class SupportAgreements {
     }
 
     /** Whether replicas on that host may make support agreements. True for a host that has never connected. */
-    boolean isPossibleWith(String host) {
+    public boolean isPossibleWith(String host) {
         return enabled && !peers.lacksFeature(host, Handshake.SUPPORT);
     }
 
-    boolean isPossibleWithAll(Replica replica) {
+    public boolean isPossibleWithAll(Replica replica) {
         for (Member member : replica.raft().membership().members().values()) {
             if (!isPossibleWith(member.hostId())) {
                 return false;
@@ -84,7 +84,7 @@ final class SupportAgreements {
     // ---- making agreements ------------------------------------------------------------------------------------------
 
     /** Offers support to the members that answer, and paces the heartbeats to those that do not. */
-    void onHeartbeat(Replica leader) {
+    public void onHeartbeat(Replica leader) {
         Support support = leader.raft().support();
         leader.raft().membership().members().forEach((id, member) -> {
             Liveness liveness = support.liveness(id);
@@ -112,7 +112,7 @@ final class SupportAgreements {
         });
     }
 
-    void onSupport(HostMessage.Support message, String host) {
+    public void onSupport(HostMessage.Support message, String host) {
         Replica replica = groups.find(message.groupId(), message.groupUid());
         if (!enabled
                 || replica == null
@@ -128,22 +128,20 @@ final class SupportAgreements {
         } else if (!pulses.isCurrent(host, message.epoch())) {
             return;
         } else if (message.step() == Step.ACCEPT) {
-            if (replica.sleep().agreedIn != null && !paused && raft.support().hasAnswered(message.replicaId())) {
+            if (replica.sleep().agreedIn() != null && !paused && raft.support().hasAnswered(message.replicaId())) {
                 setLiveness(replica, message.replicaId(), Liveness.PULSES);
             }
         } else if (raft.role() != RoleKind.LEADER && raft.leaderId() == message.replicaId()) {
             raft.support().relyOnPulses();
-            replica.sleep().leaderWorker = (short) message.worker();
-            replica.sleep().awaitsLeader = false;
+            replica.sleep().relyOnWorker(message.worker());
             recordAgreement(replica, host);
             send(replica, host, Step.ACCEPT);
         }
     }
 
     /** Records that other members may now rely on the replica's pulses. {@code leaderHost} is empty for a leader. */
-    static void recordAgreement(Replica replica, String leaderHost) {
-        replica.sleep().agreedIn = replica.raft().membership();
-        replica.sleep().agreedWith = leaderHost;
+    public static void recordAgreement(Replica replica, String leaderHost) {
+        replica.sleep().agree(replica.raft().membership(), leaderHost);
     }
 
     private void send(Replica replica, String host, Step step) {
@@ -162,18 +160,19 @@ final class SupportAgreements {
     // ---- agreements ended by the other side -------------------------------------------------------------------------
 
     /** Handles a notice: the group's replica on that host has ended its agreements. */
-    void onNotice(Replica replica, String host) {
+    public void onNotice(Replica replica, String host) {
         useHeartbeats(replica, host);
-        if (host.equals(replica.sleep().agreedWith)) {
+        if (host.equals(replica.sleep().agreedWith())) {
             stopRelyingOnPulses(replica, timers.protocolNowNs());
         }
     }
 
     /** Whether the replica has an agreement that depends on the interrupted pulses. */
-    boolean reliesOn(Replica replica, Lapse lapse) {
+    public boolean reliesOn(Replica replica, Lapse lapse) {
         Support support = replica.raft().support();
         return support.reliesOnPulses()
-                ? lapse.host().equals(replica.sleep().agreedWith) && lapse.worker() == replica.sleep().leaderWorker
+                ? lapse.host().equals(replica.sleep().agreedWith())
+                        && lapse.worker() == replica.sleep().leaderWorker()
                 : support.liveness(replica.memberOn(lapse.host())) == Liveness.PULSES;
     }
 
@@ -181,7 +180,7 @@ final class SupportAgreements {
      * Returns false if the lapse does not concern the replica, because the replica relies on the pulses of another
      * worker.
      */
-    boolean onLapse(Replica replica, Lapse lapse) {
+    public boolean onLapse(Replica replica, Lapse lapse) {
         Support support = replica.raft().support();
         if (support.reliesOnPulses()) {
             boolean concerned = reliesOn(replica, lapse);
@@ -203,11 +202,11 @@ final class SupportAgreements {
      * Restarts the election timer of a follower, and asks its leader for heartbeats. A sleeping follower asks when it
      * wakes.
      */
-    void stopRelyingOnPulses(Replica follower, long heardNs) {
+    public void stopRelyingOnPulses(Replica follower, long heardNs) {
         if (follower.raft().support().reliesOnPulses()) {
             follower.raft().support().stopRelying(heardNs);
             if (follower.sleep().isAwake()) {
-                send(follower, follower.sleep().agreedWith, Step.WITHDRAW);
+                send(follower, follower.sleep().agreedWith(), Step.WITHDRAW);
                 groups.reschedule(follower);
             }
         }
@@ -217,12 +216,12 @@ final class SupportAgreements {
      * Asks the leader for heartbeats. The follower keeps relying on pulses, because an overloaded leader may need more
      * than an election timeout to answer.
      */
-    void askForHeartbeats(Replica follower) {
-        send(follower, follower.sleep().agreedWith, Step.WITHDRAW);
+    public void askForHeartbeats(Replica follower) {
+        send(follower, follower.sleep().agreedWith(), Step.WITHDRAW);
     }
 
     /** Makes a leader send heartbeats to its member on that host. Does nothing if the replica does not lead. */
-    void useHeartbeats(Replica replica, String host) {
+    public void useHeartbeats(Replica replica, String host) {
         setLiveness(replica, replica.memberOn(host), Liveness.HEARTBEATS);
     }
 
@@ -240,7 +239,7 @@ final class SupportAgreements {
      * Pauses support while the log store is stalled and no pulses are sent. The leaders fall back to heartbeats, so
      * they can still serve reads and transfer leadership.
      */
-    void setPaused(boolean value) {
+    public void setPaused(boolean value) {
         boolean begins = value && !paused;
         paused = value;
         if (begins) {
@@ -260,24 +259,24 @@ final class SupportAgreements {
      * Ends all agreements of a replica. A member that was just removed is notified too, since it gets no more
      * heartbeats.
      */
-    void withdraw(Replica replica) {
+    public void withdraw(Replica replica) {
         SleepState state = replica.sleep();
-        if (state.agreedIn == null) {
+        if (state.agreedIn() == null) {
             return;
         }
-        if (state.agreedWith.isEmpty()) {
+        if (state.agreedWith().isEmpty()) {
             notifyMembers(replica, List.of());
             forgetSupporters(replica);
         } else {
-            pulses.sendNotice(state.agreedWith, replica.key().groupId());
+            pulses.sendNotice(state.agreedWith(), replica.key().groupId());
             replica.raft().support().stopRelying(timers.protocolNowNs());
         }
-        state.agreedIn = null;
+        state.endAgreement();
     }
 
     /** Sends a notice to the other members that may rely on the replica. */
-    void notifyMembers(Replica replica, List<Long> except) {
-        Membership agreedIn = replica.sleep().agreedIn;
+    public void notifyMembers(Replica replica, List<Long> except) {
+        Membership agreedIn = replica.sleep().agreedIn();
         if (agreedIn == null) {
             return;
         }

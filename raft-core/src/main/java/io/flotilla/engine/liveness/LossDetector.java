@@ -1,4 +1,4 @@
-package io.flotilla.engine.hibernation;
+package io.flotilla.engine.liveness;
 
 import io.flotilla.codec.HostRequest.Echo;
 import io.flotilla.engine.log.PendingWrites;
@@ -69,7 +69,7 @@ public final class LossDetector {
         this.writes = writes;
     }
 
-    boolean needsEchoes() {
+    public boolean needsEchoes() {
         for (Peer peer : peers.values()) {
             if (!peer.suspects.isEmpty() || peer.waitingLeader != null) {
                 return true;
@@ -79,7 +79,7 @@ public final class LossDetector {
     }
 
     /** Starts to check for message loss to the member whose response the leader has awaited longest. */
-    void suspectMostOverdueMember(Replica leader) {
+    public void suspectMostOverdueMember(Replica leader) {
         Support support = leader.raft().support();
         long sinceNs = leader.raft().unansweredSinceNs();
         for (long member : leader.raft().membership().members().keySet()) {
@@ -95,7 +95,7 @@ public final class LossDetector {
      * Whether the leader's last heartbeat to some member was lost, because a later echo has returned first. While that
      * is unknown, this call requests another echo.
      */
-    boolean isRoundLost(Replica leader) {
+    public boolean isRoundLost(Replica leader) {
         for (long member : leader.raft().membership().members().keySet()) {
             if (leader.raft().support().hasUnansweredRound(member)) {
                 Peer peer = peers.computeIfAbsent(leader.hostOf(member), host -> new Peer());
@@ -109,7 +109,7 @@ public final class LossDetector {
     }
 
     /** Sends the echoes of one heartbeat interval. */
-    void sendEchoes() {
+    public void sendEchoes() {
         long nowNs = timers.protocolNowNs();
         peers.forEach((host, peer) -> {
             while (!peer.suspects.isEmpty() && isAnsweredOrTimedOut(peer.suspects.element(), peer, nowNs)) {
@@ -134,7 +134,7 @@ public final class LossDetector {
      * Whether some member not in {@code except} is on a slow host: one whose last echo returned recently, but took at
      * least half an election timeout.
      */
-    boolean hasSlowMember(Replica leader, List<Long> except) {
+    public boolean hasSlowMember(Replica leader, List<Long> except) {
         long timeoutNs = leader.electionTimeoutNs();
         for (Map.Entry<String, Peer> each : peers.entrySet()) {
             Peer peer = each.getValue();

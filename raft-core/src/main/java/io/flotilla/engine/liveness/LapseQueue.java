@@ -1,6 +1,6 @@
-package io.flotilla.engine.hibernation;
+package io.flotilla.engine.liveness;
 
-import io.flotilla.engine.hibernation.HostPulses.Lapse;
+import io.flotilla.engine.liveness.HostPulses.Lapse;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.replica.Replica;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Applies each lapse (gap) in a peer's pulses to all replicas, a limited number per iteration. One long iteration would
  * delay this worker's own pulses, and so cause a lapse on the other hosts. Owned by the step worker.
  */
-final class LapseQueue {
+public final class LapseQueue {
     /** For how many heartbeat intervals the awake replicas have the worker to themselves after a host is lost. */
     private static final int HEAD_START_BEATS = 2;
 
@@ -32,7 +32,7 @@ final class LapseQueue {
     /** No waiting lapse is started before this time. */
     private long notBeforeNs;
 
-    LapseQueue(
+    public LapseQueue(
             ActiveReplicas groups,
             Timers timers,
             SupportAgreements agreements,
@@ -47,7 +47,7 @@ final class LapseQueue {
     }
 
     /** Queues a lapse, and starts to apply it at once if no other lapse is in progress. */
-    void add(Lapse lapse) {
+    public void add(Lapse lapse) {
         if (waiting.stream().noneMatch(each -> each.host().equals(lapse.host()) && each.worker() == lapse.worker())) {
             waiting.add(lapse);
         }
@@ -60,7 +60,7 @@ final class LapseQueue {
      * Queues a lapse for pulses that have timed out. If few of many replicas are awake, applies it to those at once and to
      * the rest a little later. Requests wait only at awake replicas, and the long pass would slow their elections.
      */
-    void addTimeout(Lapse lapse) {
+    public void addTimeout(Lapse lapse) {
         if (!groups.areManyAwake() && groups.suspendedCount() > replicasPerIteration) {
             if (waiting.isEmpty()) {
                 notBeforeNs = timers.nowNs() + HEAD_START_BEATS * timers.heartbeatPeriodNs();
@@ -75,7 +75,7 @@ final class LapseQueue {
 
     /** Returns an unfinished lapse in the pulses on which the replica relies; null if there is none. */
     @Nullable
-    Lapse find(Replica replica) {
+    public Lapse find(Replica replica) {
         if (current != null && agreements.reliesOn(replica, current)) {
             return current;
         }
@@ -87,11 +87,11 @@ final class LapseQueue {
         return null;
     }
 
-    boolean hasWaiting() {
+    public boolean hasWaiting() {
         return !waiting.isEmpty();
     }
 
-    boolean hasWork() {
+    public boolean hasWork() {
         return current != null;
     }
 
@@ -99,7 +99,7 @@ final class LapseQueue {
      * Applies lapses to the next batch of replicas, and returns the size of the batch. If the size is not 0, more work
      * may remain.
      */
-    int applyNextBatch() {
+    public int applyNextBatch() {
         int count = 0;
         while (count < replicasPerIteration) {
             if (current != null && remaining.hasNext()) {

@@ -1,4 +1,4 @@
-package io.flotilla.engine.hibernation;
+package io.flotilla.engine.liveness;
 
 import io.flotilla.codec.HostMessage;
 import io.flotilla.engine.worker.Outbound;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * missed a notice, or the sender has restarted; it then checks every group that relies on that host. So no message
  * needs to be reliable.
  */
-final class HostPulses {
+public final class HostPulses {
     private static final int PULSES_PER_TIMEOUT = 3;
     /** The placeholder for a peer's worker number, until the first pulse of an expected host arrives. */
     private static final int ANY_WORKER = -1;
@@ -30,7 +30,7 @@ final class HostPulses {
      * A gap in the pulses of a peer's worker: they have stopped, or have shown that a notice was missed.
      * {@code heardNs} is the time of the last pulse before the gap.
      */
-    record Lapse(String host, int worker, long heardNs) {}
+    public record Lapse(String host, int worker, long heardNs) {}
 
     /** The pulses of one worker of a peer. */
     private static final class Source {
@@ -64,14 +64,14 @@ final class HostPulses {
     /** The pulse timeout. It is 0, and no pulses are sent, until the worker has had a replica. */
     private int timeoutMs;
 
-    HostPulses(int worker, long firstEpoch, Outbound outbound) {
+    public HostPulses(int worker, long firstEpoch, Outbound outbound) {
         this.worker = worker;
         this.firstEpoch = firstEpoch;
         this.outbound = outbound;
     }
 
     /** Lowers this worker's pulse timeout to a new replica's election timeout, if that is shorter. */
-    void limitTimeout(int electionTimeoutMs) {
+    public void limitTimeout(int electionTimeoutMs) {
         if (timeoutMs == 0 || electionTimeoutMs < timeoutMs) {
             timeoutMs = electionTimeoutMs;
             peers.values().forEach(peer -> peer.pulseAtNs = null);
@@ -79,7 +79,7 @@ final class HostPulses {
     }
 
     /** When a pulse must be sent or a peer expires, on the engine's clock; {@code Long.MAX_VALUE} for never. */
-    long nextDeadlineNs(Timers timers) {
+    public long nextDeadlineNs(Timers timers) {
         long nowNs = timers.nowNs();
         long next = Long.MAX_VALUE;
         for (Peer peer : peers.values()) {
@@ -94,7 +94,7 @@ final class HostPulses {
     }
 
     /** Returns this worker's epoch for a host, and starts sending pulses to that host. */
-    long epochFor(String host) {
+    public long epochFor(String host) {
         return peer(host).sentEpoch;
     }
 
@@ -102,7 +102,7 @@ final class HostPulses {
      * Starts to exchange pulses with a host. The host counts as lost unless a pulse arrives within this worker's
      * timeout.
      */
-    void expectPulsesFrom(String host, long nowNs) {
+    public void expectPulsesFrom(String host, long nowNs) {
         Peer peer = peer(host);
         if (peer.sources.isEmpty() && !peer.lost) {
             Source placeholder = new Source();
@@ -112,7 +112,7 @@ final class HostPulses {
     }
 
     /** Whether a worker of that host is alive and has sent no notice since it had this epoch. */
-    boolean isCurrent(String host, long epoch) {
+    public boolean isCurrent(String host, long epoch) {
         for (Source source : peer(host).sources.values()) {
             if (source.epoch == epoch) {
                 return true;
@@ -121,17 +121,17 @@ final class HostPulses {
         return false;
     }
 
-    int worker() {
+    public int worker() {
         return worker;
     }
 
     /** Whether a pulse from that host has arrived, and the host has not been lost since. */
-    boolean isAlive(String host) {
+    public boolean isAlive(String host) {
         Peer peer = peers.get(host);
         return peer != null && !peer.lost && !peer.sources.isEmpty() && !peer.sources.containsKey(ANY_WORKER);
     }
 
-    boolean isLost(String host) {
+    public boolean isLost(String host) {
         Peer peer = peers.get(host);
         return peer != null && peer.lost;
     }
@@ -141,14 +141,14 @@ final class HostPulses {
      * same effect. Lost hosts are notified too: such a host may only be slow, and a missed notice would make it check
      * all its groups.
      */
-    void sendNotice(String host, long groupId) {
+    public void sendNotice(String host, long groupId) {
         Peer peer = peer(host);
         peer.sentEpoch++;
         outbound.send(host, new HostMessage.Pulse(worker, peer.sentEpoch, true, groupId, timeoutMs));
     }
 
     /** Makes a lost host check every group that relies on this worker, as after a missed notice. Acts once per loss. */
-    void notifyAllGroupsIfLost(String host) {
+    public void notifyAllGroupsIfLost(String host) {
         Peer peer = peers.get(host);
         if (peer != null && peer.lost && !peer.notifiedAll) {
             peer.notifiedAll = true;
@@ -161,7 +161,7 @@ final class HostPulses {
      * Sends the pulses that are due. Called once per {@code periodNs}, so each pulse is scheduled one period early.
      * {@code nowNs} is on the engine's clock, because peers do not know when protocol time stops here.
      */
-    void sendPulses(long nowNs, long periodNs) {
+    public void sendPulses(long nowNs, long periodNs) {
         dropForgottenPeers();
         peers.forEach((host, peer) -> {
             if (timeoutMs > 0 && (peer.pulseAtNs == null || nowNs - peer.pulseAtNs >= 0)) {
@@ -183,7 +183,7 @@ final class HostPulses {
 
     /** Returns a lapse if a notice was missed or the sender has restarted; otherwise null. */
     @Nullable
-    Lapse onPulse(String host, HostMessage.Pulse pulse, long nowNs) {
+    public Lapse onPulse(String host, HostMessage.Pulse pulse, long nowNs) {
         Peer peer = peer(host);
         peer.sources.remove(ANY_WORKER);
         Source source = peer.sources.get(pulse.worker());
@@ -202,7 +202,7 @@ final class HostPulses {
     }
 
     /** Returns a lapse for each worker of a peer whose pulses have just timed out. */
-    List<Lapse> expire(long nowNs) {
+    public List<Lapse> expire(long nowNs) {
         List<Lapse> lapses = new ArrayList<>(0);
         peers.forEach((host, peer) -> {
             int before = lapses.size();

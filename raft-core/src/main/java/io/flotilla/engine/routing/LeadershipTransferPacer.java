@@ -10,11 +10,11 @@ import java.util.List;
  * Limits the leadership transfers that callers have in progress on a step worker. Each is an election, and thousands at
  * once would time out in the queues and leave their groups without a leader. Owned by the step worker.
  */
-final class TransferPacer {
+final class LeadershipTransferPacer {
     private final int limit;
     private final List<Replica> running = new ArrayList<>();
 
-    TransferPacer(int limit) {
+    LeadershipTransferPacer(int limit) {
         this.limit = limit;
     }
 

@@ -3,10 +3,10 @@ package io.flotilla.engine.worker;
 import io.flotilla.replica.Replica;
 import io.flotilla.request.Request;
 
-/** Decides when the replicas of a step worker are suspended. {@link ActiveReplicas} and its parts call it. */
-public interface SleepPolicy {
+/** The calls by which {@link ActiveReplicas} and its parts reach hibernation, liveness and the pacing of elections. */
+public interface ReplicaHooks {
     /** Never suspends a replica. */
-    SleepPolicy NEVER = new SleepPolicy() {};
+    ReplicaHooks NONE = new ReplicaHooks() {};
 
     /** Called when a suspended replica is about to get an input. */
     default void wake(Replica replica) {}
