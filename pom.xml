@@ -29,7 +29,7 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <agrona.version>2.6.0</agrona.version>
-    <slf4j.version>2.0.17</slf4j.version>
+    <slf4j.version>2.0.20</slf4j.version>
     <netty.version>4.2.21.Final</netty.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <!-- Never below 0.9.2: earlier releases let a buffer be collected while native code reads it. -->
@@ -38,9 +38,10 @@
     <logback.version>1.6.8</logback.version>
     <jspecify.version>1.0.1</jspecify.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <gson.version>2.13.1</gson.version>
+    <gson.version>2.15.0</gson.version>
     <picocli.version>4.7.7</picocli.version>
-    <micrometer.version>1.17.3</micrometer.version>
+    <micrometer.version>1.18.0</micrometer.version>
+    <prometheus.version>1.10.0</prometheus.version>
     <jmh.version>1.37</jmh.version>
     <rocksdb.version>11.8.1</rocksdb.version>
 
@@ -71,8 +72,10 @@
     <maven.compiler.fork>true</maven.compiler.fork>
     <!-- Set by the profiles of later JDKs. -->
     <flotilla.lint.later/>
-    <!-- Test runs are too short to repay the optimizing compiler. A fixed heap on huge pages (Linux only) saves GC time. -->
-    <flotilla.test.flags>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms1g -Xmx1g -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+EnableDynamicAgentLoading -ea</flotilla.test.flags>
+    <!-- Test runs are too short to repay the optimizing compiler. A fixed heap on huge pages (Linux only) saves GC time.
+         NeverActAsServerClassMachine makes the serial collector the default, here and in .mvn/jvm.config. Unlike UseSerialGC,
+         it does not conflict with a collector in the user's MAVEN_OPTS, JAVA_TOOL_OPTIONS or JDK_JAVA_OPTIONS. -->
+    <flotilla.test.flags>-XX:TieredStopAtLevel=1 -XX:+NeverActAsServerClassMachine -Xms1g -Xmx1g -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+EnableDynamicAgentLoading -ea</flotilla.test.flags>
   </properties>
 
   <dependencyManagement>
@@ -80,6 +83,8 @@
       <dependency><groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>${netty.version}</version><type>pom</type><scope>import</scope></dependency>
       <!-- Keeps all Bouncy Castle jars at one version: netty-pkitesting would select an older provider. -->
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bc-jdk18on-bom</artifactId><version>${bouncycastle.version}</version><type>pom</type><scope>import</scope></dependency>
+      <!-- Keeps all jars of the Prometheus client at one version, which may be newer than Micrometer's choice. -->
+      <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-bom</artifactId><version>${prometheus.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>org.junit</groupId><artifactId>junit-bom</artifactId><version>${junit.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-statemachine</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-statemachine</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
@@ -221,8 +226,10 @@
             <!-- As for tests. -->
             <arg>-J-Dsun.misc.unsafe.memory.access=allow</arg>
             <arg>-J-XX:TieredStopAtLevel=1</arg>
-            <arg>-J-XX:+UseSerialGC</arg>
+            <arg>-J-XX:+NeverActAsServerClassMachine</arg>
             <arg>-J-Xms1g</arg>
+            <!-- Overrides a maximum in JAVA_TOOL_OPTIONS, which may be below the initial size. -->
+            <arg>-J-Xmx4g</arg>
             <arg>-J-XX:+IgnoreUnrecognizedVMOptions</arg>
             <arg>-J-XX:+UseTransparentHugePages</arg>
             <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
@@ -284,14 +291,26 @@
           <detectJavaApiLink>false</detectJavaApiLink>
           <detectOfflineLinks>false</detectOfflineLinks>
           <legacyMode>true</legacyMode>
-          <additionalJOptions><option>-J-XX:TieredStopAtLevel=1</option><option>-J-XX:+UseSerialGC</option></additionalJOptions>
+          <additionalJOptions>
+            <option>-J-XX:TieredStopAtLevel=1</option>
+            <option>-J-XX:+IgnoreUnrecognizedVMOptions</option>
+            <option>-J-XX:+NeverActAsServerClassMachine</option>
+          </additionalJOptions>
           <doctitle>Flotilla</doctitle>
           <overview>${maven.multiModuleProjectDirectory}/raft-core/src/main/javadoc/overview.html</overview>
           <!-- Internal packages. -->
           <excludePackageNames>io.flotilla.codec:io.flotilla.engine:io.flotilla.engine.*:io.flotilla.host:io.flotilla.host.*:io.flotilla.logdb.journal:io.flotilla.logdb.store:io.flotilla.logdb.wal:io.flotilla.raft:io.flotilla.replica:io.flotilla.request:io.flotilla.rsm:io.flotilla.snapshot:io.flotilla.statemachine.managed:io.flotilla.example.*</excludePackageNames>
           <skippedModules>flotilla-bom,flotilla-testkit,flotilla-raft-transport-shaded,flotilla-examples,hello,client,kv,demo,ledger,jobs,ondisk,infrastructure,benchmark,chaos,compatibility</skippedModules>
         </configuration>
-        <executions><execution><id>javadoc</id><phase>verify</phase><goals><goal>jar</goal></goals></execution></executions>
+        <executions>
+          <execution>
+            <id>javadoc</id>
+            <phase>verify</phase>
+            <goals><goal>jar</goal></goals>
+            <!-- The overview links to raft-core, which not every module can see. A module's jar has only its own overview, if any. -->
+            <configuration><overview>${project.basedir}/src/main/javadoc/overview.html</overview></configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>com.diffplug.spotless</groupId>

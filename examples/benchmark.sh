@@ -30,13 +30,13 @@ if [ "${1:-}" = jmh ]; then
   exec "$java" "${flags[@]}" "${extra[@]}" -cp "$classpath" io.flotilla.example.benchmark.jmh.SmallBenchmarks "$@"
 fi
 
-collector=-XX:+UseParallelGC
+collector=Parallel
 if [ "${2:-}" = --production ]; then
-  collector=-XX:+UseG1GC
+  collector=G1
   set -- "$1" --tls=true --metrics=true "--sessions=$([ "$1" = write ] && echo true || echo false)" "${@:3}"
 fi
 # Without MetaspaceSize, loading classes triggers a full collection of 100 to 200 ms during some runs.
-heap=("-Xms${HEAP:-4g}" "-Xmx${HEAP:-4g}" "$collector" -XX:MetaspaceSize=128m)
+heap=("-Xms${HEAP:-4g}" "-Xmx${HEAP:-4g}" $(default_collector "$collector" "${JOPTS:-}") -XX:MetaspaceSize=128m)
 [ -z "${HEAP:-}" ] || heap+=(-XX:+AlwaysPreTouch)
 main=Benchmark
 case "${1:-}" in

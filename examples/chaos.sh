@@ -21,7 +21,7 @@ use_example chaos "chaos" kv demo
 [ "${1:-}" != build ] || exit 0
 if [ "${1:-}" = check-history ]; then
   shift
-  exec "$java" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp "$classpath" io.flotilla.history.CheckHistory "$@"
+  exec "$java" $(default_collector Serial) -XX:TieredStopAtLevel=1 -cp "$classpath" io.flotilla.history.CheckHistory "$@"
 fi
-exec "$java" "${flags[@]}" -Xmx1g -XX:+UseSerialGC -cp "$classpath" io.flotilla.example.chaos.Chaos \
+exec "$java" "${flags[@]}" -Xmx1g $(default_collector Serial) -cp "$classpath" io.flotilla.example.chaos.Chaos \
   --directory="$root/examples/target/chaos" "$@"

@@ -7,6 +7,13 @@ read -r -a flags < <(sed -n 's:.*<flotilla.jvm.flags>\(.*\)</flotilla.jvm.flags>
 # Java decodes its arguments by the locale. macOS has no C.UTF-8, and always uses UTF-8.
 use_utf8() { [ "$(uname)" = Darwin ] || export LC_ALL=C.UTF-8; }
 
+# default_collector NAME [OPTIONS]: prints the flag that selects the garbage collector NAME. Prints nothing if OPTIONS or
+# the variables that every JVM reads select a collector, because the JVM refuses to start with two.
+default_collector() {
+  local selects='-XX:\+Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC'
+  [[ "${2:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}" =~ $selects ]] || echo "-XX:+Use$1GC"
+}
+
 # Reduces Maven's output to errors, one line per module and a download count.
 show_progress() {
   local line downloads=0 building='^\[INFO\] Building (.*) [^ ]+ +(\[[0-9]+/[0-9]+\])$'

@@ -20,6 +20,6 @@ done
 use_example demo "the key-value store and its demos" kv
 # UTF-8 allows any file name. Only the C1 compiler is used, because the run is short; see NodeProcess.
 use_utf8
-exec "$java" "${flags[@]}" -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData \
+exec "$java" "${flags[@]}" -Xmx1g $(default_collector Serial) -XX:TieredStopAtLevel=1 -XX:-UsePerfData \
   -cp "$classpath" io.flotilla.example.kv.demo.Demo \
   --directory "$root/examples/target/demo" ${arguments[@]+"${arguments[@]}"}

@@ -12,5 +12,5 @@ fi
 
 use_example demo "the key-value store and its demos" kv
 export LC_ALL=C.UTF-8
-exec "$java" "${flags[@]}" -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData \
+exec "$java" "${flags[@]}" -Xmx512m $(default_collector Serial) -XX:TieredStopAtLevel=1 -XX:-UsePerfData \
   -cp "$classpath" io.flotilla.example.kv.demo.Grow "$root/examples/target/grow"

@@ -12,5 +12,5 @@ case "$*" in
 esac
 
 use_example demo "the key-value store and its demos" kv
-exec "$java" "${flags[@]}" -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData \
+exec "$java" "${flags[@]}" -Xmx512m $(default_collector Serial) -XX:TieredStopAtLevel=1 -XX:-UsePerfData \
   -cp "$classpath" "io.flotilla.example.kv.demo.$main" "$root/examples/target/scale" "$@"

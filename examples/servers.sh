@@ -2,7 +2,7 @@
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 export LC_ALL=C.UTF-8
 use_example ondisk "the on-disk examples"
-program=("$java" "${flags[@]}" -Xmx512m -XX:+UseSerialGC -cp "$classpath")
+program=("$java" "${flags[@]}" -Xmx512m $(default_collector Serial) -cp "$classpath")
 # On few processors the optimizing compiler costs several JVMs more than it saves them.
 [ "$(getconf _NPROCESSORS_ONLN)" -gt 3 ] || program+=(-XX:TieredStopAtLevel=1)
 # Huge pages reduce TLB misses. The JVM rejects the flag on other systems, and warns if the kernel has them turned off.

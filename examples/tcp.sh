@@ -23,4 +23,4 @@ for node in 10000 10001 10002; do serve tcp.RaftServer $node 0 "$data"; done
 await_servers
 "${program[@]}" "$package.tcp.Comparison" "$data" "${addresses[@]}"
 echo
-echo "$(nproc) cores ($(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1)), $(uname -sr), $("$java" -version 2>&1 | sed -n 1p)"
+echo "$(nproc) cores ($(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1)), $(uname -sr), $("$java" -version 2>&1 | grep ' version "')"

@@ -17,7 +17,7 @@
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-transport</artifactId><version>${flotilla.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-testkit</artifactId><version>${flotilla.version}</version><scope>test</scope></dependency>
     <!-- Any SLF4J 2 backend works. This one logs to standard error. -->
-    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>2.0.17</version><scope>runtime</scope></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>2.0.20</version><scope>runtime</scope></dependency>
   </dependencies>
 
   <build>

@@ -43,6 +43,15 @@
                   <artifact>*:*</artifact>
                   <excludes><exclude>META-INF/versions/**/module-info.class</exclude><exclude>META-INF/INDEX.LIST</exclude><exclude>META-INF/native-image/**</exclude><exclude>META-INF/maven/**</exclude></excludes>
                 </filter>
+                <!-- Every jar has these files. Netty's list of versions would also be read by the program's own Netty. -->
+                <filter>
+                  <artifact>io.netty:*</artifact>
+                  <excludes><exclude>META-INF/MANIFEST.MF</exclude><exclude>META-INF/io.netty.versions.properties</exclude></excludes>
+                </filter>
+                <filter>
+                  <artifact>io.flotilla:flotilla-raft-transport</artifact>
+                  <excludes><exclude>META-INF/MANIFEST.MF</exclude></excludes>
+                </filter>
               </filters>
               <transformers>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>

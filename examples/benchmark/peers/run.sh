@@ -28,7 +28,8 @@ case ${1:-} in
     use_example benchmark/peers "the drivers of SOFAJRaft, Ratis and Aeron" benchmark ondisk
     make_directories
     read -r -a extra <<< "${JOPTS:-}"
-    "$java" "-Xms${HEAP:-6g}" "-Xmx${HEAP:-6g}" -XX:+UseParallelGC -XX:+AlwaysPreTouch -XX:+UseTransparentHugePages \
+    "$java" "-Xms${HEAP:-6g}" "-Xmx${HEAP:-6g}" $(default_collector Parallel "${JOPTS:-}") \
+      -XX:+AlwaysPreTouch -XX:+UseTransparentHugePages \
       "${flags[@]}" --add-opens=java.base/java.util.zip=ALL-UNNAMED -Dio.netty.tryReflectionSetAccessible=true \
       "-Dpeers.shared.memory=$memory" "-Dlogback.configurationFile=$peers/logback.xml" "-Duser.home=$data" "${extra[@]}" \
       -cp "$classpath" io.flotilla.example.benchmark.PeerBenchmark "$@" "--dir=$data/run" ;;

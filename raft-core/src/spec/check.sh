@@ -11,6 +11,7 @@ if [ "$*" = --checksum ]; then
   checksum
   exit
 fi
+. "$spec/../../../examples/common.sh"
 named=$#
 out=$spec/../../target/spec
 version=1.1.0
@@ -31,7 +32,7 @@ for file in "$@"; do
   } > "$out/$name.cfg"
   expected=${violated:+Invariant $violated is violated}
   expected=${expected:-No error has been found}
-  (cd "$out" && "${JAVA_HOME:+$JAVA_HOME/bin/}java" -Xmx2g -XX:+UseParallelGC -cp "$jar" tlc2.TLC -workers auto -deadlock \
+  (cd "$out" && "$java" -Xmx2g $(default_collector Parallel) -cp "$jar" tlc2.TLC -workers auto -deadlock \
     -metadir "$name.states" -config "$name.cfg" Flotilla > "$name.log" 2>&1) || true # the log decides
   rm -rf "$out/$name.states"
   if ! grep -qF "$expected" "$out/$name.log"; then

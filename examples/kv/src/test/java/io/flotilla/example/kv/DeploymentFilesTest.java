@@ -82,10 +82,10 @@ class DeploymentFilesTest extends NodesTestBase {
     void theLauncherChoosesACollectorOnlyIfTheOperatorHasNot(String options, String chosen) throws Exception {
         // The whole script would build the project.
         String choice = Files.readAllLines(Path.of("bin/flotilla-kv")).stream()
-                .filter(line -> line.contains("UseSerialGC"))
+                .filter(line -> line.contains("default_collector"))
                 .findFirst()
                 .orElseThrow();
-        ProcessBuilder shell = new ProcessBuilder(Programs.require("bash"), "-c", choice + "; printf %s \"$chosen\"");
+        ProcessBuilder shell = new ProcessBuilder(Programs.require("bash"), "-c", ". ../common.sh; " + choice + "; printf %s \"${chosen[1]}\"");
         shell.environment().clear();
         shell.environment().put("JAVA_OPTS", options);
 

@@ -53,7 +53,6 @@ final class SmallNode implements AutoCloseable {
                 KvNode.class,
                 "-Xmx256m",
                 "-XX:+ExitOnOutOfMemoryError",
-                "-XX:-UseSerialGC",
                 "-XX:+Use" + collector + "GC",
                 "-Xlog:gc:file=" + directory.resolve("gc.log"));
         command.addAll(List.of(
@@ -65,7 +64,10 @@ final class SmallNode implements AutoCloseable {
                 "--data.dir=" + directory.resolve("data")));
         command.addAll(List.of(flags));
         log = directory.resolve("node.log");
-        process = new ProcessBuilder(command)
+        ProcessBuilder builder = new ProcessBuilder(command);
+        // The tests measure this collector, so the user's options must not select another.
+        builder.environment().keySet().removeAll(ChildJvm.OPTION_VARIABLES);
+        process = builder
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
