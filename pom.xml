@@ -68,7 +68,7 @@
     <!-- The profiles "skip-tests" and "quick" override the next four properties to turn the static checks off. -->
     <flotilla.unchecked>false</flotilla.unchecked>
     <flotilla.unchecked.marker.phase>none</flotilla.unchecked.marker.phase>
-    <flotilla.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:DoNotCallSuggester:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.flotilla -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepExcludedPaths:.*/generated(-sources)?/.*</flotilla.errorprone>
+    <flotilla.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:DoNotCallSuggester:OFF -Xep:InlineMeSuggester:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.flotilla -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepExcludedPaths:.*/generated(-sources)?/.*</flotilla.errorprone>
     <maven.compiler.fork>true</maven.compiler.fork>
     <!-- Set by the profiles of later JDKs. -->
     <flotilla.lint.later/>

@@ -19,7 +19,7 @@ public interface HostListener {
     /** Called each time a replica becomes ready: it is active and knows a leader. */
     default void onReplicaReady(long groupId, long replicaId) {}
 
-    /** Called when a failure disables a replica; see {@link NodeHost#resume}. */
+    /** Called when a failure disables a replica; see {@link Groups#resume}. */
     default void onReplicaFailed(long groupId, long replicaId, String reason) {}
 
     /** Called when the local replica has been removed from its group. */

@@ -90,7 +90,10 @@ public final class NodeHost implements AutoCloseable {
     /**
      * Stops the local replica without removing it from its group, or cancels a pending start or join. Same as {@link
      * Groups#stopReplica(long)}, but throws {@link FlotillaException.Stopped} if the host is closed.
+     *
+     * @deprecated use {@link Groups#stopReplica(long)}, which fails its future instead of throwing
      */
+    @Deprecated(since = "0.6")
     public CompletableFuture<@Nullable Void> stopReplica(long groupId) {
         return host.lifecycle.stop(groupId);
     }
@@ -98,7 +101,10 @@ public final class NodeHost implements AutoCloseable {
     /**
      * Lifts the quarantine of the local replica. Same as {@link Groups#resume(long)}, but throws {@link
      * FlotillaException.UnknownGroup} and {@link FlotillaException.Stopped} instead of failing the future.
+     *
+     * @deprecated use {@link Groups#resume(long)}, which fails its future instead of throwing
      */
+    @Deprecated(since = "0.6")
     public CompletableFuture<@Nullable Void> resume(long groupId) {
         requireOpen();
         return host.lifecycle.resume(groupId);
@@ -280,7 +286,10 @@ public final class NodeHost implements AutoCloseable {
      * but throws {@link FlotillaException.InvalidRequest} if this host can tell at once that the given host is not a
      * member. That is possible if this host is the leader, or if it follows a leader and has never heard of that host
      * id.
+     *
+     * @deprecated use {@link Groups#removeMember(long, String, Duration)}, which fails its future instead of throwing
      */
+    @Deprecated(since = "0.6")
     public CompletableFuture<Membership> removeMember(long groupId, String hostId, Duration timeout) {
         host.requests.requirePossibleMember(groupId, Objects.requireNonNull(hostId, "hostId"));
         return host.calls.changeMembership(groupId, new MembershipEdit.OneHost(hostId, null), timeout);

@@ -51,8 +51,8 @@ public record EngineConfig(
     private static final int DEFAULT_MAX_ELECTIONS = 256;
 
     /** Fixed settings for a small server, with one step worker. See {@link #forThisMachine}. */
-    public static final EngineConfig DEFAULT =
-            new EngineConfig(1, 2, 2, true, false, 100, 8 << 20, 256, 1 << 20, 10_000, 256L << 20);
+    public static final EngineConfig DEFAULT = new EngineConfig(
+            1, 2, 2, true, false, 100, 8 << 20, 256, 1 << 20, 10_000, 256L << 20, true, DEFAULT_MAX_ELECTIONS, 0);
 
     public EngineConfig {
         require(stepWorkers >= 1 && stepWorkers <= 64, "stepWorkers must be within 1..64, not " + stepWorkers);
@@ -72,7 +72,12 @@ public record EngineConfig(
         require(logBudgetBytes >= 0, "logBudgetBytes must not be negative: " + logBudgetBytes);
     }
 
-    /** Creates settings with the automatic log budget. */
+    /**
+     * Creates settings with the automatic log budget.
+     *
+     * @deprecated start from {@link #forThisMachine} or {@link #DEFAULT}, and use the {@code with} methods
+     */
+    @Deprecated(since = "0.6")
     public EngineConfig(
             int stepWorkers,
             int applyWorkers,
@@ -104,7 +109,12 @@ public record EngineConfig(
                 0);
     }
 
-    /** Creates settings with the default {@code maxElections}, 256. */
+    /**
+     * Creates settings with the default {@code maxElections}, 256.
+     *
+     * @deprecated start from {@link #forThisMachine} or {@link #DEFAULT}, and use the {@code with} methods
+     */
+    @Deprecated(since = "0.6")
     public EngineConfig(
             int stepWorkers,
             int applyWorkers,
@@ -134,7 +144,12 @@ public record EngineConfig(
                 DEFAULT_MAX_ELECTIONS);
     }
 
-    /** Creates settings with hibernation on. */
+    /**
+     * Creates settings with hibernation on.
+     *
+     * @deprecated start from {@link #forThisMachine} or {@link #DEFAULT}, and use the {@code with} methods
+     */
+    @Deprecated(since = "0.6")
     public EngineConfig(
             int stepWorkers,
             int applyWorkers,

@@ -87,7 +87,12 @@ public record GroupConfig(
         }
     }
 
-    /** Creates a configuration that retains no log for subscribers. */
+    /**
+     * Creates a configuration that retains no log for subscribers.
+     *
+     * @deprecated start from {@link #founding}, {@link #joining} or {@link #restart}, and use the {@code with} methods
+     */
+    @Deprecated(since = "0.6")
     public GroupConfig(
             long groupId,
             long replicaId,
@@ -107,7 +112,12 @@ public record GroupConfig(
                 0);
     }
 
-    /** Creates a configuration with the default snapshot thresholds. */
+    /**
+     * Creates a configuration with the default snapshot thresholds.
+     *
+     * @deprecated start from {@link #founding}, {@link #joining} or {@link #restart}, and use the {@code with} methods
+     */
+    @Deprecated(since = "0.6")
     public GroupConfig(
             long groupId,
             long replicaId,
@@ -141,8 +151,7 @@ public record GroupConfig(
 
     /** Returns default settings for an initial member that bootstraps a group. Also valid for its restarts. */
     public static GroupConfig founding(long groupId, long replicaId, Map<Long, String> founders) {
-        return new GroupConfig(
-                groupId, replicaId, founders, DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_MAX_UNCOMMITTED_BYTES);
+        return defaults(groupId, replicaId, founders);
     }
 
     /**
@@ -151,12 +160,24 @@ public record GroupConfig(
      * valid for its restarts, which use the stored replica id and membership.
      */
     public static GroupConfig joining(long groupId) {
-        return new GroupConfig(groupId, JOINING, null, DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_MAX_UNCOMMITTED_BYTES);
+        return defaults(groupId, JOINING, null);
     }
 
     /** Returns default settings for a replica that has run on this host before. Its stored membership is used. */
     public static GroupConfig restart(long groupId, long replicaId) {
-        return new GroupConfig(groupId, replicaId, null, DEFAULT_ELECTION_TIMEOUT_MS, DEFAULT_MAX_UNCOMMITTED_BYTES);
+        return defaults(groupId, replicaId, null);
+    }
+
+    private static GroupConfig defaults(long groupId, long replicaId, @Nullable Map<Long, String> founders) {
+        return new GroupConfig(
+                groupId,
+                replicaId,
+                founders,
+                DEFAULT_ELECTION_TIMEOUT_MS,
+                DEFAULT_MAX_UNCOMMITTED_BYTES,
+                DEFAULT_SNAPSHOT_AFTER_ENTRIES,
+                DEFAULT_SNAPSHOT_AFTER_BYTES,
+                0);
     }
 
     /** Returns a copy with the given {@code replicaId}. */

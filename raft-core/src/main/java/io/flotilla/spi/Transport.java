@@ -52,6 +52,10 @@ public interface Transport extends AutoCloseable {
     /**
      * Returns how many bytes the send queue for a host can hold at present, including those in it. The engine keeps less
      * than that in flight. The default is {@code Long.MAX_VALUE}. Thread safe; does not block.
+     *
+     * <p>The queue for a connected host must hold at least {@link io.flotilla.config.Limits#MAX_FRAME_BYTES} (1 MiB),
+     * as one frame or as many. The engine sends frames of that size, and a smaller queue would drop them on every
+     * attempt. A larger queue is faster on long links, because a link moves at most half of it per round trip.
      */
     default long sendQueueBytes(String hostId) {
         return Long.MAX_VALUE;

@@ -159,7 +159,7 @@ final class GroupOperations {
         cluster.stage.runFor(5 * Cluster.LAG_MS);
         checkRecorded(cluster, host);
         group.accepting.clear();
-        cluster.await(step.on(step.anyHost(), "removeMember " + host).removeMember(group.id, host, TIMEOUT));
+        cluster.await(step.on(step.anyHost(), "removeMember " + host).groups().removeMember(group.id, host, TIMEOUT));
         group.members.remove(host);
     }
 

@@ -48,7 +48,7 @@ final class InvalidOperations {
         String id = step.pick(List.of("", "x".repeat(300), "é".repeat(128)));
         NodeHost host = step.on(step.anyHost(), "membership calls with a host id of " + id.length() + " characters");
         assertInvalid(step, () -> host.addMember(step.group.id, id, "h9:1", TIMEOUT));
-        assertInvalid(step, () -> host.removeMember(step.group.id, id, TIMEOUT));
+        assertInvalid(step, () -> host.groups().removeMember(step.group.id, id, TIMEOUT));
         assertInvalid(step, () -> host.reconfigure(step.group.id, Map.of(id, MemberSpec.voter("h9:1")), TIMEOUT));
     }
 
@@ -56,11 +56,11 @@ final class InvalidOperations {
         NodeHost host = step.on(step.anyHost(), "invalid membership calls");
         long group = step.group.id;
         for (String outsider : Cluster.hosts(other -> !step.group.members.containsKey(other))) {
-            assertInvalid(step, () -> host.removeMember(group, outsider, TIMEOUT));
+            assertInvalid(step, () -> host.groups().removeMember(group, outsider, TIMEOUT));
         }
         List<String> voters = Cluster.hosts(step.group::isVoter);
         if (!GroupModel.isValid(step.group.membersWithout(voters.get(0)))) {
-            assertInvalid(step, () -> host.removeMember(group, voters.get(0), TIMEOUT));
+            assertInvalid(step, () -> host.groups().removeMember(group, voters.get(0), TIMEOUT));
         }
         assertInvalid(step, () -> host.reconfigure(group, Map.of(), TIMEOUT));
         assertInvalid(step, () -> host.reconfigure(group, Map.of("h1", MemberSpec.witness("")), TIMEOUT));
@@ -110,8 +110,8 @@ final class InvalidOperations {
         assertNoReplica(step.cluster, host, UNKNOWN_GROUP);
         routedCalls(host, UNKNOWN_GROUP).forEach(call -> step.cluster.assertRefused(UnknownGroup.class, call));
         step.cluster.assertRefused(UnknownGroup.class, () -> host.groups().destroy(UNKNOWN_GROUP, TIMEOUT));
-        step.cluster.assertRefused(UnknownGroup.class, () -> host.stopReplica(UNKNOWN_GROUP));
-        step.cluster.assertRefused(UnknownGroup.class, () -> host.resume(UNKNOWN_GROUP));
+        step.cluster.assertRefused(UnknownGroup.class, () -> host.groups().stopReplica(UNKNOWN_GROUP));
+        step.cluster.assertRefused(UnknownGroup.class, () -> host.groups().resume(UNKNOWN_GROUP));
         step.cluster.assertRefused(UnknownGroup.class, () -> host.leader(UNKNOWN_GROUP));
         step.cluster.assertRefused(UnknownGroup.class, () -> host.info(UNKNOWN_GROUP));
     }
@@ -140,7 +140,7 @@ final class InvalidOperations {
                 () -> host.read(group, ListMachines.ByteQuery.IDS.bytes(), TIMEOUT),
                 () -> host.membership(group, TIMEOUT),
                 () -> host.addMember(group, "h1", "", TIMEOUT),
-                () -> host.removeMember(group, "h1", TIMEOUT),
+                () -> host.groups().removeMember(group, "h1", TIMEOUT),
                 () -> host.transferLeadership(group, 1, TIMEOUT),
                 () -> host.openSession(group, TIMEOUT),
                 () -> host.groups().findLeader(group, TIMEOUT),

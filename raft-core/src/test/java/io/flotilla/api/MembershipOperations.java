@@ -80,6 +80,7 @@ final class MembershipOperations {
                                 ? step.on(callers.get(i), "addMember " + subject)
                                         .addMember(step.group.id, subject, Cluster.address(subject), TIMEOUT)
                                 : step.on(callers.get(i), "removeMember " + subject)
+                                        .groups()
                                         .removeMember(step.group.id, subject, TIMEOUT));
                 step.cluster.stage.runFor(step.pick(List.of(0, 1, 50)));
             }
@@ -198,7 +199,9 @@ final class MembershipOperations {
                 .isInstanceOf(DeadlineExceeded.class);
         step.cluster.await(
                 step.flip()
-                        ? step.on(step.anyHost(), "removeMember " + absent).removeMember(step.group.id, absent, TIMEOUT)
+                        ? step.on(step.anyHost(), "removeMember " + absent)
+                                .groups()
+                                .removeMember(step.group.id, absent, TIMEOUT)
                         : step.on(step.anyHost(), "reconfigure back")
                                 .reconfigure(step.group.id, specs(step.group.members), TIMEOUT));
         check(step.cluster, step.group, step.anyHost());
@@ -217,7 +220,7 @@ final class MembershipOperations {
             cluster.stage.runFor(GroupConfig.DEFAULT_ELECTION_TIMEOUT_MS / 4);
         }
         NodeHost host = step.on(step.anyHost(), "removeMember " + needed + ", which the quorum needs");
-        assertThat(cluster.failure(() -> host.removeMember(group.id, needed, SHORT_TIMEOUT)))
+        assertThat(cluster.failure(() -> host.groups().removeMember(group.id, needed, SHORT_TIMEOUT)))
                 .isInstanceOf(DeadlineExceeded.class);
         DataOperations.write(cluster, group, step.proposer(), ListMachines.HEADER_BYTES);
         cluster.await(step.on(step.anyHost(), "addMember " + needed).addMember(group.id, needed, "", TIMEOUT));

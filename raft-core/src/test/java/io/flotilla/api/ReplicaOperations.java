@@ -42,7 +42,7 @@ final class ReplicaOperations {
     }
 
     static void stop(Step step, String host) {
-        step.cluster.await(step.on(host, "stopReplica").stopReplica(step.group.id));
+        step.cluster.await(step.on(host, "stopReplica").groups().stopReplica(step.group.id));
         assertThat(step.cluster.machines(step.group, host).isOpen())
                 .as("state machine is open after stop")
                 .isFalse();
@@ -72,7 +72,7 @@ final class ReplicaOperations {
         }
         cluster.log("group " + group.id + " on " + host + ": start the " + group.state(host) + " replica");
         if (group.state(host) == ReplicaState.QUARANTINED) {
-            cluster.await(cluster.host(host).resume(group.id));
+            cluster.await(cluster.host(host).groups().resume(group.id));
         }
         cluster.host(host).startReplica(group.id, cluster.machines(group, host).factory());
         group.setState(host, ReplicaState.RUNNING);

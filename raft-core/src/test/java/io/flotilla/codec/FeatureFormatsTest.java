@@ -128,7 +128,8 @@ class FeatureFormatsTest {
         return Stream.of(
                 stored(
                         "Settings",
-                        new StoredRecord.SettingsRecord(new GroupConfig(GROUP, 2, null, 1500, 1 << 24, 5000, 1 << 26)),
+                        new StoredRecord.SettingsRecord(
+                                new GroupConfig(GROUP, 2, null, 1500, 1 << 24, 5000, 1 << 26, 0)),
                         0),
                 stored(
                         "Rebuild",
@@ -136,7 +137,7 @@ class FeatureFormatsTest {
                                 UID,
                                 MemberRole.WITNESS,
                                 true,
-                                new GroupConfig(GROUP, 2, null, 1500, 1 << 24, 5000, 1 << 26)),
+                                new GroupConfig(GROUP, 2, null, 1500, 1 << 24, 5000, 1 << 26, 0)),
                         0),
                 stored("Directory", new StoredRecord.DirectoryRecord(1, 2, "/h", "file:///s"), 0),
                 stored("Reading", new StoredRecord.ReadingRecord(UID, 2, 9), 0),

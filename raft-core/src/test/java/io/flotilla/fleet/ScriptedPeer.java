@@ -36,7 +36,7 @@ public final class ScriptedPeer implements TransportListener {
     public ScriptedPeer(Stage stage, String name) throws TransportException {
         this.stage = stage;
         this.name = name;
-        this.transport = stage.endOf(name);
+        this.transport = stage.impersonate(name);
         Map<String, String> addresses = new TreeMap<>();
         stage.hosts().keySet().forEach(host -> addresses.put(host, host + ":1"));
         transport.setAddresses(addresses);

@@ -81,7 +81,7 @@ class GroupIsolationTest {
                 hosts.cleanupMs.put(group, CostlyHosts.HOUR_MS);
                 hosts.await(hosts.host(3).groups().destroy(group, TIMEOUT));
             }
-            hosts.await(hosts.host(1).removeMember(1, "h3", TIMEOUT));
+            hosts.await(hosts.host(1).groups().removeMember(1, "h3", TIMEOUT));
             hosts.stage.runFor(2_000);
             hosts.await(hosts.host(1).addMember(1, "h3", "", TIMEOUT));
         }

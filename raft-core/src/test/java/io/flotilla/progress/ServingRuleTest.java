@@ -103,7 +103,7 @@ class ServingRuleTest {
         hosts.create(1, "h1", "h2", "h3");
         hosts.await(hosts.host(2).drain(TIMEOUT));
         hosts.stage.runFor(100);
-        var removal = hosts.host(1).removeMember(1, "h1", TIMEOUT);
+        var removal = hosts.host(1).groups().removeMember(1, "h1", TIMEOUT);
         assertThat(hosts.stage.runUntil(() -> hosts.host(3).leader(1).hostId().equals("h2"), 5_000))
                 .as("the draining host leads")
                 .isFalse();
@@ -130,7 +130,7 @@ class ServingRuleTest {
         hosts.stage.setDelays(40);
         hosts.create(1, "h1", "h2", "h3");
         List<CompletableFuture<?>> calls = new ArrayList<>();
-        calls.add(hosts.host(1).removeMember(1, "h3", TIMEOUT));
+        calls.add(hosts.host(1).groups().removeMember(1, "h3", TIMEOUT));
         for (int i = 0; i < 200; i++) {
             calls.add(hosts.host(3).membership(1, TIMEOUT));
             hosts.stage.runFor(10);

@@ -141,7 +141,7 @@ class SimHostTest {
     void aStartThatContradictsTheRecordMustBeRefused() {
         World world = running(Setup.USUAL);
         SimHost host = host(world);
-        var stopped = nodeOf(host).stopReplica(1);
+        var stopped = nodeOf(host).groups().stopReplica(1);
         world.runFor(100 * MS);
         assertThat(stopped).isCompleted();
         assertThatCode(() -> host.startWrongly(1)).doesNotThrowAnyException();

@@ -119,7 +119,7 @@ class ReleasedSnapshotDataTest {
     /** With the stored count, another restart would begin a third grace period. None is granted, so the alarm fires. */
     private void assertStoredClock(long openedNs) {
         assertCommands("a", TIMER, SMALL);
-        host("a").stopReplica(TIMER).join();
+        host("a").groups().stopReplica(TIMER).join();
         host("a").startReplica(TIMER, factory("a", TIMER));
 
         await(() -> assertThat(state("a", TIMER).firedAfterMs()).isPositive());

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,6 +28,9 @@ class SignaturesTest {
     private static final String REWRITE = "signatures.rewrite";
     private static final String COMMAND =
             "mvn -B test -Pquick -pl examples/compatibility -am -Dtest=SignaturesTest -D" + REWRITE;
+    private static final Pattern INTERNAL =
+            Pattern.compile("io\\.flotilla\\.(codec|engine|host|raft|replica|request|rsm|snapshot"
+                    + "|logdb\\.(journal|wal|store))\\..*");
 
     @ParameterizedTest
     @EnumSource
@@ -54,9 +58,10 @@ class SignaturesTest {
 
     @Test
     void publicTypesExposeNoInternalPackage() throws IOException {
-        assertThat(Surface.LIBRARY.types())
+        assertThat(Surface.LIBRARY.types()).extracting(Class::getName).noneMatch(INTERNAL.asMatchPredicate());
+        assertThat(Exposure.of(Surface.ROCKSDB.types(), "io.flotilla."))
                 .extracting(Class::getName)
-                .noneMatch(name -> name.matches("io\\.flotilla\\.(host|engine|logdb\\.(journal|wal|store))\\..*"));
+                .noneMatch(INTERNAL.asMatchPredicate());
     }
 
     private static SortedSet<String> released(Surface surface) throws IOException {
@@ -68,7 +73,9 @@ class SignaturesTest {
                 }
             }
         }
-        assertThat(lines).as("released signatures in %s", directory(surface)).isNotEmpty();
+        assertThat(!lines.isEmpty())
+                .as("%s has released signatures", directory(surface))
+                .isEqualTo(surface.isReleased());
         return lines;
     }
 

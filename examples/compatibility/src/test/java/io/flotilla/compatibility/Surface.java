@@ -6,6 +6,7 @@ import io.flotilla.example.kv.client.KvClient;
 import io.flotilla.example.kv.thrift.KeyValueException;
 import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.micrometer.FlotillaMetrics;
+import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.sim.Campaign;
 import io.flotilla.sim.Scenario;
 import io.flotilla.sim.SeededNumbers;
@@ -64,6 +65,19 @@ enum Surface {
         }
     },
 
+    /** The adapter for state machines on RocksDB. */
+    ROCKSDB {
+        @Override
+        Collection<Class<?>> types() throws IOException {
+            return publicTypes(RocksDbStateMachine.class, "io.flotilla.rocksdb");
+        }
+
+        @Override
+        boolean isReleased() {
+            return false;
+        }
+    },
+
     /** The Java client of the key-value store, and the Thrift types that it exposes or throws. */
     KV_CLIENT {
         @Override
@@ -114,6 +128,12 @@ enum Surface {
                     " start(java.lang.String)",
                     " host(",
                     " crash(",
+                    " impersonate(",
+                    " setListenAddress(",
+                    " setPeerAddresses(",
+                    " endOf(",
+                    " moveUntold(",
+                    " tell(",
                     " runFor(",
                     " runUntil(",
                     " waive(",
@@ -128,6 +148,11 @@ enum Surface {
     private static final String PREFIX = "io.flotilla.";
 
     abstract Collection<Class<?>> types() throws IOException;
+
+    /** False until the first release that includes this part. */
+    boolean isReleased() {
+        return true;
+    }
 
     /** The lines of the code of today. */
     SortedSet<String> lines() throws IOException {

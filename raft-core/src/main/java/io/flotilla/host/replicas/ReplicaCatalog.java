@@ -284,7 +284,7 @@ public final class ReplicaCatalog {
         if (entry.quarantine != null) {
             throw unavailable(
                     failed + " and is quarantined: " + entry.quarantine
-                            + "; fix the cause, call NodeHost.resume, and start the replica again; or call Groups.rebuild",
+                            + "; fix the cause, call Groups.resume, and start the replica again; or call Groups.rebuild",
                     null);
         }
         RecoveredLog log = stored.log();

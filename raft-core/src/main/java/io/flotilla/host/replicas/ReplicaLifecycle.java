@@ -315,7 +315,7 @@ public final class ReplicaLifecycle {
             state = "is already starting or joining; stop it first";
         } else if (handle.status().hasFailed()) {
             state = "is disabled (" + handle.statusText()
-                    + "); NodeHost.resume ends a quarantine, and Groups.rebuild replaces the replica";
+                    + "); Groups.resume ends a quarantine, and Groups.rebuild replaces the replica";
         } else {
             state = "is already running; stop it first";
         }

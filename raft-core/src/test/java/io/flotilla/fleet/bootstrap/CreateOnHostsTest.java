@@ -100,7 +100,7 @@ class CreateOnHostsTest {
         fleet.await(create(4, HOSTS));
         fleet.write(4);
         fleet.await(fleet.host(2).reconfigure(1, Map.of("h4", MemberSpec.voter("")), TIMEOUT));
-        fleet.await(fleet.host(4).stopReplica(1));
+        fleet.await(fleet.host(4).groups().stopReplica(1));
         if (hostIsDown) {
             fleet.crash(4);
             fleet.crash(5);
@@ -120,7 +120,7 @@ class CreateOnHostsTest {
         fleet.write(4);
         fleet.await(fleet.host(2).reconfigure(1, Map.of("h4", MemberSpec.voter("")), TIMEOUT));
         fleet.stage.runFor(3_000);
-        fleet.await(fleet.host(4).stopReplica(1));
+        fleet.await(fleet.host(4).groups().stopReplica(1));
         fleet.wipe(1);
         fleet.wipe(2);
         fleet.stage.partition(List.of("h1", "h2"), List.of("h3"));

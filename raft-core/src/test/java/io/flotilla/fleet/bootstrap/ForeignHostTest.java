@@ -59,7 +59,7 @@ class ForeignHostTest {
         sim.await(sim.host(leader).addMember(1, "h4", "h4:1", SimGroups.TIMEOUT));
         sim.cluster.crash("h4");
         sim.cluster.heal();
-        Transport emptied = sim.cluster.endOf("h4");
+        Transport emptied = sim.cluster.impersonate("h4");
         emptied.start(new RecordingListener("sim", "h4") {
             @Override
             public byte[] handshake(String target) {
@@ -185,7 +185,7 @@ class ForeignHostTest {
 
     /** Host h4, which holds nothing, with connections to the others. */
     private static Transport stranger(SimGroups sim) throws TransportException {
-        Transport transport = sim.cluster.endOf("h4");
+        Transport transport = sim.cluster.impersonate("h4");
         transport.start(new RecordingListener("sim", "h4"));
         awaitConnected(sim, transport);
         return transport;

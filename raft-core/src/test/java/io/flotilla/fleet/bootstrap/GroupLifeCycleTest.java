@@ -54,7 +54,7 @@ class GroupLifeCycleTest {
         fleet.write(1);
         Groups groups = fleet.host(3).groups();
         fleet.assertFails(groups.deleteReplica(1), FlotillaException.InvalidRequest.class, Outcome.NOT_APPLIED);
-        fleet.await(fleet.host(3).stopReplica(1));
+        fleet.await(fleet.host(3).groups().stopReplica(1));
         assertThat(groups.recorded()).containsExactly(new RecordedReplica(1, 3, ON_DISK, false));
 
         fleet.await(groups.deleteReplica(1));
@@ -65,7 +65,7 @@ class GroupLifeCycleTest {
         assertThat(fleet.host(3).groups().recorded()).isEmpty();
         assertThat(fleet.disks).doesNotContainKey("h3/1");
 
-        fleet.await(fleet.host(3).removeMember(1, "h3", TIMEOUT));
+        fleet.await(fleet.host(3).groups().removeMember(1, "h3", TIMEOUT));
         fleet.await(fleet.host(3).addMember(1, "h3", "", TIMEOUT));
         assertThat(fleet.count(3)).isEqualTo(1L);
     }
@@ -73,7 +73,7 @@ class GroupLifeCycleTest {
     @Test
     void failedCleanupIsRepeatedAtTheNextStart() {
         fleet.cleanupFails = true;
-        fleet.await(fleet.host(1).removeMember(1, "h3", TIMEOUT));
+        fleet.await(fleet.host(1).groups().removeMember(1, "h3", TIMEOUT));
         fleet.stage.runFor(1_000);
         assertThat(fleet.disks).containsKey("h3/1");
 

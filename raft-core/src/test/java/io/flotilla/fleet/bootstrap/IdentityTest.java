@@ -84,7 +84,7 @@ class IdentityTest {
                 .as("after a crash")
                 .contains("[1:1] waiting")
                 .contains("h3");
-        sim.await(sim.host(2).stopReplica(1));
+        sim.await(sim.host(2).groups().stopReplica(1));
         sim.host(2).startReplica(1, CounterMachine.factory());
         sim.cluster.runFor(5_000);
         assertThat(sim.host(2).status())

@@ -92,7 +92,7 @@ class ImportTest {
         assertThat(sim.await(sim.host(1).read(1, "count", TIMEOUT)))
                 .as("the old group goes on by itself")
                 .isEqualTo(6L);
-        sim.await(sim.host(4).removeMember(1, "h6", TIMEOUT));
+        sim.await(sim.host(4).groups().removeMember(1, "h6", TIMEOUT));
     }
 
     @Test

@@ -47,7 +47,7 @@ class ImportedMemberTest {
         fleet.stage.runFor(20_000);
         assertThat(hasReplica(3)).isFalse();
 
-        fleet.await(fleet.host(1).removeMember(2, "h3", TIMEOUT));
+        fleet.await(fleet.host(1).groups().removeMember(2, "h3", TIMEOUT));
         fleet.await(fleet.host(1).addMember(2, "h3", "", TIMEOUT));
 
         assertThat(fleet.await(fleet.host(3).read(2, "count", TIMEOUT))).isEqualTo(1001L);
@@ -75,7 +75,7 @@ class ImportedMemberTest {
     void tombstoneOfAnEarlierGroupDoesNotDeleteAnImport() {
         fleet.rebuild(3);
         for (int host = 1; host <= 3; host++) {
-            fleet.await(fleet.host(host).stopReplica(1));
+            fleet.await(fleet.host(host).groups().stopReplica(1));
             fleet.await(fleet.host(host).groups().deleteReplica(1));
         }
         byte[] state = ByteBuffer.allocate(16).putLong(1000).putLong(50).array();

@@ -109,7 +109,7 @@ class InitialMemberTest {
                 .startReplica(
                         GroupConfig.founding(2, 1, Map.of(1L, "h3")),
                         fleet.disk("h3", 2).factory());
-        fleet.await(fleet.host(1).removeMember(1, "h3", TIMEOUT));
+        fleet.await(fleet.host(1).groups().removeMember(1, "h3", TIMEOUT));
         fleet.until(() -> !groupsOn(3).contains(1L));
         fleet.restart(3);
 

@@ -148,7 +148,7 @@ class HibernationTest {
             fleet.mute(1, 2);
             fleet.mute(1, 3);
         }
-        fleet.await(fleet.host(1).stopReplica(1));
+        fleet.await(fleet.host(1).groups().stopReplica(1));
         fleet.stage.runFor(50);
         fleet.stage.heal();
 
@@ -165,8 +165,8 @@ class HibernationTest {
 
     @Test
     void leaderStepsDownWhenItsFollowersStopOnLiveHosts() {
-        fleet.await(fleet.host(2).stopReplica(1));
-        fleet.await(fleet.host(3).stopReplica(1));
+        fleet.await(fleet.host(2).groups().stopReplica(1));
+        fleet.await(fleet.host(3).groups().stopReplica(1));
 
         assertThat(fleet.stage.runUntil(() -> !fleet.host(1).health().ready(), 3_000))
                 .isTrue();
@@ -236,7 +236,7 @@ class HibernationTest {
     @Test
     void memberThatMissesItsRemovalDoesNotSleepOn() {
         fleet.mute(1, 3);
-        fleet.await(fleet.host(1).removeMember(1, "h3", TIMEOUT));
+        fleet.await(fleet.host(1).groups().removeMember(1, "h3", TIMEOUT));
         fleet.stage.runFor(50);
         fleet.stage.heal();
 

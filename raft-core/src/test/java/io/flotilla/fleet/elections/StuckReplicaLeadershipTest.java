@@ -36,7 +36,7 @@ class StuckReplicaLeadershipTest {
             return true;
         });
         fleet.stage.runFor(3_000);
-        var unused = fleet.host(1).removeMember(1, "h1", TIMEOUT);
+        var unused = fleet.host(1).groups().removeMember(1, "h1", TIMEOUT);
         assertThat(blockedMs(fleet, 2, 10))
                 .as("ms for which writes were blocked")
                 .isLessThan(500);

@@ -118,11 +118,11 @@ class SupportTest {
         fleet.stage.runFor(100);
         fleet.stage.setDelay("h2", "h1", 150);
         fleet.stage.setDelay("h3", "h1", 150);
-        fleet.await(fleet.host(3).stopReplica(1));
+        fleet.await(fleet.host(3).groups().stopReplica(1));
         fleet.host(3).startReplica(1, fleet.disk("h3", 1).factory());
         fleet.stage.runFor(afterRestartMs);
         fleet.stage.setLoss("h1", "h4", 100);
-        fleet.await(fleet.host(1).removeMember(1, "h4", TIMEOUT));
+        fleet.await(fleet.host(1).groups().removeMember(1, "h4", TIMEOUT));
         fleet.stage.runFor(10);
         fleet.stage.heal();
 
@@ -152,7 +152,7 @@ class SupportTest {
 
     @Test
     void stoppedLeaderOnALiveHostIsReplaced() {
-        fleet.await(fleet.host(1).stopReplica(1));
+        fleet.await(fleet.host(1).groups().stopReplica(1));
 
         assertThat(fleet.stage.runUntil(this::hasNewLeader, 2_100)).isTrue();
     }

@@ -67,7 +67,7 @@ class FailedReplicaTest {
         Failures.quarantine(fleet, 3);
         fleet.restart(3);
 
-        fleet.await(fleet.host(3).resume(1));
+        fleet.await(fleet.host(3).groups().resume(1));
         fleet.host(3).startReplica(1, fleet.factory("h3", 1));
 
         assertThat(fleet.count(3)).isEqualTo(1L);
@@ -87,7 +87,7 @@ class FailedReplicaTest {
         assertThat(Failures.restart(fleet, 3).get(1L))
                 .hasMessageContainingAll("a bug", "Groups.resume", "Groups.rebuild");
 
-        fleet.await(fleet.host(3).resume(1));
+        fleet.await(fleet.host(3).groups().resume(1));
 
         assertThat(fleet.host(3).groups().startAll(group -> fleet.factory("h3", group)))
                 .isEmpty();
@@ -117,7 +117,7 @@ class FailedReplicaTest {
             fleet.stage.partition(List.of("h3"), List.of("h1", "h2"));
         }
 
-        fleet.await(fleet.host(1).removeMember(1, "h3", Fleet.TIMEOUT));
+        fleet.await(fleet.host(1).groups().removeMember(1, "h3", Fleet.TIMEOUT));
         fleet.stage.runFor(5000);
         fleet.stage.heal();
         if (removal == Removal.WHILE_DOWN) {

@@ -50,7 +50,7 @@ class RebuildTest {
         switch (condition) {
             case FOLLOWER -> {}
             case LEADER -> fleet.await(fleet.host(1).transferLeadership(1, "h3", TIMEOUT));
-            case STOPPED -> fleet.await(fleet.host(3).stopReplica(1));
+            case STOPPED -> fleet.await(fleet.host(3).groups().stopReplica(1));
             case QUARANTINED -> Failures.quarantine(fleet, 3);
             case QUARANTINED_BEFORE_START -> {
                 Failures.quarantine(fleet, 3);
@@ -99,7 +99,7 @@ class RebuildTest {
         fleet.until(() -> fleet.host(1).info(1).membership().voters().containsKey(4L)
                 && fleet.host(3).health().ready());
         assertThat(fleet.count(3)).isEqualTo(1L);
-        fleet.await(fleet.host(1).removeMember(1, "h3", TIMEOUT));
+        fleet.await(fleet.host(1).groups().removeMember(1, "h3", TIMEOUT));
         fleet.restart(3);
         fleet.stage.runFor(10_000);
         assertThat(fleet.host(1).info(1).membership().hasHost("h3"))
@@ -152,7 +152,7 @@ class RebuildTest {
             fleet.crash(3);
         }
 
-        fleet.await(fleet.host(1).removeMember(1, "h3", TIMEOUT));
+        fleet.await(fleet.host(1).groups().removeMember(1, "h3", TIMEOUT));
         if (hostIsDown) {
             fleet.start(3);
         }
@@ -192,7 +192,7 @@ class RebuildTest {
         fleet.assertFails(waiting, FlotillaException.Stopped.class, Outcome.UNKNOWN);
         fleet.restart(3);
         assertThat(fleet.host(3).health().problems()).noneMatch(line -> line.contains("rebuilt"));
-        fleet.await(fleet.host(1).removeMember(1, "h3", TIMEOUT));
+        fleet.await(fleet.host(1).groups().removeMember(1, "h3", TIMEOUT));
         assertStaysOut(fleet);
     }
 
@@ -224,7 +224,7 @@ class RebuildTest {
 
         assertThat(sim.host(3).info(1).replicaId()).isEqualTo(4);
         assertThat(sim.await(sim.host(3).read(1, "count", TIMEOUT))).isEqualTo(1L);
-        sim.await(sim.host(3).stopReplica(1));
+        sim.await(sim.host(3).groups().stopReplica(1));
         assertThat(sim.await(failureOf(sim.host(3).groups().rebuild(1, TIMEOUT))))
                 .isInstanceOf(FlotillaException.InvalidRequest.class)
                 .hasMessageContaining("factory");

@@ -128,6 +128,7 @@ class CloseTest {
                 .doesNotThrowAnyException();
     }
 
+    @SuppressWarnings("deprecation") // tests the released methods of NodeHost
     private void callEverything() {
         call("propose", () -> host.propose(1, COMMAND, TIMEOUT));
         call("propose without a replica", () -> host.propose(77, COMMAND, TIMEOUT));

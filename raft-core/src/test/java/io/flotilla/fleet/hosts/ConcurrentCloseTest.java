@@ -38,7 +38,7 @@ class ConcurrentCloseTest {
             for (boolean last = false; !last; rounds.incrementAndGet()) {
                 last = locks.get() == 0;
                 results.add(call(() -> host.drain(TIMEOUT)));
-                results.add(call(() -> host.resume(1)));
+                results.add(call(() -> host.groups().resume(1)));
                 results.add(call(() -> host.propose(1, new byte[1], TIMEOUT)));
                 results.add(call(() -> host.groups().checkConsistency(1, TIMEOUT)));
                 call(() -> host.read(1, "count", TIMEOUT))

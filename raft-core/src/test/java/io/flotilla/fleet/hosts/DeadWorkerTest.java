@@ -52,7 +52,7 @@ class DeadWorkerTest {
         assertThat(host.info(1).role()).isEqualTo("failed");
         assertThat(host.propose(1, new byte[1], Duration.ofSeconds(5)).handle((value, cause) -> cause))
                 .isCompletedWithValueMatching(cause -> cause instanceof FlotillaException.Unavailable);
-        CompletableFuture<?> stopped = host.stopReplica(1);
+        CompletableFuture<?> stopped = host.groups().stopReplica(1);
         assertThat(stopped).isCompletedExceptionally();
     }
 
@@ -80,7 +80,7 @@ class DeadWorkerTest {
     void aReplicaThatIsStartedWhileTheStoreFailsDoesNotLookAlive() {
         Stage stage = open(EngineConfig.DEFAULT);
         NodeHost host = stage.host("h1");
-        CompletableFuture<?> stopped = host.stopReplica(1);
+        CompletableFuture<?> stopped = host.groups().stopReplica(1);
         stage.runFor(1_000);
         assertThat(stopped).isCompleted();
         stage.hang("h1", "log");

@@ -200,7 +200,8 @@ public class FaultTest {
         for (long host = 1; host <= 2; host++) {
             stage.start("h" + host)
                     .startReplica(
-                            new GroupConfig(1, host, founders, electionMs, GroupConfig.DEFAULT_MAX_UNCOMMITTED_BYTES),
+                            (founders == null ? GroupConfig.restart(1, host) : GroupConfig.founding(1, host, founders))
+                                    .withElectionTimeoutMs(electionMs),
                             CounterMachine.factory());
         }
         return Objects.requireNonNull(stage.hosts().get("h1"));
@@ -297,8 +298,8 @@ public class FaultTest {
         SimGroups sim = withPoisonedReplica(36);
         sim.cluster.crash("h1");
         sim.startHost(1, CounterMachine.factory());
-        sim.await(sim.host(1).resume(1));
-        sim.await(sim.host(1).stopReplica(1));
+        sim.await(sim.host(1).groups().resume(1));
+        sim.await(sim.host(1).groups().stopReplica(1));
         sim.host(1).startReplica(1, CounterMachine.factory());
         sim.await(sim.host(1).ready(1, SimGroups.TIMEOUT));
         assertThat(sim.await(sim.host(1).read(1, "count", SimGroups.TIMEOUT))).isEqualTo(1L);
@@ -312,7 +313,7 @@ public class FaultTest {
         SimGroups sim = new SimGroups(38, 1, true);
         sim.startHost(1, CounterMachine.factory());
         sim.cluster.runFor(100);
-        sim.await(sim.host(1).stopReplica(1));
+        sim.await(sim.host(1).groups().stopReplica(1));
         sim.host(1).startReplica(1, CounterMachine.factory());
         sim.startHost(2, CounterMachine.factory());
         sim.startHost(3, CounterMachine.factory());

@@ -42,7 +42,7 @@ class FeatureSupportTest {
         }
         assertThat(host.info(1).membership().features()).isEqualTo(GroupFeatures.NONE);
 
-        fleet.await(host.removeMember(1, "h5", TIMEOUT));
+        fleet.await(host.groups().removeMember(1, "h5", TIMEOUT));
         fleet.await(host.openSession(1, TIMEOUT));
         fleet.assertFails(
                 host.addMember(1, "h5", "", TIMEOUT), FlotillaException.Unsupported.class, Outcome.NOT_APPLIED);

@@ -123,7 +123,7 @@ class ListenerTest {
 
         stage.heal();
         awaitEvent("connected h2", "connected h3", "ready 1:1");
-        sim.await(sim.host(2).removeMember(1, "h1", TIMEOUT));
+        sim.await(sim.host(2).groups().removeMember(1, "h1", TIMEOUT));
         awaitEvent("removed 1:1");
     }
 

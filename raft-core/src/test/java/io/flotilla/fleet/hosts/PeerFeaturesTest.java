@@ -79,7 +79,7 @@ class PeerFeaturesTest {
         runH4With("h1", older);
         stage.restore("h4", backup);
         stage.setOlderLiveness("h4", !older);
-        stage.tell("h1", Map.of("h2", "h2:1")); // so that h4 dials first
+        stage.setPeerAddresses("h1", Map.of("h2", "h2:1")); // so that h4 dials first
         HostCalls calls = stage.start("h1").calls();
         stage.start("h4");
         stage.runFor(3_000);

@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Every setting has its bounds, and is what it was set to, whatever is set besides. */
+@SuppressWarnings("deprecation") // also tests the short constructors
 class SettingsTest {
     /** No setting is the default, and no two are the same. */
     private static final EngineConfig ENGINE =

@@ -54,6 +54,7 @@ class StopTest {
     }
 
     @Test
+    @SuppressWarnings("deprecation") // tests the released methods of NodeHost
     void closedHostReportsItsState() {
         SimGroups sim = SimGroups.ready(60, 1);
         NodeHost host = sim.host(1);
@@ -91,7 +92,7 @@ class StopTest {
         if (closes) {
             sim.host(1).close();
         } else {
-            sim.await(sim.host(1).stopReplica(1));
+            sim.await(sim.host(1).groups().stopReplica(1));
         }
         assertThat(ready)
                 .failsWithin(Duration.ZERO)
@@ -118,7 +119,7 @@ class StopTest {
         sim.await(sim.propose(2, 1, "poison"));
         sim.cluster.runFor(3_000);
         assertThat(sim.host(1).status()).contains("[1:1] quarantined");
-        sim.await(sim.host(1).stopReplica(1));
+        sim.await(sim.host(1).groups().stopReplica(1));
         assertThat(sim.host(1).info().groups()).isEmpty();
         assertThat(sim.await(sim.propose(2, 1, "the others go on")).value()).isEqualTo(2);
     }
@@ -129,10 +130,10 @@ class StopTest {
         long leader = sim.leaderOf(1, 1);
         sim.cluster.disk("h" + leader).failNextSave(InMemoryDisk.FailedSave.LOST);
         CompletableFuture<?> during = sim.propose(leader, 1, "during");
-        CompletableFuture<?> early = sim.host(leader).stopReplica(2);
+        CompletableFuture<?> early = sim.host(leader).groups().stopReplica(2);
         assertThat(sim.failure(during)).isInstanceOf(FlotillaException.class);
         sim.await(early);
-        sim.await(sim.host(leader).stopReplica(1));
+        sim.await(sim.host(leader).groups().stopReplica(1));
         assertThatThrownBy(
                         () -> sim.host(leader).startReplica(GroupConfig.restart(1, leader), CounterMachine.factory()))
                 .isInstanceOf(FlotillaException.Unavailable.class)
@@ -147,7 +148,7 @@ class StopTest {
         sim.cluster.hangStore("h" + leader, true);
         CompletableFuture<?> during = sim.propose(leader, 1, "during");
         sim.cluster.runFor(10);
-        CompletableFuture<?> waiting = sim.host(leader).stopReplica(2);
+        CompletableFuture<?> waiting = sim.host(leader).groups().stopReplica(2);
         sim.cluster.runFor(10);
         assertThat(waiting).as("the stop of a replica with a write under way").isNotDone();
         sim.cluster.disk("h" + leader).failNextSave(InMemoryDisk.FailedSave.LOST);
@@ -173,7 +174,7 @@ class StopTest {
         assertThat(asked).noneMatch(CompletableFuture::isDone);
         long last = sim.host(leader).info(1).lastIndex();
         CompletableFuture<?> stopped =
-                sim.host(leader).stopReplica(1).thenRun(() -> sim.cluster.hangStore("h" + leader, true));
+                sim.host(leader).groups().stopReplica(1).thenRun(() -> sim.cluster.hangStore("h" + leader, true));
         sim.cluster.runFor(10);
         assertThat(stopped).isNotDone();
         sim.cluster.hangStore("h" + leader, false);
@@ -190,15 +191,15 @@ class StopTest {
         SimGroups sim = SimGroups.ready(56, 2);
         long leader = sim.leaderOf(1, 1);
         sim.cluster.disk("h" + leader).failNextSave(InMemoryDisk.FailedSave.WRITTEN);
-        assertStoreFailed(sim.failure(sim.host(leader).resume(2)), Outcome.UNKNOWN);
-        assertStoreFailed(sim.failure(sim.host(leader).resume(1)), Outcome.NOT_APPLIED);
+        assertStoreFailed(sim.failure(sim.host(leader).groups().resume(2)), Outcome.UNKNOWN);
+        assertStoreFailed(sim.failure(sim.host(leader).groups().resume(1)), Outcome.NOT_APPLIED);
     }
 
     @Test
     void anEndOfAQuarantineIsAnsweredWhenTheHostIsClosedFirst() {
         SimGroups sim = SimGroups.ready(57, 1);
         sim.cluster.hangStore("h1", true);
-        CompletableFuture<?> resumed = sim.host(1).resume(1);
+        CompletableFuture<?> resumed = sim.host(1).groups().resume(1);
         sim.cluster.runFor(10);
         assertThat(resumed).as("its record is under way").isNotDone();
         sim.host(1).close();
@@ -261,7 +262,7 @@ class StopTest {
         SimGroups sim = SimGroups.ready(58, 1);
         long leader = sim.leaderOf(1, 1);
         sim.await(sim.propose(leader, 1, "its commit index rides on nothing"));
-        CompletableFuture<?> stopped = sim.host(leader).stopReplica(1);
+        CompletableFuture<?> stopped = sim.host(leader).groups().stopReplica(1);
         sim.cluster.runFor(5);
         assertThat(stopped).isDone();
         sim.cluster.runFor(1_500);
@@ -279,9 +280,9 @@ class StopTest {
         GroupConfig alone = GroupConfig.founding(7, 1, Map.of(1L, "h1"));
         host.startReplica(alone, CounterMachine.factory());
         sim.await(host.ready(7, SimGroups.TIMEOUT));
-        sim.await(host.stopReplica(7));
+        sim.await(host.groups().stopReplica(7));
         host.startReplica(alone, CounterMachine.factory());
-        sim.await(host.stopReplica(7));
+        sim.await(host.groups().stopReplica(7));
         host.startReplica(alone, CounterMachine.factory());
         sim.cluster.runFor(5_000);
         assertThat(sim.await(sim.propose(1, 7, "one writes")).value()).isEqualTo(1);

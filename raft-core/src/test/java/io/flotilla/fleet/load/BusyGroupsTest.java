@@ -108,8 +108,8 @@ class BusyGroupsTest {
                 .boxed()
                 .toList();
         for (long group : led.subList(0, 4)) {
-            var unused = groups.stage.host("h2").stopReplica(group);
-            unused = groups.stage.host("h3").stopReplica(group);
+            var unused = groups.stage.host("h2").groups().stopReplica(group);
+            unused = groups.stage.host("h3").groups().stopReplica(group);
         }
         groups.stage.runFor(20);
         led.subList(0, 4).forEach(group -> groups.keepWriting(host, group));
@@ -219,7 +219,7 @@ class BusyGroupsTest {
     void followerThatWaitsForTheCommitOfAnOverloadedLeaderStartsNoElection() {
         ManyGroups groups = new ManyGroups(30, PRODUCTION);
         NodeHost leader = groups.stage.host("h1");
-        groups.ids().forEach(group -> groups.until(leader.removeMember(group, "h3", TIMEOUT)::isDone, 11_000));
+        groups.ids().forEach(group -> groups.until(leader.groups().removeMember(group, "h3", TIMEOUT)::isDone, 11_000));
         groups.until(groups.stage.host("h2").drain(TIMEOUT)::isDone, 11_000);
         groups.stage.runFor(1_500);
         long campaigns = groups.counter("campaigns");

@@ -142,7 +142,10 @@ class OverloadTest {
 
     private static EngineConfig engine(boolean applyWithStep) {
         int window = 1 << 20;
-        return new EngineConfig(1, 2, 2, true, applyWithStep, 100, window, 256, 1 << 20, 10_000, MEMORY_BYTES);
+        return EngineConfig.DEFAULT
+                .withApplyWithStep(applyWithStep)
+                .withMaxInflightBytes(window)
+                .withMaxBytesInMemory(MEMORY_BYTES);
     }
 
     /** 50 ms from host to host: of commands of 100 KB the leader's three blocks at a time are 60 a second. */

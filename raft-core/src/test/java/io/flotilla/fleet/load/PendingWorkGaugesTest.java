@@ -144,7 +144,7 @@ class PendingWorkGaugesTest {
         alone.hangStore("h1", true);
         CompletableFuture<?> waiting = host.propose(1, new byte[1], LONG);
         alone.runFor(10);
-        CompletableFuture<?> stopped = host.stopReplica(1);
+        CompletableFuture<?> stopped = host.groups().stopReplica(1);
         alone.runFor(1_500);
         assertThat(waiting).isDone();
         assertThat(of(host)).containsKey("starts_and_stops");

@@ -93,7 +93,7 @@ class BackgroundHashTest {
     void stopWaitsForARunningHashAndDiscardsItsResult() {
         List<CompletableFuture<?>> stops = new ArrayList<>();
         startWithHash(stop -> {
-            stops.add(fleet.host(1).stopReplica(1));
+            stops.add(fleet.host(1).groups().stopReplica(1));
             fleet.stage.runFor(3_000);
             events.add("told to stop: " + stop.isStopped() + ", stopped: "
                     + stops.get(0).isDone());
@@ -127,7 +127,7 @@ class BackgroundHashTest {
     void queuedHashReleasesItsViewBeforeAStopWithoutWaitingForAThread() {
         var unused = queueHash();
 
-        fleet.await(fleet.host(1).stopReplica(1));
+        fleet.await(fleet.host(1).groups().stopReplica(1));
         fleet.stage.hang("h1");
         fleet.stage.runFor(100);
 

@@ -44,10 +44,10 @@ class CallIsolationTest {
             CompletableFuture<?> starting = CompletableFuture.runAsync(() -> solo.start(2, slow));
             entered.await();
 
-            solo.host.stopReplica(1).join();
+            solo.host.groups().stopReplica(1).join();
             solo.start(3, CounterMachine.factory());
             assertThatThrownBy(() -> solo.start(2, slow)).isInstanceOf(FlotillaException.InvalidRequest.class);
-            CompletableFuture<?> stopped = solo.host.stopReplica(2);
+            CompletableFuture<?> stopped = solo.host.groups().stopReplica(2);
             assertThat(stopped).isNotDone();
             proceed.countDown();
 

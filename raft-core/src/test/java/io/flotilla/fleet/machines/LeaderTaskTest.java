@@ -45,10 +45,10 @@ class LeaderTaskTest {
         alarms.set(Alarms.NO_TIMER);
         NodeHost host = fleet.host(1);
         switch (cause) {
-            case "stop" -> fleet.await(host.stopReplica(1));
+            case "stop" -> fleet.await(host.groups().stopReplica(1));
             case "close" -> host.close();
             case "destroy" -> fleet.await(host.groups().destroy(1, TIMEOUT));
-            default -> fleet.await(host.removeMember(1, "h1", TIMEOUT));
+            default -> fleet.await(host.groups().removeMember(1, "h1", TIMEOUT));
         }
         fleet.stage.runFor(1_000);
         assertThat(alarms.calls("h1")).endsWith("command " + term, "stop " + term, "close");

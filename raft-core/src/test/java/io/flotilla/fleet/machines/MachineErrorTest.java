@@ -108,7 +108,7 @@ class MachineErrorTest {
         AtomicInteger locks = new AtomicInteger();
         try (SoloHost solo = new SoloHost(EngineConfig.DEFAULT, null, new InMemoryDisk().factory(), locks)) {
             solo.start(1, Erring.factory()).start(2, Erring.factory());
-            solo.host.stopReplica(1).join();
+            solo.host.groups().stopReplica(1).join();
             solo.start(1, CounterMachine.factory());
             assertThat(solo.host.propose(1, PLAIN, SoloHost.TIMEOUT).join().value())
                     .isEqualTo(1);

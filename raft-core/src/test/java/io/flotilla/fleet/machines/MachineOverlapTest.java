@@ -76,7 +76,7 @@ class MachineOverlapTest {
     void restartIsRefusedUntilALookupHasReturned() {
         List<CompletableFuture<?>> stops = new ArrayList<>();
         late.machine(3).beforeLookup = () -> {
-            stops.add(late.host(3).stopReplica(1));
+            stops.add(late.host(3).groups().stopReplica(1));
             late.stage.runFor(1_000);
             assertThatThrownBy(
                             () -> late.host(3).startReplica(1, late.machine(3).factory()))
@@ -90,7 +90,7 @@ class MachineOverlapTest {
 
     @Test
     void removalClosesTheStateMachine() {
-        late.sim.await(late.host(1).removeMember(1, "h3", CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(1).groups().removeMember(1, "h3", CatchUpFixture.TIMEOUT));
         late.stage.runFor(1_000);
         assertThat(late.machine(3).open()).isZero();
     }

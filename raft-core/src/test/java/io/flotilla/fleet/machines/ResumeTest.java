@@ -35,11 +35,11 @@ class ResumeTest {
     void failedReplicaResumesInTheSameProcess(Order order) {
         SimGroups sim = FaultTest.withPoisonedReplica(37);
         if (order == Order.STOPPED_AND_RESUMED) {
-            sim.await(sim.host(1).stopReplica(1));
+            sim.await(sim.host(1).groups().stopReplica(1));
         }
-        sim.await(sim.host(1).resume(1));
+        sim.await(sim.host(1).groups().resume(1));
         if (order == Order.RESUMED_AND_STOPPED) {
-            sim.await(sim.host(1).stopReplica(1));
+            sim.await(sim.host(1).groups().stopReplica(1));
         }
         sim.await(sim.propose(2, 1, "meanwhile"));
 
@@ -61,18 +61,18 @@ class ResumeTest {
         SimGroups sim = FaultTest.withPoisonedDisk(37);
         assertThatThrownBy(() -> sim.host(1).startReplica(1, FaultTest.onDisk(false, group -> {})))
                 .isInstanceOf(FlotillaException.InvalidRequest.class)
-                .hasMessageContaining("NodeHost.resume");
-        sim.await(sim.host(1).stopReplica(1));
+                .hasMessageContaining("Groups.resume");
+        sim.await(sim.host(1).groups().stopReplica(1));
         assertThatThrownBy(() -> sim.host(1).startReplica(1, FaultTest.onDisk(false, group -> {})))
                 .isInstanceOf(FlotillaException.Unavailable.class)
                 .hasMessageContaining("poison at")
-                .hasMessageContaining("NodeHost.resume");
+                .hasMessageContaining("Groups.resume");
     }
 
     @Test
     void resumedReplicaFailsAgainIfTheCauseRemains() {
         SimGroups sim = FaultTest.withPoisonedDisk(41);
-        sim.await(sim.host(1).resume(1));
+        sim.await(sim.host(1).groups().resume(1));
         sim.host(1).startReplica(1, FaultTest.onDisk(true, group -> {}));
         sim.cluster.runFor(1_000);
         assertThat(sim.host(1).status()).contains("[1:1] quarantined").contains("poison at");
@@ -86,7 +86,7 @@ class ResumeTest {
     @Test
     void aReplicaThatIsResumedAndNotStartedBeginsWithItsHost() {
         SimGroups sim = FaultTest.withPoisonedReplica(42);
-        sim.await(sim.host(1).resume(1));
+        sim.await(sim.host(1).groups().resume(1));
         sim.cluster.runFor(5_000);
         sim.cluster.crash("h1");
         sim.startHost(1, CounterMachine.factory());
@@ -110,7 +110,7 @@ class ResumeTest {
         }
         assertThat(sim.cluster.runUntil(() -> sim.host(leader).info(1).role().equals("quarantined"), 5_000))
                 .isTrue();
-        sim.await(sim.host(leader).resume(1));
+        sim.await(sim.host(leader).groups().resume(1));
         sim.host(leader).startReplica(1, CounterMachine.factory());
         sim.await(sim.host(leader).ready(1, SimGroups.TIMEOUT));
         asked.forEach(future ->
@@ -137,7 +137,7 @@ class ResumeTest {
                 .isTrue();
         disks.onSync(() -> {});
 
-        sim.await(sim.host(1).resume(1));
+        sim.await(sim.host(1).groups().resume(1));
         assertThatThrownBy(() -> sim.host(1).startReplica(1, disks.factory()))
                 .isInstanceOf(FlotillaException.Unavailable.class)
                 .hasMessageContaining("when the host is opened again");
@@ -156,7 +156,7 @@ class ResumeTest {
         try (SoloHost solo = new SoloHost(EngineConfig.DEFAULT, null, older).start(1, poisoned)) {
             assertThat(solo.host.propose(1, new byte[] {'p'}, SoloHost.TIMEOUT)).failsWithin(SoloHost.TIMEOUT);
             solo.awaitStatus("quarantined");
-            solo.host.resume(1).join();
+            solo.host.groups().resume(1).join();
             assertThatThrownBy(() -> solo.host.startReplica(1, CounterMachine.factory()))
                     .isInstanceOf(FlotillaException.Unavailable.class)
                     .hasMessageContaining("when the host is opened again");
@@ -168,6 +168,7 @@ class ResumeTest {
     }
 
     @Test
+    @SuppressWarnings("deprecation") // tests the released methods of NodeHost
     void unknownReplicaCannotBeResumed() {
         SimGroups sim = SimGroups.ready(45, 1);
         assertThatThrownBy(() -> sim.host(1).resume(9)).isInstanceOf(FlotillaException.UnknownGroup.class);

@@ -72,7 +72,7 @@ class TimerOutageTest {
         create(1, 0);
         long dueMs = alarms.set(20_000);
         fleet.stage.runFor(15_000);
-        fleet.await(fleet.host(1).stopReplica(1));
+        fleet.await(fleet.host(1).groups().stopReplica(1));
         assertThat(fleet.host(1).groups().startAll(group -> fleet.factory("h1", group)))
                 .isEmpty();
         assertThat(awaitFiring()).isBetween(dueMs, dueMs + 100);

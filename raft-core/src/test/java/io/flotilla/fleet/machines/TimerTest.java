@@ -140,7 +140,7 @@ class TimerTest {
         assertThat(fleet.host(1).calls().lacksFeature("h5", GroupFeatures.TIME)).isTrue();
         assertThat(fleet.host(1).calls().lacksFeature("h2", GroupFeatures.TIME)).isFalse();
 
-        fleet.await(fleet.host(1).removeMember(1, "h5", TIMEOUT));
+        fleet.await(fleet.host(1).groups().removeMember(1, "h5", TIMEOUT));
         fleet.await(fleet.host(4).groups().enableTime(1, TIMEOUT));
         fleet.stage.runFor(1_000);
         assertThat(fleet.await(alarms.client(1, 1).propose(Alarms.NO_TIMER, TIMEOUT))
@@ -171,7 +171,7 @@ class TimerTest {
                 .isZero();
         assertThat(alarms.firedMs).isEmpty();
 
-        fleet.await(fleet.host(1).removeMember(1, "h5", TIMEOUT));
+        fleet.await(fleet.host(1).groups().removeMember(1, "h5", TIMEOUT));
         assertFires(fleet.stage.nowMs(), 2_000);
     }
 
@@ -246,7 +246,9 @@ class TimerTest {
         // Each command counts 72 bytes, so they fill this limit exactly.
         members.forEach((id, host) -> fleet.stage
                 .host(host)
-                .startReplica(new GroupConfig(2, id, members, 1_000, 72 * 15_000), fleet.factory(host, 2)));
+                .startReplica(
+                        GroupConfig.founding(2, id, members).withMaxUncommittedBytes(72 * 15_000),
+                        fleet.factory(host, 2)));
         fleet.await(fleet.host(1).transferLeadership(2, 1, TIMEOUT));
         fleet.await(alarms.client(1, 2).propose(500L, TIMEOUT));
         fleet.stage.setDelays(70);
@@ -265,7 +267,7 @@ class TimerTest {
         fleet.await(fleet.host(1).groups().setCompression(1, Compression.LZ4, TIMEOUT));
         long dueMs = alarms.set(30_000);
         fleet.await(fleet.host(1).groups().setMember(1, "h4", MemberSpec.witness(""), TIMEOUT));
-        fleet.await(fleet.host(1).removeMember(1, "h3", TIMEOUT));
+        fleet.await(fleet.host(1).groups().removeMember(1, "h3", TIMEOUT));
         fleet.await(fleet.host(1).groups().setLease(1, Fleet.SHORT, TIMEOUT));
         fleet.stage.runFor(15_000);
         fleet.crash(1);

@@ -213,7 +213,7 @@ class UserCodeTest {
             former.whenClosed(() -> early.set(CompletableFuture.supplyAsync(
                             () -> catchThrowable(() -> solo.host.startReplica(1, CounterMachine.factory())))
                     .join()));
-            solo.host.stopReplica(1).join();
+            solo.host.groups().stopReplica(1).join();
             assertThat(early.get())
                     .isInstanceOf(FlotillaException.InvalidRequest.class)
                     .hasMessageContaining("stopping");
@@ -231,8 +231,8 @@ class UserCodeTest {
             CompletableFuture<Object> lookup = solo.host.read(2, "hang", PATIENT);
             solo.awaitStatus("the state machine of [1:1]");
             solo.awaitStatus("the state machine of [2:1]");
-            CompletableFuture<?> first = solo.host.stopReplica(1);
-            CompletableFuture<?> second = solo.host.stopReplica(2);
+            CompletableFuture<?> first = solo.host.groups().stopReplica(1);
+            CompletableFuture<?> second = solo.host.groups().stopReplica(2);
             await().atMost(SoloHost.TIMEOUT).until(() -> update.isDone() && lookup.isDone());
             assertDeadline(update, Outcome.UNKNOWN);
             assertDeadline(lookup, Outcome.NOT_APPLIED);
@@ -259,7 +259,7 @@ class UserCodeTest {
             for (CompletableFuture<?> one : asked) {
                 await().atMost(SoloHost.TIMEOUT).until(one::isDone);
             }
-            asked.add(noting(solo.host.stopReplica(1), threads));
+            asked.add(noting(solo.host.groups().stopReplica(1), threads));
             await().atMost(SoloHost.TIMEOUT).until(asked.get(4)::isDone);
         }
         // What is chained to a future that is settled already runs on the thread that chains it.

@@ -28,7 +28,7 @@ class AddressesTest {
     /** The founders are configured with each other's addresses, others with none. */
     AddressesTest() {
         for (int host = 1; host <= 5; host++) {
-            stage.tell("h" + host, host <= 3 ? FOUNDERS : Map.of());
+            stage.setPeerAddresses("h" + host, host <= 3 ? FOUNDERS : Map.of());
         }
     }
 
@@ -69,7 +69,7 @@ class AddressesTest {
     void movedHostIsReachedAtItsAdvertisedAddress() {
         started();
         stage.crash("h3");
-        stage.moveUntold("h3", "elsewhere:9");
+        stage.setListenAddress("h3", "elsewhere:9");
         sim.await(startAgain("h3").ready(1, TIMEOUT));
         awaitConnected(List.of("h1", "h2", "h3"));
         assertThat(sim.await(sim.propose(3, 1, "from elsewhere")).value()).isEqualTo(2);
@@ -97,7 +97,7 @@ class AddressesTest {
 
         stage.runFor(100);
         stage.crash("h4");
-        stage.moveUntold("h4", "elsewhere:4");
+        stage.setListenAddress("h4", "elsewhere:4");
         startAgain("h4");
         awaitConnected(List.of("h1", "h2", "h3", "h4"));
         assertThat(sim.host(1).addresses()).containsEntry("h4", "elsewhere:4");

@@ -77,7 +77,7 @@ class MembershipCallsTest {
 
     @Test
     void laggingHostRemovesTheMemberThatItMissed() {
-        sim.await(thirdMissesAdditionOfFourth().removeMember(1, "h4", TIMEOUT));
+        sim.await(thirdMissesAdditionOfFourth().groups().removeMember(1, "h4", TIMEOUT));
         assertThat(membership(1).membership().hasHost("h4")).isFalse();
     }
 
@@ -94,7 +94,7 @@ class MembershipCallsTest {
         sim.await(CompletableFuture.allOf(
                 sim.host(2).addMember(1, "h4", "", TIMEOUT),
                 sim.host(3).addMember(1, "h5", "", TIMEOUT),
-                sim.host(3).removeMember(1, "h1", TIMEOUT)));
+                sim.host(3).groups().removeMember(1, "h1", TIMEOUT)));
         assertThat(membership(2).membership().voters().values()).containsExactlyInAnyOrder("h2", "h3", "h4", "h5");
     }
 
@@ -119,13 +119,14 @@ class MembershipCallsTest {
     void stuckRemovalIsCancelledAndTheDeadHostRemoved() {
         stage.crash("h3");
         stage.runFor(2_000);
-        CompletableFuture<?> stuck = sim.host(1).removeMember(1, "h2", TIMEOUT);
-        assertThat(sim.failure(sim.host(1).removeMember(1, "h2", SHORT))).hasMessageContaining("majority of [h1, h3]");
+        CompletableFuture<?> stuck = sim.host(1).groups().removeMember(1, "h2", TIMEOUT);
+        assertThat(sim.failure(sim.host(1).groups().removeMember(1, "h2", SHORT)))
+                .hasMessageContaining("majority of [h1, h3]");
 
         sim.await(sim.host(1).addMember(1, "h2", "", TIMEOUT));
 
         assertThat(sim.failure(stuck)).isInstanceOf(FlotillaException.Busy.class);
-        assertThat(sim.await(sim.host(1).removeMember(1, "h3", TIMEOUT))
+        assertThat(sim.await(sim.host(1).groups().removeMember(1, "h3", TIMEOUT))
                         .voters()
                         .values())
                 .containsExactly("h1", "h2");
@@ -133,7 +134,7 @@ class MembershipCallsTest {
 
     @Test
     void jointConsensusNamesTheHostsThatItNeedsAndFinishes() {
-        var unused = sim.host(1).removeMember(1, "h3", SHORT);
+        var unused = sim.host(1).groups().removeMember(1, "h3", SHORT);
         assertThat(stage.runUntil(() -> sim.host(1).info(1).membership().isJoint(), 2_000))
                 .isTrue();
         stage.crash("h2");
@@ -177,7 +178,8 @@ class MembershipCallsTest {
         sim.await(sim.host(3).reconfigure(1, target, TIMEOUT));
 
         assertThat(sim.host(3).info(1).role()).isEqualTo("learner");
-        assertThat(sim.await(sim.host(3).removeMember(1, "h3", TIMEOUT)).hasHost("h3"))
+        assertThat(sim.await(sim.host(3).groups().removeMember(1, "h3", TIMEOUT))
+                        .hasHost("h3"))
                 .isFalse();
     }
 
@@ -221,7 +223,7 @@ class MembershipCallsTest {
     @Test
     void formerMemberForwardsProposalsAndRejoinsWithoutAStop() {
         NodeHost third = sim.host(3);
-        sim.await(third.removeMember(1, "h3", TIMEOUT));
+        sim.await(third.groups().removeMember(1, "h3", TIMEOUT));
 
         assertThat(sim.await(sim.propose(3, 1, "forwarded")).value()).isEqualTo(2);
         assertThat(third.health().ready()).isTrue();
@@ -235,7 +237,7 @@ class MembershipCallsTest {
     @Test
     void proposalThatWaitsOnARemovedReplicaIsForwarded() {
         stage.crash("h3");
-        sim.await(sim.host(1).removeMember(1, "h3", TIMEOUT));
+        sim.await(sim.host(1).groups().removeMember(1, "h3", TIMEOUT));
         sim.startHost(3, CounterMachine.factory());
         assertThat(sim.await(sim.propose(3, 1, "forwarded")).value()).isEqualTo(2);
     }
@@ -245,7 +247,7 @@ class MembershipCallsTest {
         join(4);
         CompletableFuture<?> ready = sim.host(4).ready(1, TIMEOUT);
 
-        sim.await(sim.host(4).stopReplica(1));
+        sim.await(sim.host(4).groups().stopReplica(1));
 
         assertThat(sim.failure(ready)).isInstanceOf(FlotillaException.UnknownGroup.class);
         assertThat(sim.host(4).health().ready()).isTrue();

@@ -66,15 +66,16 @@ class MembershipChangeTest {
         SimGroups beside = new SimGroups(four, 1);
         beside.startAll();
         beside.awaitReady();
-        Transport older = four.endOf("h4");
+        Transport older = four.impersonate("h4");
         older.start(new RecordingListener("sim", "h4"));
         four.runFor(1_000);
-        assertThat(beside.failure(beside.host(1).removeMember(1, "h3", TIMEOUT)))
+        assertThat(beside.failure(beside.host(1).groups().removeMember(1, "h3", TIMEOUT)))
                 .isInstanceOf(FlotillaException.InvalidRequest.class)
                 .hasMessageContaining("host h4 runs a release that does not support this change; upgrade it");
         older.close();
         four.runFor(1_000);
-        assertThat(beside.await(beside.host(1).removeMember(1, "h3", TIMEOUT)).voters())
+        assertThat(beside.await(beside.host(1).groups().removeMember(1, "h3", TIMEOUT))
+                        .voters())
                 .as("it is gone, and no member")
                 .hasSize(2);
     }
@@ -99,11 +100,11 @@ class MembershipChangeTest {
         started();
         long leader = sim.leaderOf(1, 1);
         NodeHost host = sim.host(leader);
-        sim.await(sim.host(leader % 3 + 1).removeMember(1, "h" + leader, TIMEOUT));
+        sim.await(sim.host(leader % 3 + 1).groups().removeMember(1, "h" + leader, TIMEOUT));
         assertThat(stage.runUntil(() -> host.info(1).role().equals("removed"), 5_000))
                 .as(host.status())
                 .isTrue();
-        sim.await(host.stopReplica(1));
+        sim.await(host.groups().stopReplica(1));
         assertThat(sim.await(sim.propose(leader % 3 + 1, 1, "without it")).value())
                 .isEqualTo(6);
         assertThatExceptionOfType(FlotillaException.InvalidRequest.class)
@@ -135,10 +136,10 @@ class MembershipChangeTest {
         late.stage.hang("h" + leaving, "snapshot-0", "snapshot-1");
         CompletableFuture<?> saved = host.snapshot(1, CatchUpFixture.TIMEOUT);
         late.propose(leader, 1);
-        late.sim.await(late.host(leader).removeMember(1, "h" + leaving, CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(leader).groups().removeMember(1, "h" + leaving, CatchUpFixture.TIMEOUT));
         late.await(() -> late.info(leaving).role().equals("removed"));
         late.stage.hang("h" + leaving);
-        late.sim.await(host.stopReplica(1));
+        late.sim.await(host.groups().stopReplica(1));
         assertThat(saved).isCompletedExceptionally();
         host.startReplica(GroupConfig.joining(1), late.machine(leaving).factory());
         late.stage.runFor(1_000);
@@ -156,7 +157,7 @@ class MembershipChangeTest {
         started();
         long away = sim.leaderOf(1, 1) % 3 + 1;
         stage.crash("h" + away);
-        sim.await(sim.host(away % 3 + 1).removeMember(1, "h" + away, TIMEOUT));
+        sim.await(sim.host(away % 3 + 1).groups().removeMember(1, "h" + away, TIMEOUT));
         NodeHost back = sim.startHost(away, CounterMachine.factory());
         assertThat(stage.runUntil(() -> back.info(1).role().equals("removed"), 10_000))
                 .as(back.status())
@@ -206,15 +207,15 @@ class MembershipChangeTest {
     void hostNoticesItsRemovalAfterAllKnownMembersLeft() {
         started();
         stage.crash("h1");
-        sim.await(sim.host(2).removeMember(1, "h1", TIMEOUT));
+        sim.await(sim.host(2).groups().removeMember(1, "h1", TIMEOUT));
         for (long host = 2; host <= 3; host++) {
             long other = 5 - host;
             NodeHost leaving = sim.host(host);
-            sim.await(sim.host(other).removeMember(1, "h" + host, TIMEOUT));
+            sim.await(sim.host(other).groups().removeMember(1, "h" + host, TIMEOUT));
             assertThat(stage.runUntil(() -> leaving.info(1).role().equals("removed"), 5_000))
                     .as(leaving.status())
                     .isTrue();
-            sim.await(leaving.stopReplica(1));
+            sim.await(leaving.groups().stopReplica(1));
             leaving.startReplica(GroupConfig.joining(1), CounterMachine.factory());
             sim.await(sim.host(other).addMember(1, "h" + host, "", TIMEOUT));
         }
@@ -238,7 +239,7 @@ class MembershipChangeTest {
             assertThat(stage.runUntil(() -> leaving.info(1).role().equals("removed"), 5_000))
                     .as(leaving.status())
                     .isTrue();
-            sim.await(leaving.stopReplica(1));
+            sim.await(leaving.groups().stopReplica(1));
         }
         NodeHost back = sim.startHost(1, CounterMachine.factory());
         assertThat(stage.runUntil(() -> back.info(1).role().equals("removed"), 20_000))
@@ -327,6 +328,7 @@ class MembershipChangeTest {
     }
 
     @Test
+    @SuppressWarnings("deprecation") // tests the released methods of NodeHost
     void invalidChangesAreRejectedWithAReason() {
         started();
         assertThat(sim.failure(sim.host(1).reconfigure(1, Map.of("h1", MemberSpec.learner("")), TIMEOUT)))

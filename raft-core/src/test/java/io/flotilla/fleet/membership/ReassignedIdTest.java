@@ -34,7 +34,7 @@ class ReassignedIdTest {
         fleet.stage.runFor(500);
         assertThat(fleet.host(1).info(1).lastIndex()).isEqualTo(index + 1);
         assertThat(fleet.host(2).info(1).lastIndex()).isEqualTo(index);
-        fleet.await(fleet.host(1).stopReplica(1));
+        fleet.await(fleet.host(1).groups().stopReplica(1));
         List.of("h2", "h3").forEach(peer -> fleet.stage.setLoss("h1", peer, 0));
         fleet.wipe(4);
         fleet.await(fleet.host(2).addMember(1, "h" + host, "", TIMEOUT));
@@ -73,7 +73,7 @@ class ReassignedIdTest {
     @ValueSource(ints = {4, 5})
     void memberVotesForTheOnlyPossibleLeader(int host) {
         reassignIdTo(host);
-        fleet.await(fleet.host(host).removeMember(1, "h3", TIMEOUT));
+        fleet.await(fleet.host(host).groups().removeMember(1, "h3", TIMEOUT));
         fleet.crash(2);
         fleet.stage.runFor(10_000);
 

@@ -32,7 +32,7 @@ class SlowMemberTest {
         fleet.start(5);
         assertJoinsDuring(i -> i % 2 == 0
                 ? leader.groups().setMember(1, "h5", MemberSpec.learner(""), TIMEOUT)
-                : leader.removeMember(1, "h5", TIMEOUT));
+                : leader.groups().removeMember(1, "h5", TIMEOUT));
     }
 
     @ParameterizedTest
@@ -46,7 +46,7 @@ class SlowMemberTest {
     void busyGroupOnSlowLinksRemovesAVoter() {
         fleet.stage.setDelays(150);
         writeDuring(leader.propose(1, Fleet.COMMAND, TIMEOUT)).join();
-        assertThat(writeDuring(leader.removeMember(1, "h3", TIMEOUT))).isCompleted();
+        assertThat(writeDuring(leader.groups().removeMember(1, "h3", TIMEOUT))).isCompleted();
     }
 
     @Test

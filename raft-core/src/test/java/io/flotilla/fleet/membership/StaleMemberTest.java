@@ -23,7 +23,7 @@ class StaleMemberTest {
                 .create(1, 3)
                 .create(2, 4);
         fleet.start(5);
-        fleet.await(fleet.host(3).stopReplica(1));
+        fleet.await(fleet.host(3).groups().stopReplica(1));
         MemberSpec voter = MemberSpec.voter("");
         fleet.await(fleet.host(1).reconfigure(1, Map.of("h3", voter, "h4", voter, "h5", voter), TIMEOUT));
         fleet.stage.runFor(3_000);

@@ -98,7 +98,7 @@ class WitnessTest {
         fleet.assertFails(
                 witness.addMember(1, "h3", "", TIMEOUT), FlotillaException.InvalidRequest.class, Outcome.NOT_APPLIED);
 
-        fleet.await(witness.removeMember(1, "h3", TIMEOUT));
+        fleet.await(witness.groups().removeMember(1, "h3", TIMEOUT));
         fleet.await(witness.addMember(1, "h3", "", TIMEOUT));
 
         assertThat(fleet.count(3)).isEqualTo(1L);

@@ -71,7 +71,7 @@ class BlockedHandOverTest {
 
     @Test
     void leaderStaysIfTheWitnessIsAheadOfTheOtherVoter() {
-        fleet.await(fleet.host(1).removeMember(1, "h3", TIMEOUT));
+        fleet.await(fleet.host(1).groups().removeMember(1, "h3", TIMEOUT));
         fleet.await(fleet.host(1).groups().setMember(1, "h4", MemberSpec.witness(""), TIMEOUT));
         fleet.stage.runFor(2_000);
         var unused = drainWithBacklog();
@@ -85,7 +85,7 @@ class BlockedHandOverTest {
 
     @Test
     void restartedVoterDrainsOnlyOnceTheOtherHasTheEntriesOfTheWitness() {
-        fleet.await(fleet.host(1).removeMember(1, "h3", TIMEOUT));
+        fleet.await(fleet.host(1).groups().removeMember(1, "h3", TIMEOUT));
         fleet.await(fleet.host(1).groups().setMember(1, "h4", MemberSpec.witness(""), TIMEOUT));
         fleet.crash(2);
         fleet.write(1);

@@ -155,7 +155,7 @@ class BlockedMoveTest {
         fleet.await(fleet.host(1).groups().destroy(1, TIMEOUT));
         long stopped =
                 groupsOn("h4").stream().filter(group -> group != 1).findFirst().orElseThrow();
-        fleet.await(fleet.host(4).stopReplica(stopped));
+        fleet.await(fleet.host(4).groups().stopReplica(stopped));
 
         update(config -> config.withHost("h4", HOST.withLeaving(true)));
 
@@ -172,7 +172,7 @@ class BlockedMoveTest {
                         GroupConfig.founding(UNMANAGED, 1, Map.of(1L, "h4")),
                         fleet.disk("h4", UNMANAGED).factory());
         fleet.await(fleet.host(4).propose(UNMANAGED, COMMAND, TIMEOUT));
-        fleet.await(fleet.host(4).stopReplica(UNMANAGED));
+        fleet.await(fleet.host(4).groups().stopReplica(UNMANAGED));
 
         update(config -> config.withHost("h4", HOST.withLeaving(true)));
         fleet.stage.runFor(30_000);
@@ -182,7 +182,7 @@ class BlockedMoveTest {
 
     @Test
     void deletedReplicaIsReplaced() {
-        fleet.await(fleet.host(3).stopReplica(1));
+        fleet.await(fleet.host(3).groups().stopReplica(1));
         fleet.await(fleet.host(3).groups().deleteReplica(1));
 
         within(60, () -> fleet.host(3).reads().hasActiveVoter(1));

@@ -94,7 +94,7 @@ class PlacementFaultsTest {
                     .update(config().withPins(Map.of(1L, List.of("h1", "h2", "h3"))), TIMEOUT));
         }
         fleet.write(1);
-        fleet.await(fleet.host(3).stopReplica(1));
+        fleet.await(fleet.host(3).groups().stopReplica(1));
         fleet.await(fleet.host(3).groups().deleteReplica(1));
 
         fleet.until(() -> fleet.host(3).reads().hasActiveVoter(1));

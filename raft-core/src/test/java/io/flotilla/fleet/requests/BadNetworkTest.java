@@ -142,7 +142,7 @@ class BadNetworkTest {
         SimGroups sim = SimGroups.ready(79, 1);
         long leader = sim.leaderOf(1, 1);
         long asker = leader % 3 + 1;
-        sim.await(sim.host(leader).stopReplica(1));
+        sim.await(sim.host(leader).groups().stopReplica(1));
         assertThat(sim.await(sim.propose(asker, 1, "to nobody yet")).index()).isPositive();
         assertThat(sim.leaderOf(1, asker)).isNotEqualTo(leader);
     }

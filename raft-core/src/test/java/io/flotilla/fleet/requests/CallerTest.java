@@ -48,7 +48,7 @@ class CallerTest {
         watch(transferred, onStepWorker);
         sim.await(transferred);
         CompletableFuture<?> refused = sim.host(leader).transferLeadership(1, 9, SimGroups.TIMEOUT);
-        CompletableFuture<?> stopped = sim.host(leader).stopReplica(1);
+        CompletableFuture<?> stopped = sim.host(leader).groups().stopReplica(1);
         watch(refused, onStepWorker);
         watch(stopped, onStepWorker);
         sim.failure(refused);
@@ -265,7 +265,7 @@ class CallerTest {
     @Test
     void aReplicaThatIsStoppingIsNotStartedUntilItHasStopped() {
         SimGroups sim = SimGroups.ready(45, 1);
-        CompletableFuture<?> stopped = sim.host(2).stopReplica(1);
+        CompletableFuture<?> stopped = sim.host(2).groups().stopReplica(1);
         assertThatThrownBy(() -> sim.host(2).startReplica(1, CounterMachine.factory()))
                 .isInstanceOf(FlotillaException.InvalidRequest.class)
                 .hasMessageContaining("stopping");
@@ -288,6 +288,7 @@ class CallerTest {
     }
 
     @Test
+    @SuppressWarnings("deprecation") // tests the released methods of NodeHost
     void aClosedHostAnswersStopsAndRequestsThatComeLate() {
         SimGroups sim = SimGroups.ready(47, 2);
         CompletableFuture<?> stopping = sim.host(1).stopReplica(2);

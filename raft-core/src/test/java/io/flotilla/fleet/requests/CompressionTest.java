@@ -74,7 +74,7 @@ class CompressionTest {
         fleet.await(set(2, Compression.NONE));
         assertThat(features(2)).isEqualTo(GroupFeatures.NONE);
 
-        fleet.await(fleet.host(2).removeMember(1, "h5", TIMEOUT));
+        fleet.await(fleet.host(2).groups().removeMember(1, "h5", TIMEOUT));
         fleet.await(set(2, Compression.LZ4));
         fleet.await(set(2, Compression.NONE));
         assertThat(features(2).supports(GroupFeatures.COMPRESSION)).isTrue();

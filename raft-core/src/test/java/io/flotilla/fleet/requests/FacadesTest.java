@@ -27,6 +27,7 @@ class FacadesTest {
     }
 
     @Test
+    @SuppressWarnings("deprecation") // tests the released methods of NodeHost
     void groupsFailsTheFutureWhereTheHostThrows() {
         NodeHost host = fleet.host(1);
         assertThat(failureOf(host.groups().resume(2))).isInstanceOf(FlotillaException.UnknownGroup.class);

@@ -103,7 +103,7 @@ class HostCallFormatsTest {
         fleet.await(fleet.host(1)
                 .placement()
                 .update(config.withBalancing(config.balancing().withReplaceAfter(Duration.ofSeconds(1))), TIMEOUT));
-        fleet.await(fleet.host(3).stopReplica(GROUP));
+        fleet.await(fleet.host(3).groups().stopReplica(GROUP));
         fleet.failingToOpen.add("h3");
         assertThat(groups(3).startAll(group -> fleet.factory("h3", group))).containsOnlyKeys(GROUP);
         fleet.stage.runFor(1_100);
@@ -153,7 +153,7 @@ class HostCallFormatsTest {
 
     @Test
     void problemsInAPlacementReport() {
-        fleet.await(fleet.host(3).stopReplica(GROUP));
+        fleet.await(fleet.host(3).groups().stopReplica(GROUP));
         fleet.failingToOpen.add("h3");
         assertThat(groups(3).startAll(group -> fleet.factory("h3", group))).containsOnlyKeys(GROUP);
         String stopped = "00000001" + i64(GROUP);
@@ -197,7 +197,7 @@ class HostCallFormatsTest {
     }
 
     private void deleteThirdReplica() {
-        fleet.await(fleet.host(3).stopReplica(GROUP));
+        fleet.await(fleet.host(3).groups().stopReplica(GROUP));
         fleet.await(groups(3).deleteReplica(GROUP));
     }
 

@@ -20,7 +20,6 @@ import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.LogFetch;
 import io.flotilla.codec.Piece;
 import io.flotilla.config.EngineConfig;
-import io.flotilla.config.GroupConfig;
 import io.flotilla.config.Limits;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.ScriptedPeer;
@@ -70,10 +69,7 @@ class LargeCommandsTest {
 
     LargeCommandsTest() {
         fleet.machines = (host, group) -> StateMachineFactory.inMemory((g, r) -> new Echo(host));
-        fleet.groupSettings = config -> config.founders() == null
-                ? config
-                : new GroupConfig(
-                        config.groupId(), config.replicaId(), config.founders(), config.electionTimeoutMs(), 2 << 20);
+        fleet.groupSettings = config -> config.founders() == null ? config : config.withMaxUncommittedBytes(2 << 20);
         fleet.create(1, 3);
     }
 
@@ -179,7 +175,7 @@ class LargeCommandsTest {
         fleet.assertFails(
                 fleet.host(2).propose(1, LARGE, TIMEOUT), FlotillaException.Unsupported.class, Outcome.NOT_APPLIED);
 
-        fleet.await(fleet.host(1).removeMember(1, "h5", TIMEOUT));
+        fleet.await(fleet.host(1).groups().removeMember(1, "h5", TIMEOUT));
         assertEchoed(fleet.await(fleet.host(2).propose(1, LARGE, TIMEOUT)));
 
         fleet.assertFails(

@@ -17,7 +17,7 @@ class ReadLivenessTest {
     void stopSecondReplicaUnderReads() {
         sim.await(sim.host(1).transferLeadership(1, 1, SimGroups.TIMEOUT));
         readFor(1_000);
-        var unused = sim.host(2).stopReplica(1);
+        var unused = sim.host(2).groups().stopReplica(1);
     }
 
     private void readFor(long ms) {
@@ -40,7 +40,7 @@ class ReadLivenessTest {
     void jointConsensusIsNotEnteredIfItNeedsTheStoppedReplica() {
         readFor(2_000);
 
-        CompletableFuture<?> removal = sim.host(1).removeMember(1, "h3", Duration.ofSeconds(2));
+        CompletableFuture<?> removal = sim.host(1).groups().removeMember(1, "h3", Duration.ofSeconds(2));
         readFor(3_000);
 
         assertThat(sim.failure(removal)).isInstanceOf(FlotillaException.DeadlineExceeded.class);

@@ -135,7 +135,7 @@ class RemoteProposalTest {
     void newLocalReplicaServesWaitingProposals() {
         sim.startAll();
         sim.awaitReady();
-        sim.await(sim.host(3).stopReplica(1));
+        sim.await(sim.host(3).groups().stopReplica(1));
         stage.crash("h1");
         stage.runFor(3_000);
         CompletableFuture<ProposalResult> waits = propose(sim.host(3), 1, Routing.FORWARD);
@@ -150,7 +150,7 @@ class RemoteProposalTest {
     void anOlderHostIsNotAsked() throws TransportException {
         Stage two = new Stage(2, 81, EngineConfig.DEFAULT.withApplyWithStep(true));
         NodeHost host = two.start("h1");
-        Transport older = two.endOf("h2");
+        Transport older = two.impersonate("h2");
         RecordingListener ears = new RecordingListener("sim", "h2", Handshake.MEMBERSHIP_CHANGES);
         older.start(ears);
         two.runFor(2_000);

@@ -187,7 +187,7 @@ class RequestTest {
     void aStoppedReplicaCanBeStartedAgain() {
         SimGroups sim = SimGroups.ready(27, 1);
         sim.await(sim.propose(1, 1, "one"));
-        sim.await(sim.host(2).stopReplica(1));
+        sim.await(sim.host(2).groups().stopReplica(1));
         assertThatThrownBy(() -> sim.host(2).staleRead(1, "count")).isInstanceOf(FlotillaException.UnknownGroup.class);
         sim.await(sim.host(1).ready(1, SimGroups.TIMEOUT));
         sim.cluster.runFor(3_000);

@@ -51,7 +51,7 @@ class RoutingTest {
         fleet.await(outsider.transferLeadership(1, "h3", TIMEOUT));
         assertThat(fleet.host(3).info(1).replicaRole()).isEqualTo(ReplicaRole.LEADER);
 
-        assertThat(fleet.await(outsider.removeMember(1, "h3", TIMEOUT)).voters())
+        assertThat(fleet.await(outsider.groups().removeMember(1, "h3", TIMEOUT)).voters())
                 .containsOnlyKeys(1L, 2L);
         fleet.assertFails(
                 outsider.reconfigure(1, Map.of("h1", MemberSpec.voter("")), index, TIMEOUT),
@@ -99,7 +99,7 @@ class RoutingTest {
                 FlotillaException.InvalidRequest.class,
                 Outcome.NOT_APPLIED);
         fleet.assertFails(
-                outsider.removeMember(1, "x".repeat(300), TIMEOUT),
+                outsider.groups().removeMember(1, "x".repeat(300), TIMEOUT),
                 FlotillaException.InvalidRequest.class,
                 Outcome.NOT_APPLIED);
         assertThat(fleet.write(4).value()).isEqualTo(1);

@@ -170,7 +170,7 @@ class SubscriptionTest {
         writeWithSkippedEntries();
         snapshot(1, 2, 3);
         fleet.await(fleet.host(1).addMember(1, "h4", "", TIMEOUT));
-        fleet.await(fleet.host(1).removeMember(1, "h3", TIMEOUT));
+        fleet.await(fleet.host(1).groups().removeMember(1, "h3", TIMEOUT));
         writeWithSkippedEntries();
         subscribers.forEach(this::assertReceivesAll);
         assertThat(fleet.host(4).info(1).firstIndex()).isGreaterThan(from);

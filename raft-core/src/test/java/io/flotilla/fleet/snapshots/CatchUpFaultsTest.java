@@ -273,7 +273,7 @@ class CatchUpFaultsTest {
         late.stage.hang("h3", RECOVERIES);
         late.await(
                 () -> third.info(1).role().equals("installing") && third.info(1).firstIndex() > 25);
-        late.sim.await(third.stopReplica(1));
+        late.sim.await(third.groups().stopReplica(1));
         assertThat(late.machine(3).open()).isZero();
         late.stage.hang("h3");
         third.startReplica(1, late.machine(3).factory());
@@ -281,7 +281,7 @@ class CatchUpFaultsTest {
     }
 
     private static void stopAndStart(CatchUpFixture late, NodeHost third) {
-        late.sim.await(third.stopReplica(1));
+        late.sim.await(third.groups().stopReplica(1));
         assertThat(late.machine(3).open()).isZero();
         third.startReplica(1, late.machine(3).factory());
     }
@@ -323,12 +323,12 @@ class CatchUpFaultsTest {
     }
 
     private static void assertIsGoneWhenRemoved(CatchUpFixture late, NodeHost third) {
-        late.sim.await(late.host(1).removeMember(1, "h3", CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(1).groups().removeMember(1, "h3", CatchUpFixture.TIMEOUT));
         late.await(() -> third.info(1).role().equals("removed"));
         late.stage.hang("h3");
         late.stage.runFor(1_000);
         assertThat(third.info(1).role()).isEqualTo("removed");
-        late.sim.await(third.stopReplica(1));
+        late.sim.await(third.groups().stopReplica(1));
         assertThat(late.machine(3).open()).isZero();
         late.stage.runFor(11_000); // what nobody goes on with is looked for now and then
         assertThat(late.stage.snapshots("h3").names()).isEmpty();

@@ -186,7 +186,7 @@ class CompactionTest {
     void aMachineThatCannotBeOpenedIsClosedAndCanBeTriedAgain() {
         OnDiskCounter.Disks disks = new OnDiskCounter.Disks();
         SimGroups sim = started(71, disks);
-        sim.await(sim.host(2).stopReplica(1));
+        sim.await(sim.host(2).groups().stopReplica(1));
         assertThat(disks.open()).as("of three one was stopped").isEqualTo(2);
         disks.setBroken(true);
         assertThatThrownBy(() -> sim.host(2).startReplica(1, disks.factory()))

@@ -79,7 +79,7 @@ class RestartStateTest {
         restart(factory);
         assertThat(snapshotsAfterWrites()).isGreaterThanOrEqualTo(4);
 
-        sim.await(sim.host(1).stopReplica(1));
+        sim.await(sim.host(1).groups().stopReplica(1));
         sim.host(1).startReplica(ALONE, factory);
         sim.awaitReady();
         restart(factory);

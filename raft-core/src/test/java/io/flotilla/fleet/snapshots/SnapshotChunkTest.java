@@ -29,7 +29,7 @@ class SnapshotChunkTest {
 
     private final CatchUpFixture late = new CatchUpFixture(StateMachineKind.IN_MEMORY, 100).started();
     private final RecordingListener ears = new RecordingListener("sim", "h4", Handshake.MEMBERSHIP_CHANGES);
-    private final Transport fourth = late.stage.endOf("h4");
+    private final Transport fourth = late.stage.impersonate("h4");
     private long index;
     private long checksum;
     private long length;

@@ -158,7 +158,7 @@ class SnapshotFailureTest {
         Fleet fleet = written(ON_DISK, 1);
         fleet.until(() -> fleet.host(1).info(1).firstIndex() > 2);
         fleet.host(1).exportSnapshot(1, directory.resolve("backup"));
-        fleet.await(fleet.host(1).stopReplica(1));
+        fleet.await(fleet.host(1).groups().stopReplica(1));
         assertThat(files(fleet, 1)).hasSize(1);
 
         fleet.stage.runFor(2_000);

@@ -125,7 +125,7 @@ class SnapshotTest {
         propose(1, 10);
         awaitLogFrom(1, save(1).index() + 1);
         propose(1, 1);
-        host.stopReplica(1).join();
+        host.groups().stopReplica(1).join();
         start(1, HostCounter.fresh(CONCURRENT, NOTHING));
         assertThat(ask(1, "count")).isEqualTo("11");
         assertThat(ask(1, "updates")).isEqualTo("1");
@@ -255,7 +255,7 @@ class SnapshotTest {
         if (withItsHost) {
             reopen();
         } else {
-            host.stopReplica(1).join();
+            host.groups().stopReplica(1).join();
         }
         assertThat(snapshot)
                 .failsWithin(TIMEOUT)

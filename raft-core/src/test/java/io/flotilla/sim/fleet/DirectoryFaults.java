@@ -64,7 +64,7 @@ final class DirectoryFaults {
         boolean rebuilds = !joins && episode.numbers.chance(40);
         String receiver = joins ? "h4" : "h3";
         if (joins && hosts.members().contains(receiver)) {
-            episode.await(hosts.host("h1").removeMember(GROUP, receiver, Episode.TIMEOUT));
+            episode.await(hosts.host("h1").groups().removeMember(GROUP, receiver, Episode.TIMEOUT));
             hosts.requireNoLeftovers();
         } else if (!joins && !rebuilds) {
             hosts.crash(receiver, survival());

@@ -259,7 +259,7 @@ class DirectoryStateMachineTest {
     void nextStartFinishesTheDeletionOfARemovedReplica(int step) {
         DirectoryHosts hosts = new DirectoryHosts(episode, 100);
         hosts.disk("h3").cutPowerAfter(step);
-        var unused = hosts.host("h1").removeMember(GROUP, "h3", TIMEOUT);
+        var unused = hosts.host("h1").groups().removeMember(GROUP, "h3", TIMEOUT);
         episode.until(hosts.disk("h3")::isOff, "nothing is deleted");
         hosts.crash("h3", 50);
 

@@ -125,20 +125,20 @@ record FleetSettings(
 
     private static EngineConfig drawEngine(SeededNumbers numbers, int electionMs) {
         return new EngineConfig(
-                        (int) numbers.pick(1, 1, 2, 3, 4),
-                        (int) numbers.pick(1, 2),
-                        1,
-                        false,
-                        numbers.chance(30),
-                        Math.min(100, electionMs / 5),
-                        Limits.MAX_FRAME_BYTES,
-                        (int) numbers.pick(1, 1, 4, 256),
-                        (int) numbers.pick(0, 200, 1 << 20),
-                        EngineConfig.DEFAULT.stuckAfterMs(),
-                        EngineConfig.DEFAULT.maxBytesInMemory(),
-                        numbers.chance(90))
-                .withMaxElections((int) numbers.pick(1, 2, 256))
-                .withLogBudgetBytes(numbers.pick(0, 4_000, 40_000));
+                (int) numbers.pick(1, 1, 2, 3, 4),
+                (int) numbers.pick(1, 2),
+                1,
+                false,
+                numbers.chance(30),
+                Math.min(100, electionMs / 5),
+                Limits.MAX_FRAME_BYTES,
+                (int) numbers.pick(1, 1, 4, 256),
+                (int) numbers.pick(0, 200, 1 << 20),
+                EngineConfig.DEFAULT.stuckAfterMs(),
+                EngineConfig.DEFAULT.maxBytesInMemory(),
+                numbers.chance(90),
+                (int) numbers.pick(1, 2, 256),
+                numbers.pick(0, 4_000, 40_000));
     }
 
     /** Null without a balancer. With placement, every second group has a preferred host. */

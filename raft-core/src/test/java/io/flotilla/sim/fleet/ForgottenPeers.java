@@ -44,10 +44,10 @@ final class ForgottenPeers {
         InMemoryDisk earlierDisk = createGroups();
         useClient();
         stage.crash(CLIENT);
-        stage.tell(CLIENT, SERVER_ADDRESSES);
+        stage.setPeerAddresses(CLIENT, SERVER_ADDRESSES);
 
         // The leaver is down and stays in group 2, so it is needed even where that group's replica is stopped.
-        retry(() -> stage.host("h1").removeMember(1, LEAVER, Episode.TIMEOUT));
+        retry(() -> stage.host("h1").groups().removeMember(1, LEAVER, Episode.TIMEOUT));
         stage.crash(LEAVER);
         needed.add(LEAVER);
         injectFaults();
@@ -56,7 +56,7 @@ final class ForgottenPeers {
         stage.host("h1").startReplica(2, episode.machines.apply("h1"));
 
         needed.remove(LEAVER);
-        retry(() -> stage.host("h2").removeMember(2, LEAVER, Episode.TIMEOUT));
+        retry(() -> stage.host("h2").groups().removeMember(2, LEAVER, Episode.TIMEOUT));
         injectFaults();
         requireForgotten(LEAVER);
         episode.until(
@@ -72,10 +72,10 @@ final class ForgottenPeers {
     /** Creates groups 1 and 2 on h1 to h4. Returns a copy of the leaver's disk from before its last start. */
     private InMemoryDisk createGroups() {
         List<String> initial = List.of("h1", "h2", LEAVER);
-        initial.forEach(id -> stage.tell(id, Map.of("h1", "h1:1", "h2", "h2:1", LEAVER, "h3:1")));
-        stage.tell("h4", Map.of());
+        initial.forEach(id -> stage.setPeerAddresses(id, Map.of("h1", "h1:1", "h2", "h2:1", LEAVER, "h3:1")));
+        stage.setPeerAddresses("h4", Map.of());
         // A client needs the address of every host that may lead.
-        stage.tell(CLIENT, Map.of("h1", "h1:1", "h2", "h2:1", LEAVER, "h3:1", "h4", "h4:1"));
+        stage.setPeerAddresses(CLIENT, Map.of("h1", "h1:1", "h2", "h2:1", LEAVER, "h3:1", "h4", "h4:1"));
         initial.forEach(episode::open);
         episode.open("h4");
         episode.create(1, 3, "h1", "h2", LEAVER);
@@ -88,7 +88,7 @@ final class ForgottenPeers {
         }
         stage.runFor(5_000);
         for (String id : SERVERS) {
-            stage.tell(id, Map.of());
+            stage.setPeerAddresses(id, Map.of());
             stage.host(id).setAddresses(Map.of());
         }
         return copy;
@@ -169,7 +169,7 @@ final class ForgottenPeers {
             stage.restore(LEAVER, earlierDisk);
         }
         stage.configure((id, config) -> {});
-        stage.tell(LEAVER, Map.of("h1", "h1:1"));
+        stage.setPeerAddresses(LEAVER, Map.of("h1", "h1:1"));
         NodeHost returned = stage.start(LEAVER);
         episode.until(
                 () -> wiped

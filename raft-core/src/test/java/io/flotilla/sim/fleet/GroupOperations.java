@@ -164,7 +164,7 @@ final class GroupOperations {
                 host,
                 "stopReplica of " + group,
                 Calls.NO_TIMEOUT,
-                (node, timeout) -> node.stopReplica(group.id),
+                (node, timeout) -> node.groups().stopReplica(group.id),
                 done -> cluster.after(0, () -> {
                     if (delete && host.process == process) {
                         deleteReplica(group, host);
@@ -254,7 +254,7 @@ final class GroupOperations {
                     anyHost(),
                     "removeMember " + leader + " of " + group,
                     TIMEOUT_MS,
-                    (node, timeout) -> node.removeMember(group.id, leader.id, timeout));
+                    (node, timeout) -> node.groups().removeMember(group.id, leader.id, timeout));
         }
     }
 

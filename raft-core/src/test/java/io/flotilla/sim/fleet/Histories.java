@@ -89,7 +89,7 @@ final class Histories {
             episode.await(host.addMember(1, former, "", TIMEOUT));
             Object count = episode.await(stage.host(former).read(1, COMMAND, TIMEOUT));
             episode.require(Objects.equals(count, 1L), () -> former + " has the count " + count);
-            episode.await(host.removeMember(1, former, TIMEOUT));
+            episode.await(host.groups().removeMember(1, former, TIMEOUT));
             episode.until(() -> stage.host(former).groups().recorded().isEmpty(), "a removed replica stays");
             if (episode.numbers.chance(50)) {
                 stage.crash(former);
@@ -124,7 +124,7 @@ final class Histories {
 
     private void clientLeaves() {
         Map<String, String> servers = Map.of("h1", "h1:1", "h2", "h2:1", "h3", "h3:1");
-        Episode.HOSTS.forEach(hostId -> stage.tell(hostId, servers));
+        Episode.HOSTS.forEach(hostId -> stage.setPeerAddresses(hostId, servers));
         FIRST_HOSTS.forEach(episode::open);
         episode.create(1, 2, "h1", "h2");
         for (int round = 0; round < 2; round++) {

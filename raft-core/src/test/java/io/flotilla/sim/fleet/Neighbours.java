@@ -107,7 +107,7 @@ final class Neighbours {
         createWithCost(1, HOUR_MS);
         repeat(50, () -> load(timeout -> member.read(0, SMALL, timeout)));
         requireHealthyGroupServes();
-        var unused = member.stopReplica(0);
+        var unused = member.groups().stopReplica(0);
     }
 
     /** No group can be served here, but the deadlines still hold, even at a replica that is then stopped. */
@@ -125,7 +125,7 @@ final class Neighbours {
         load(timeout -> member.read(1, SMALL, timeout));
         load(timeout -> member.snapshot(1, timeout));
         load(timeout -> member.groups().checkConsistency(1, timeout));
-        var unused = member.stopReplica(0);
+        var unused = member.groups().stopReplica(0);
     }
 
     private void slowCleanup() {
@@ -136,7 +136,7 @@ final class Neighbours {
         for (long group = 0; group < groups; group++) {
             episode.await(episode.stage.host("h3").groups().destroy(group, Episode.TIMEOUT));
         }
-        episode.await(member.removeMember(HEALTHY, "h3", Episode.TIMEOUT));
+        episode.await(member.groups().removeMember(HEALTHY, "h3", Episode.TIMEOUT));
         episode.stage.runFor(500);
         if (episode.numbers.chance(50)) {
             episode.stage.crash("h3");

@@ -231,7 +231,7 @@ final class SnapshotFaults {
     private void requireQuorumThroughASnapshot() {
         long group = HEALTHY.get(0);
         String added = kind.host.isEmpty() ? "h4" : "h5";
-        episode.await(host("h2").removeMember(group, added, Episode.TIMEOUT));
+        episode.await(host("h2").groups().removeMember(group, added, Episode.TIMEOUT));
         episode.await(host("h1").transferLeadership(group, 1, Episode.TIMEOUT));
         episode.stage.crash("h3");
         machines.onCrash("h3");

@@ -85,7 +85,7 @@ class OperatorTest {
         failMachine();
         world.runFor(RESTART_NS / 2);
         assertThat(host.runs(GROUP)).as("left alone until the process ends").isFalse();
-        var unused = node().resume(GROUP); // behind the operator's back
+        var unused = node().groups().resume(GROUP); // behind the operator's back
         assertNoticed(Invariant.LOUD_DAMAGE, "nobody has resumed a replica that takes part");
     }
 

@@ -86,18 +86,18 @@ public final class Shape {
 
     /** The engine configuration of its hosts. */
     EngineConfig engine() {
-        return new EngineConfig(
-                number(Setting.STEP_WORKERS),
-                number(Setting.APPLY_WORKERS),
-                number(Setting.APPLY_WORKERS),
-                false,
-                is(Setting.APPLY_WITH_STEP),
-                number(Setting.HEARTBEAT_MS),
-                Limits.MAX_FRAME_BYTES,
-                number(Setting.INFLIGHT_MESSAGES),
-                number(Setting.CACHED_BYTES),
-                STUCK_MS,
-                get(Setting.HOST_LIMIT_KB) << 10);
+        return EngineConfig.DEFAULT
+                .withStepWorkers(number(Setting.STEP_WORKERS))
+                .withApplyWorkers(number(Setting.APPLY_WORKERS))
+                .withReadWorkers(number(Setting.APPLY_WORKERS))
+                .withHostOnEventLoop(false)
+                .withApplyWithStep(is(Setting.APPLY_WITH_STEP))
+                .withHeartbeatIntervalMs(number(Setting.HEARTBEAT_MS))
+                .withMaxInflightBytes(Limits.MAX_FRAME_BYTES)
+                .withMaxInflightMessages(number(Setting.INFLIGHT_MESSAGES))
+                .withCachedBytesPerGroup(number(Setting.CACHED_BYTES))
+                .withStuckAfterMs(STUCK_MS)
+                .withMaxBytesInMemory(get(Setting.HOST_LIMIT_KB) << 10);
     }
 
     /**
@@ -113,8 +113,11 @@ public final class Shape {
 
     /** A replica's configuration. {@code founders} are the initial members, or null for a joining replica. */
     GroupConfig group(long group, long replica, @Nullable Map<Long, String> founders) {
-        GroupConfig config = new GroupConfig(
-                group, replica, founders, number(Setting.ELECTION_MS), get(Setting.GROUP_LIMIT_KB) << 10);
+        GroupConfig config = (founders == null
+                        ? GroupConfig.restart(group, replica)
+                        : GroupConfig.founding(group, replica, founders))
+                .withElectionTimeoutMs(number(Setting.ELECTION_MS))
+                .withMaxUncommittedBytes(get(Setting.GROUP_LIMIT_KB) << 10);
         if (changesMembers() && !is(Setting.SNAPSHOT_BYTES)) {
             return config.withSnapshotAfter(Long.MAX_VALUE, Long.MAX_VALUE);
         }

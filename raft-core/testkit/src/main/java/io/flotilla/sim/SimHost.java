@@ -276,6 +276,7 @@ public final class SimHost {
     }
 
     /** Requests that another host be added to or removed from a group. Returns true if the request was accepted. */
+    @SuppressWarnings("deprecation") // relies on the exception that only NodeHost throws
     public boolean changeMember(long group, SimHost other, boolean add, long timeoutNs) {
         NodeHost running = node;
         if (running == null || !runs(group)) {

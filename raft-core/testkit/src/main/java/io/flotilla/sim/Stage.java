@@ -122,9 +122,15 @@ public final class Stage {
     }
 
     /** The transport of a host without an engine, for the test to send and receive as that host. */
-    public Transport endOf(String hostId) {
+    public Transport impersonate(String hostId) {
         world.setImpersonated(hostOf(hostId), true);
         return new Endpoint(world, hostOf(hostId));
+    }
+
+    /** @deprecated use {@link #impersonate} */
+    @Deprecated(since = "0.6")
+    public Transport endOf(String hostId) {
+        return impersonate(hostId);
     }
 
     /**
@@ -240,13 +246,25 @@ public final class Stage {
     }
 
     /** Changes a host's listen address from its next start, without updating the other hosts. */
-    public void moveUntold(String hostId, String address) {
+    public void setListenAddress(String hostId, String address) {
         listenAddresses.put(hostId, address);
     }
 
+    /** @deprecated use {@link #setListenAddress} */
+    @Deprecated(since = "0.6")
+    public void moveUntold(String hostId, String address) {
+        setListenAddress(hostId, address);
+    }
+
     /** Configures a host with only these peer addresses from its next start. */
-    public void tell(String hostId, Map<String, String> book) {
+    public void setPeerAddresses(String hostId, Map<String, String> book) {
         configuredAddresses.put(hostId, book);
+    }
+
+    /** @deprecated use {@link #setPeerAddresses} */
+    @Deprecated(since = "0.6")
+    public void tell(String hostId, Map<String, String> book) {
+        setPeerAddresses(hostId, book);
     }
 
     /** Cuts or heals a one-way link. A connection needs both directions to be established, and then only its own. */
@@ -334,7 +352,7 @@ public final class Stage {
                         hostId,
                         Path.of("simulated", hostId),
                         stores.apply(hostId, hostOf(hostId).disk().factory()),
-                        (ours, self, address, time) -> endOf(hostId))
+                        (ours, self, address, time) -> impersonate(hostId))
                 .random(new SeededRandom(world.numbers().nextLong()))
                 .snapshotStorage(snapshots(hostId).open())
                 .directoryGuard(directory -> () -> {})

@@ -1,5 +1,6 @@
 package io.flotilla.sim;
 
+import io.flotilla.engine.runtime.JvmFlags;
 import io.flotilla.sim.check.Checkers;
 import io.flotilla.sim.check.Facts;
 import io.flotilla.sim.check.Invariant;
@@ -59,6 +60,7 @@ public final class World {
     }
 
     private World(Scenario scenario, Setup setup, boolean scripted) {
+        JvmFlags.require();
         this.scripted = scripted;
         this.scenario = scenario;
         this.numbers = new SeededNumbers(scenario.seed());

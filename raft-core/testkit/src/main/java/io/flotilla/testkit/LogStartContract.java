@@ -12,6 +12,7 @@ import static io.flotilla.testkit.Logs.uid;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.engine.runtime.JvmFlags;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LogStart;
@@ -25,6 +26,7 @@ import io.flotilla.spi.WriteBatch;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -41,6 +43,11 @@ abstract class LogStartContract {
 
     /** Opens the store of this test, empty the first time, afterwards with what it held. Nothing else has it open. */
     protected abstract LogDb open() throws LogDbException;
+
+    @BeforeEach
+    void requireJvmFlag() {
+        JvmFlags.require();
+    }
 
     @AfterEach
     void closeTheStore() throws LogDbException {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.codec.FrameType;
 import io.flotilla.config.Limits;
+import io.flotilla.engine.runtime.JvmFlags;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.Transport;
 import io.flotilla.spi.Transport.ConnectionInfo;
@@ -18,6 +19,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -42,6 +44,11 @@ public abstract class TransportContract {
 
     /** Returns when the condition holds, and fails with {@code what} when it does not for long. */
     protected abstract void await(String what, BooleanSupplier condition);
+
+    @BeforeEach
+    void requireJvmFlag() {
+        JvmFlags.require();
+    }
 
     @AfterEach
     void closeAll() {
@@ -92,6 +99,25 @@ public abstract class TransportContract {
                 .isTrue();
         a.transport().flush();
         await("both frames", () -> b.listener().has("a", List.of(longest, TestFrames.data(4, 1))));
+    }
+
+    @Test
+    void sendQueueHoldsAtLeastTheSizeOfTheLongestFrame() throws TransportException {
+        Host a = start("a");
+        Host b = start("b");
+        connect(a, b);
+        assertThat(a.transport().sendQueueBytes("b"))
+                .as("sendQueueBytes for a connected host")
+                .isGreaterThanOrEqualTo(Limits.MAX_FRAME_BYTES);
+        byte[] frame = TestFrames.data(1, 16_000);
+        int count = Limits.MAX_FRAME_BYTES / frame.length;
+        for (int i = 0; i < count; i++) {
+            assertThat(a.transport().send("b", TestFrames.parts(frame)))
+                    .as("the queue takes frame %d of %d before a flush", i + 1, count)
+                    .isTrue();
+        }
+        a.transport().flush();
+        await("all queued frames", () -> b.listener().frameCount() == count);
     }
 
     @Test

@@ -89,7 +89,7 @@ class GroupFeaturesTest {
         leader.groups().setLease(1, TIMEOUT, TIMEOUT).join();
         hosts.write(id, 1, "leased").join();
         leader.reads().withLease(1, "latest", TIMEOUT).join();
-        hosts.host(3 - id).stopReplica(1).join();
+        hosts.host(3 - id).groups().stopReplica(1).join();
 
         assertThat(leader.reads().withLease(1, "latest", TIMEOUT).join()).isEqualTo("leased");
         assertThatThrownBy(

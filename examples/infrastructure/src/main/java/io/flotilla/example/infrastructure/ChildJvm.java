@@ -41,6 +41,7 @@ public final class ChildJvm {
     /** Whether the flags or the inherited environment select a garbage collector. A JVM refuses to start with two. */
     private static boolean selectsCollector(String... jvmFlags) {
         return Stream.concat(Stream.of(jvmFlags), OPTION_VARIABLES.stream().map(System::getenv))
-                .anyMatch(options -> options != null && COLLECTOR.matcher(options).find());
+                .anyMatch(
+                        options -> options != null && COLLECTOR.matcher(options).find());
     }
 }

@@ -85,7 +85,8 @@ class DeploymentFilesTest extends NodesTestBase {
                 .filter(line -> line.contains("default_collector"))
                 .findFirst()
                 .orElseThrow();
-        ProcessBuilder shell = new ProcessBuilder(Programs.require("bash"), "-c", ". ../common.sh; " + choice + "; printf %s \"${chosen[1]}\"");
+        ProcessBuilder shell = new ProcessBuilder(
+                Programs.require("bash"), "-c", ". ../common.sh; " + choice + "; printf %s \"${chosen[1]}\"");
         shell.environment().clear();
         shell.environment().put("JAVA_OPTS", options);
 

@@ -15,7 +15,8 @@ final class CloseWithPendingControls implements LivenessScenario {
         host.disk().stall(world.nowNs() + 4 * answerNs);
         for (long group : host.groups()) {
             boolean stops = world.numbers().chance(50);
-            CompletableFuture<?> asked = stops ? node.stopReplica(group) : node.resume(group);
+            CompletableFuture<?> asked =
+                    stops ? node.groups().stopReplica(group) : node.groups().resume(group);
             host.mustEnd(asked, phase.soonNs(), stops ? "a stop" : "a resume");
         }
         if (world.numbers().chance(80)) {

@@ -45,12 +45,19 @@ final class InvalidCalls implements LivenessScenario {
         int heartbeatMs = world.shape().number(Setting.HEARTBEAT_MS);
         refused(
                 world,
-                () -> start(node, new GroupConfig(another, 1, Map.of(1L, name), heartbeatMs, Limits.MAX_FRAME_BYTES)));
+                () -> start(
+                        node,
+                        GroupConfig.founding(another, 1, Map.of(1L, name))
+                                .withElectionTimeoutMs(heartbeatMs)
+                                .withMaxUncommittedBytes(Limits.MAX_FRAME_BYTES)));
         int electionMs = world.shape().number(Setting.ELECTION_MS);
         refused(
                 world,
                 () -> start(
-                        node, new GroupConfig(another, 1, Map.of(1L, "another"), electionMs, Limits.MAX_FRAME_BYTES)));
+                        node,
+                        GroupConfig.founding(another, 1, Map.of(1L, "another"))
+                                .withElectionTimeoutMs(electionMs)
+                                .withMaxUncommittedBytes(Limits.MAX_FRAME_BYTES)));
         world.runFor(phase.soonNs());
         world.expect(ready.isDone(), Invariant.LIVENESS, host + " is not ready for group " + group);
     }

@@ -18,7 +18,7 @@ final class LeaderStops implements LivenessScenario {
         if (leader == null || !phase.hasQuorums(others)) {
             return;
         }
-        var stopped = phase.nodeOf(leader).stopReplica(group);
+        var stopped = phase.nodeOf(leader).groups().stopReplica(group);
         leader.mustEnd(stopped, phase.soonNs(), "a stop of group " + group + " in peace");
         world.runFor(world.numbers().below(phase.responseTimeNs()));
         List<Operation> asked = new ArrayList<>();

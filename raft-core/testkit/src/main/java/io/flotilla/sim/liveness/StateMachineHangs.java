@@ -57,7 +57,7 @@ final class StateMachineHangs implements LivenessScenario {
         phase.ask(group, host, phase.soonNs() / 2, waiting);
         world.runFor(notifyNs + 2 * phase.responseTimeNs());
         if (world.numbers().chance(50)) {
-            var unused = phase.nodeOf(host).stopReplica(group).thenRun(() -> {
+            var unused = phase.nodeOf(host).groups().stopReplica(group).thenRun(() -> {
                 host.mustBeClosed(group, "was stopped");
                 world.after(0, () -> host.startReplica(group));
             });

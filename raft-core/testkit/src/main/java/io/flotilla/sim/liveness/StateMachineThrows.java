@@ -32,7 +32,7 @@ final class StateMachineThrows implements LivenessScenario {
                 "who reads at " + host + " is not told that the lookup threw");
 
         host.machines().failNext(MachineCall.CLOSE, group);
-        var stopped = node.stopReplica(group);
+        var stopped = node.groups().stopReplica(group);
         world.runFor(phase.soonNs());
         world.expect(
                 stopped.isDone(),

@@ -37,7 +37,8 @@ final class StopWithWritesInFlight implements LivenessScenario {
         }
         long written = node.info(group).lastIndex();
         AtomicLong durable = new AtomicLong(-1);
-        var unused = node.stopReplica(group)
+        var unused = node.groups()
+                .stopReplica(group)
                 .thenRun(() -> durable.set(world.facts()
                         .group(group)
                         .replica(leader.replicaOf(group))

@@ -94,8 +94,8 @@ public final class Operator {
         }
         if (host.disk().failedNs() > SETTLES_WITHIN_NS && !stoppedOnFailedStore) {
             stoppedOnFailedStore = true;
-            host.mustEnd(node.resume(group), SETTLES_WITHIN_NS, "a resume after its store failed");
-            host.mustEnd(node.stopReplica(group), SETTLES_WITHIN_NS, "a stop after its store failed");
+            host.mustEnd(node.groups().resume(group), SETTLES_WITHIN_NS, "a resume after its store failed");
+            host.mustEnd(node.groups().stopReplica(group), SETTLES_WITHIN_NS, "a stop after its store failed");
             return;
         }
         if (info.role().equals("removed")) {
@@ -106,7 +106,7 @@ public final class Operator {
             return;
         }
         recorded.remove(group);
-        var resumed = node.resume(group);
+        var resumed = node.groups().resume(group);
         host.mustEnd(resumed, SETTLES_WITHIN_NS, "a resume of group " + group);
         var unused = resumed.whenComplete((nothing, cause) -> world.after(0, () -> {
             if (cause == null && host.node() == node) {
@@ -126,7 +126,8 @@ public final class Operator {
     }
 
     private void restart(NodeHost node, long group) {
-        var unused = node.stopReplica(group)
+        var unused = node.groups()
+                .stopReplica(group)
                 .whenComplete((nothing, cause) -> world.after(0, () -> {
                     if (cause == null && host.node() == node) {
                         host.startReplica(group);
@@ -157,7 +158,7 @@ public final class Operator {
                     recorded.put(group, replica);
                 }
             }
-            var stopped = node.stopReplica(group);
+            var stopped = node.groups().stopReplica(group);
             host.mustEnd(stopped, SETTLES_WITHIN_NS, "the stop of group " + group);
             var unused = stopped.whenComplete((nothing, cause) -> world.after(0, () -> {
                 if (cause == null && host.node() == node) {
@@ -185,6 +186,7 @@ public final class Operator {
     /**
      * Resumes and restarts a failed replica in the same process. That is refused if its state machine failed to sync.
      */
+    @SuppressWarnings("deprecation") // relies on the exception that only NodeHost throws
     private void resumeInPlace(NodeHost node, long group) {
         CompletableFuture<?> resumed;
         try {

@@ -20,7 +20,7 @@ public final class CommandList implements CommandBatch {
     private final long firstIndex;
     private final List<byte[]> payloads;
     private final Result[] results;
-    private final Flyweight command = new Flyweight();
+    private final Flyweight command;
     private int cursor = -1;
 
     /** A batch of {@code payloads} whose first has log index {@code firstIndex}. */
@@ -28,10 +28,22 @@ public final class CommandList implements CommandBatch {
         if (payloads.isEmpty()) {
             throw new IllegalArgumentException("a batch holds at least one command");
         }
+        requireJvmFlag();
+        this.command = new Flyweight();
         this.firstIndex = firstIndex;
         this.payloads = List.copyOf(payloads);
         this.results = new Result[payloads.size()];
         Arrays.fill(results, Result.NONE);
+    }
+
+    /** Names the flag that Agrona needs, as {@code NodeHost.open} does. This module cannot use the check in raft-core. */
+    static void requireJvmFlag() {
+        Module agrona = DirectBuffer.class.getModule();
+        if (!Object.class.getModule().isExported("jdk.internal.misc", agrona)) {
+            throw new IllegalStateException("this JVM was started without the flag that Flotilla needs:"
+                    + " --add-opens java.base/jdk.internal.misc="
+                    + (agrona.isNamed() ? agrona.getName() : "ALL-UNNAMED"));
+        }
     }
 
     @Override

@@ -138,7 +138,7 @@ public final class MemberChanges {
         return start(new Change(
                 "remove " + id,
                 group -> isMember(List.of(now.get(group)), id)
-                        ? host.removeMember(group, id, WAIT_TIMEOUT)
+                        ? host.groups().removeMember(group, id, WAIT_TIMEOUT)
                         : CompletableFuture.completedFuture(now.get(group)),
                 membership -> removalProgress(membership, id),
                 id.equals(ownHostId) ? Progress.DONE : Progress.NOT_STARTED,

@@ -93,7 +93,7 @@ public final class GroupReplicas {
                         "the replica of group " + group + " on this host is not quarantined: " + running.status());
             }
         }
-        host.resume(group).join();
+        host.groups().resume(group).join();
         host.startReplica(group, machines);
         faults.remove(group);
     }

@@ -67,10 +67,7 @@ final class SmallNode implements AutoCloseable {
         ProcessBuilder builder = new ProcessBuilder(command);
         // The tests measure this collector, so the user's options must not select another.
         builder.environment().keySet().removeAll(ChildJvm.OPTION_VARIABLES);
-        process = builder
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile())
-                .start();
+        process = builder.redirectErrorStream(true).redirectOutput(log.toFile()).start();
     }
 
     /** Returns one key for each of the first groups. */

@@ -102,7 +102,7 @@ final class Members {
         return change(
                 name,
                 group -> isMember(name, List.of(now.get(group)))
-                        ? host.removeMember(group, name, TIMEOUT)
+                        ? host.groups().removeMember(group, name, TIMEOUT)
                         : CompletableFuture.completedFuture(now.get(group)),
                 membership -> membership.members().values().stream()
                         .noneMatch(member -> isOn(member, name) && member.target() != MemberRole.LEAVING));
