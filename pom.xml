@@ -70,6 +70,8 @@
     <flotilla.unchecked.marker.phase>none</flotilla.unchecked.marker.phase>
     <flotilla.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:DoNotCallSuggester:OFF -Xep:InlineMeSuggester:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.flotilla -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepExcludedPaths:.*/generated(-sources)?/.*</flotilla.errorprone>
     <maven.compiler.fork>true</maven.compiler.fork>
+    <!-- The compiler of the JDK that runs Maven. Without this and JAVA_HOME, the plugin warns and searches the PATH. -->
+    <maven.compiler.executable>${java.home}/bin/javac</maven.compiler.executable>
     <!-- Set by the profiles of later JDKs. -->
     <flotilla.lint.later/>
     <!-- Test runs are too short to repay the optimizing compiler. A fixed heap on huge pages (Linux only) saves GC time.
