@@ -63,4 +63,26 @@
       </plugin>
     </plugins>
   </build>
+  <profiles>
+    <profile>
+      <!-- The chaos example fills a SmallDisk, which is part of the test kit. -->
+      <id>launch-chaos</id>
+      <activation><property><name>flotilla.launch</name><value>chaos</value></property></activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>small-disk</id>
+                <phase>test-compile</phase>
+                <goals><goal>testCompile</goal></goals>
+                <configuration><testIncludes><include>**/SmallDisk.java</include></testIncludes></configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -14,6 +14,8 @@
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-infrastructure</artifactId><version>${project.version}</version></dependency>
     <!-- The history format and the linearizability checker, from the test kit. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId><version>${project.version}</version><type>test-jar</type><scope>compile</scope></dependency>
+    <!-- SmallDisk, from the test kit for state machines. -->
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-statemachine</artifactId><version>${project.version}</version><type>test-jar</type><scope>compile</scope></dependency>
   </dependencies>
   <build>
     <plugins>

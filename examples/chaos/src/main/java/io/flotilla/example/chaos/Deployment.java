@@ -5,16 +5,22 @@ import io.flotilla.example.infrastructure.Link;
 import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.demo.NodeProcess;
 import io.flotilla.example.kv.demo.RunDirectory;
+import io.flotilla.statemachine.testkit.SmallDisk;
 import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The nodes, the links between them, and the small disk of the last node. Faults use it from the nemesis' thread; {@link #close} may come
  * from another one.
  */
 public final class Deployment {
+    private static final int SMALL_DISK_MB = 192;
     /** The number of Raft groups. */
     public static final int GROUPS = 3;
 
@@ -26,7 +32,10 @@ public final class Deployment {
     /** Indexed by source node, then target node; null on the diagonal. */
     private final Link[][] links;
 
-    private final SmallDisk disk;
+    /** Null if it could not be mounted. */
+    private @Nullable SmallDisk disk;
+
+    private String mountFailure = "";
     private final int replicas;
     private final Infrastructure infrastructure;
     private final List<String> thriftAddresses = new ArrayList<>();
@@ -53,7 +62,12 @@ public final class Deployment {
         this.directory = directory;
         List<Integer> ports = Ports.free(2 * size + size * size);
         links = new Link[size][size];
-        disk = new SmallDisk(directory.resolve("small-disk"));
+        Path mountPoint = Files.createDirectories(directory.resolve("small-disk"));
+        try {
+            disk = SmallDisk.mountAt(mountPoint, SMALL_DISK_MB);
+        } catch (IOException e) {
+            mountFailure = String.valueOf(e.getMessage());
+        }
         try {
             if (seeded) {
                 connectThroughSeeds(ports, size);
@@ -82,7 +96,7 @@ public final class Deployment {
                 }
                 members.add(name(j) + "=127.0.0.1:" + (i == j ? ports.get(j) : proxy));
             }
-            Path place = i == size - 1 && disk.mountFailure().isEmpty() ? directory.resolve("small-disk") : directory;
+            Path place = i == size - 1 && disk != null ? directory.resolve("small-disk") : directory;
             nodes.add(new NodeProcess(
                             name(i), ports.get(size + i), ports.get(i), place, String.join(",", members), GROUPS)
                     .unadvertised()
@@ -173,9 +187,14 @@ public final class Deployment {
         }
     }
 
-    /** The file system of the last node. */
+    /** Returns why the last node has no file system of its own; empty if it has one. */
+    public String mountFailure() {
+        return mountFailure;
+    }
+
+    /** The file system of the last node. Call it only if {@link #mountFailure} is empty. */
     public SmallDisk disk() {
-        return disk;
+        return Objects.requireNonNull(disk, mountFailure);
     }
 
     /** Returns the path, on the same file system, to which a node's data is moved during a wipe. */
@@ -201,10 +220,13 @@ public final class Deployment {
      * @param signal such as {@code STOP}
      */
     public void signal(int index, String signal) throws IOException {
-        String problem = SmallDisk.run(
-                "kill", "-" + signal, Long.toString(nodes.get(index).pid()));
-        if (!problem.isEmpty()) {
-            throw new IOException("kill -" + signal + " of node " + name(index) + ": " + problem);
+        Process kill = new ProcessBuilder(
+                        "kill", "-" + signal, Long.toString(nodes.get(index).pid()))
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(kill.getInputStream().readAllBytes(), Charset.defaultCharset());
+        if (kill.onExit().join().exitValue() != 0) {
+            throw new IOException("kill -" + signal + " of node " + name(index) + ": " + output.strip());
         }
     }
 
@@ -238,10 +260,16 @@ public final class Deployment {
                 }
             }
         }
-        if (keep) {
-            disk.closeAndKeep();
-        } else {
-            disk.close();
+        try {
+            if (disk != null && keep) {
+                disk.unmountAndKeep();
+            } else if (disk != null) {
+                disk.unmount();
+            }
+        } catch (IOException e) {
+            System.err.println("check whether " + disk().path() + " is still mounted: " + e);
+        }
+        if (!keep) {
             RunDirectory.remove(directory);
         }
     }

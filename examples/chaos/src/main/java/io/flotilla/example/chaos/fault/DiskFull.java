@@ -18,13 +18,13 @@ final class DiskFull implements Fault {
 
     @Override
     public String skipReason(Deployment deployment) {
-        return deployment.disk().mountFailure();
+        return deployment.mountFailure();
     }
 
     @Override
     public String inject(Deployment deployment, Random random) throws IOException {
         int victim = deployment.size() - 1;
-        deployment.disk().fill();
+        deployment.disk().fillUp();
         boolean restarted = random.nextBoolean();
         if (restarted) {
             deployment.node(victim).kill();
