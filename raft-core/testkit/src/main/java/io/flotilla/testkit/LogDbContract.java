@@ -85,7 +85,7 @@ public abstract class LogDbContract extends LogStartContract {
     }
 
     @Test
-    void aStoreThatIsOpenTellsOfAReplicaWhatItWouldTellWhenOpened() throws LogDbException {
+    void recoverOnAnOpenStoreMatchesRecoveryAfterReopening() throws LogDbException {
         WriteBatch batch = batch(
                 new LogWrite(A, uid(A), 1, new HardState(3, 2, 0), 0, List.of(block(A, 1, 4, 1)), 0),
                 append(B, 1, block(B, 1, 3, 1)));
@@ -107,7 +107,7 @@ public abstract class LogDbContract extends LogStartContract {
     }
 
     @Test
-    void aStoreThatIsOpenTellsNothingOfAReplicaThatItLacks() throws LogDbException {
+    void recoverFindsNothingForAnUnknownReplica() throws LogDbException {
         db().save(batch(append(A, 1, block(A, 1, 4, 1))));
         WriteBatch removal = new WriteBatch();
         removal.remove(A);
@@ -118,7 +118,7 @@ public abstract class LogDbContract extends LogStartContract {
     }
 
     @Test
-    void recoveredLogsStandInOrderOfGroupAndReplica() throws LogDbException {
+    void recoveredLogsAreSortedByGroupAndReplica() throws LogDbException {
         ReplicaKey last = new ReplicaKey(2, 4);
         db().save(batch(
                 append(last, 1, block(last, 1, 2, 1)), append(B, 1, block(B, 1, 2, 1)), state(A, 1, HardState.EMPTY)));
@@ -138,7 +138,7 @@ public abstract class LogDbContract extends LogStartContract {
     }
 
     @Test
-    void termAndVoteStayWhenAWriteDoesNotBringThem() throws LogDbException {
+    void writeWithoutHardStateKeepsTermAndVote() throws LogDbException {
         db().save(batch(state(A, 1, new HardState(5, 2, 0))));
         db().save(batch(append(A, 2, block(A, 1, 2, 5))));
         db().save(batch(state(A, 3, new HardState(6, 0, 0))));
@@ -182,7 +182,7 @@ public abstract class LogDbContract extends LogStartContract {
     }
 
     @Test
-    void writesOfOneReplicaInOneBatchActInTheirOrder() throws LogDbException {
+    void writesOfOneReplicaInABatchApplyInOrder() throws LogDbException {
         db().save(batch(
                 append(A, 1, block(A, 1, 6, 1)),
                 append(B, 1, block(B, 1, 2, 1)),
@@ -212,7 +212,7 @@ public abstract class LogDbContract extends LogStartContract {
     }
 
     @Test
-    void aReadBringsNoBlockBeyondItsEnd() throws LogDbException {
+    void readReturnsNoBlockBeyondItsRange() throws LogDbException {
         db().save(batch(append(A, 1, block(A, 1, 6, 1), block(A, 6, 11, 1), block(A, 11, 16, 1))));
 
         assertThat(db().read(A, 1, 6, ALL)).hasSize(1);
@@ -220,7 +220,7 @@ public abstract class LogDbContract extends LogStartContract {
     }
 
     @Test
-    void aReadIsBoundedByBytesButNeverEmptyForIt() throws LogDbException {
+    void readRespectsTheByteLimitButReturnsAtLeastOneBlock() throws LogDbException {
         EntryBlock one = block(A, 1, 6, 1);
         db().save(batch(append(A, 1, one, block(A, 6, 11, 1), block(A, 11, 16, 1))));
 
@@ -258,7 +258,7 @@ public abstract class LogDbContract extends LogStartContract {
     }
 
     @Test
-    void aLogCompactedToItsEndGoesOnFromThere() throws LogDbException {
+    void fullyCompactedLogAcceptsTheNextIndex() throws LogDbException {
         db().save(batch(append(A, 1, block(A, 1, 6, 4)), compact(A, 2, 5)));
         assertTerms(recoveredAfterReopening(A).terms(), 5, 4);
 
@@ -269,7 +269,7 @@ public abstract class LogDbContract extends LogStartContract {
     }
 
     @Test
-    void whatWasOverwrittenAndThenCompactedStaysAway() throws LogDbException {
+    void overwrittenEntriesDoNotReturnAfterCompaction() throws LogDbException {
         db().save(batch(append(A, 1, block(A, 1, 11, 1)), append(B, 1, block(B, 1, 11, 1))));
         db().save(batch(append(A, 2, block(A, 5, 6, 2))));
         db().save(batch(compact(A, 3, 5)));
@@ -279,14 +279,14 @@ public abstract class LogDbContract extends LogStartContract {
     }
 
     @Test
-    void compactingToWhereTheLogAlreadyBeginsChangesNothing() throws LogDbException {
+    void compactingAnAlreadyCompactedPrefixChangesNothing() throws LogDbException {
         db().save(batch(append(A, 1, block(A, 1, 6, 1)), compact(A, 2, 3), compact(A, 3, 1)));
 
         assertTerms(recoveredAfterReopening(A).terms(), 3, 1, 1, 1);
     }
 
     @Test
-    void smallRecordsAreReplacedAndDeleted() throws LogDbException {
+    void metadataRecordsAreReplacedAndDeleted() throws LogDbException {
         WriteBatch first = new WriteBatch();
         first.records().add(new WriteBatch.RecordWrite("host", new byte[] {1, 2}));
         first.records().add(new WriteBatch.RecordWrite("pin/2", new byte[] {3}));
@@ -304,7 +304,7 @@ public abstract class LogDbContract extends LogStartContract {
     }
 
     @Test
-    void theLastWriteOfASmallRecordInABatchWins() throws LogDbException {
+    void lastWriteOfAMetadataRecordInABatchWins() throws LogDbException {
         WriteBatch batch = new WriteBatch();
         batch.records().add(new WriteBatch.RecordWrite("k", new byte[] {1}));
         batch.records().add(new WriteBatch.RecordWrite("k", null));
@@ -399,7 +399,7 @@ public abstract class LogDbContract extends LogStartContract {
     }
 
     @Test
-    void writesAgainstTheRulesOfALogAreRefused() throws LogDbException {
+    void invalidLogWritesAreRefused() throws LogDbException {
         db().save(batch(append(A, 5, block(A, 1, 9, 2)), compact(A, 6, 4)));
         refused(batch(append(A, 7, block(A, 9, 10, 1))));
         refused(batch(append(A, 7, block(A, 4, 5, 3))));
@@ -413,7 +413,7 @@ public abstract class LogDbContract extends LogStartContract {
     }
 
     @Test
-    void aClosedStoreAnswersClosed() throws LogDbException {
+    void closedStoreFailsWithClosed() throws LogDbException {
         LogDb db = db();
         db.save(batch(append(A, 1, block(A, 1, 3, 1))));
         db.close();
@@ -437,7 +437,7 @@ public abstract class LogDbContract extends LogStartContract {
     }
 
     @Test
-    void readsRunBesideSaves() throws Exception {
+    void readsRunConcurrentlyWithSaves() throws Exception {
         int saves = 300;
         db().save(batch(append(A, 1, block(A, 1, 11, 1))));
         LogDb db = db();

@@ -104,7 +104,7 @@ abstract class LogStartContract {
     }
 
     @Test
-    void aLogBeginsAnewBehindASnapshotWhateverItHeld() throws LogDbException {
+    void logResetAtASnapshotDiscardsAllEntries() throws LogDbException {
         for (WriteBatch log : logsBeforeASnapshot(1)) {
             ReplicaKey key = log.writes().get(0).key();
             db().save(log);
@@ -129,7 +129,7 @@ abstract class LogStartContract {
     }
 
     @Test
-    void blocksOfAWriteStandBehindTheNewBeginningAndCompactionComesLast() throws LogDbException {
+    void writeAppliesResetThenBlocksThenCompaction() throws LogDbException {
         for (WriteBatch log : logsBeforeASnapshot(2)) {
             ReplicaKey key = log.writes().get(0).key();
             db().save(log);
@@ -147,7 +147,7 @@ abstract class LogStartContract {
     }
 
     @Test
-    void aLogBeginsAnewBetweenOtherWritesOfItsBatch() throws LogDbException {
+    void logResetAppliesInOrderWithinItsBatch() throws LogDbException {
         db().save(batch(append(A, 1, block(A, 1, 6, 1)), append(B, 1, block(B, 1, 6, 1))));
         db().save(batch(
                 append(A, 2, block(A, 6, 16, 1), block(A, 16, 31, 2)),
@@ -171,7 +171,7 @@ abstract class LogStartContract {
     }
 
     @Test
-    void aReplicaThatIsRemovedAndOneThatBeginsAnewMayShareABatch() throws LogDbException {
+    void replicaRemovalAndLogResetMayShareABatch() throws LogDbException {
         db().save(batch(append(A, 1, block(A, 1, 6, 1)), append(B, 7, block(B, 1, 6, 1))));
         WriteBatch batch = new WriteBatch();
         batch.remove(A);
@@ -185,7 +185,7 @@ abstract class LogStartContract {
     }
 
     @Test
-    void whatDoesNotFitTheNewBeginningIsRefused() throws LogDbException {
+    void writeThatConflictsWithALogResetIsRefused() throws LogDbException {
         db().save(batch(append(A, 5, block(A, 1, 9, 2))));
         refused(batch(beginBehind(A, 6, 20, 2, block(A, 9, 10, 2))));
         refused(batch(beginBehind(A, 6, 20, 2, block(A, 22, 23, 2))));
@@ -199,7 +199,7 @@ abstract class LogStartContract {
     }
 
     @Test
-    void aLogThatBeganAnewTakesNoSpaceForWhatItHeld() throws LogDbException {
+    void logResetFreesTheSpaceOfOldEntries() throws LogDbException {
         EntryBlock[] blocks = {large(A, 1, 1, 50_000), large(A, 2, 1, 50_000), large(A, 3, 1, 50_000)};
         db().save(batch(append(A, 1, blocks), compact(A, 2, 1)));
         db().save(batch(beginBehind(A, 3, 1, 1)));
@@ -213,7 +213,7 @@ abstract class LogStartContract {
     }
 
     @Test
-    void aRemovedReplicaIsGoneForGoodAndOthersStay() throws LogDbException {
+    void removalIsPermanentAndKeepsOtherReplicas() throws LogDbException {
         db().save(batch(
                 new LogWrite(A, uid(A), 1, new HardState(2, 1, 0), 0, List.of(block(A, 1, 6, 1)), 0),
                 append(B, 1, block(B, 1, 6, 1))));
@@ -228,7 +228,7 @@ abstract class LogStartContract {
     }
 
     @Test
-    void removingWhatIsNotThereDoesNoHarm() throws LogDbException {
+    void removingAnUnknownReplicaChangesNothing() throws LogDbException {
         WriteBatch removal = new WriteBatch();
         removal.removals().add(A);
         db().save(removal);
@@ -253,7 +253,7 @@ abstract class LogStartContract {
 
     /** As the log writer does with what gathers while it saves. */
     @Test
-    void batchesSavedAsOneDoWhatTheyDoOneAfterTheOther() throws LogDbException {
+    void mergedBatchesEqualBatchesSavedInSequence() throws LogDbException {
         db().save(batch(append(A, 1, block(A, 1, 6, 1)), append(B, 1, block(B, 1, 6, 1))));
         WriteBatch merged = batch(append(A, 2, block(A, 6, 7, 1)), append(B, 2, block(B, 6, 7, 1)));
         WriteBatch removal = new WriteBatch();

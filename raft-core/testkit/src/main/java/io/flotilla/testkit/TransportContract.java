@@ -134,7 +134,7 @@ public abstract class TransportContract {
     }
 
     @Test
-    void framesWithoutTypeOrPayloadAreTheListenersToJudge() throws TransportException {
+    void emptyFramesAndUnknownTypesReachTheListener() throws TransportException {
         Host a = start("a");
         Host b = start("b");
         connect(a, b);
@@ -161,7 +161,7 @@ public abstract class TransportContract {
     }
 
     @Test
-    void aRefusedHostIsToldWhyAndConnectedOnceItIsNotRefused() throws TransportException {
+    void refusedHostLearnsTheReasonAndConnectsOnceAccepted() throws TransportException {
         Host a = start("a");
         Host b = start("b");
         b.listener().refuseAll(true);
@@ -185,7 +185,7 @@ public abstract class TransportContract {
     }
 
     @Test
-    void anAddressThatLeadsToAnotherHostIsNotTalkedTo() throws TransportException {
+    void connectionToTheWrongHostIsRefused() throws TransportException {
         Host a = start("a");
         Host b = start("b");
         a.transport().setAddresses(Map.of("c", b.address()));
@@ -213,16 +213,16 @@ public abstract class TransportContract {
     }
 
     @Test
-    void aBadFrameCostsItsConnectionAndNothingElse() throws TransportException {
-        harmsNobodyElse(RecordingListener.THROWS_BAD_FRAME);
+    void badFrameClosesOnlyItsConnection() throws TransportException {
+        assertClosesOnlyItsConnection(RecordingListener.THROWS_BAD_FRAME);
     }
 
     @Test
-    void anExceptionOfTheListenerCostsOneConnectionAndNothingElse() throws TransportException {
-        harmsNobodyElse(RecordingListener.THROWS_UNCHECKED);
+    void listenerExceptionClosesOnlyItsConnection() throws TransportException {
+        assertClosesOnlyItsConnection(RecordingListener.THROWS_UNCHECKED);
     }
 
-    private void harmsNobodyElse(byte first) throws TransportException {
+    private void assertClosesOnlyItsConnection(byte first) throws TransportException {
         Host a = start("a");
         Host b = start("b");
         Host c = start("c");
@@ -271,7 +271,7 @@ public abstract class TransportContract {
     }
 
     @Test
-    void aClosedTransportTakesNothingAndClosesTwice() throws TransportException {
+    void closedTransportRefusesFramesAndCloseIsIdempotent() throws TransportException {
         Host a = start("a");
         Host b = start("b");
         connect(a, b);

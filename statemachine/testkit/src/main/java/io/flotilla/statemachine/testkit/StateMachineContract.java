@@ -123,7 +123,7 @@ public abstract class StateMachineContract {
     }
 
     @Test
-    void commandsChangeWhatQueriesAnswer() throws Exception {
+    void commandsChangeQueryResults() throws Exception {
         try (ManagedStateMachine machine = opened("a");
                 ManagedStateMachine untouched = opened("b")) {
             update(machine, 1, COUNT);
@@ -147,7 +147,7 @@ public abstract class StateMachineContract {
     }
 
     @Test
-    void snapshotCarriesTheWholeStateAndReplacesWhatWasThere() throws Exception {
+    void restoredSnapshotReplacesTheWholeState() throws Exception {
         try (ManagedStateMachine source = opened("source");
                 ManagedStateMachine target = opened("target")) {
             update(source, 1, COUNT);
@@ -162,7 +162,7 @@ public abstract class StateMachineContract {
     }
 
     @Test
-    void snapshotOfAnEmptyMachineEmptiesItsReceiver() throws Exception {
+    void restoredEmptySnapshotClearsTheState() throws Exception {
         try (ManagedStateMachine source = opened("source");
                 ManagedStateMachine target = opened("target")) {
             update(target, 1, COUNT);
@@ -174,7 +174,7 @@ public abstract class StateMachineContract {
     }
 
     @Test
-    void snapshotHoldsTheMomentOfItsPreparationWhateverIsAppliedAfterwards() throws Exception {
+    void snapshotExcludesCommandsAppliedAfterItsPreparation() throws Exception {
         try (ManagedStateMachine source = opened("source");
                 ManagedStateMachine target = opened("target");
                 ManagedStateMachine twin = opened("twin")) {
@@ -191,7 +191,7 @@ public abstract class StateMachineContract {
     }
 
     @Test
-    void stoppedSavingEndsOrSaysThatItWasStopped() throws Exception {
+    void stoppedSnapshotCompletesOrReportsTheStop() throws Exception {
         try (ManagedStateMachine machine = opened("a")) {
             update(machine, 1, COUNT);
             try {
@@ -215,14 +215,14 @@ public abstract class StateMachineContract {
     }
 
     @Test
-    void newMachineStartsAtIndexZero() throws Exception {
+    void newStateMachineStartsAtIndexZero() throws Exception {
         try (ManagedStateMachine machine = factory(directory("a")).make(GROUP, REPLICA)) {
             assertThat(machine.open(() -> false)).isZero();
         }
     }
 
     @Test
-    void onDiskMachineRemembersWhatItSynced() throws Exception {
+    void syncedStateSurvivesReopening() throws Exception {
         try (ManagedStateMachine twin = opened("twin")) {
             assumeThat(twin.kind()).isEqualTo(StateMachineKind.ON_DISK);
             update(twin, 1, COUNT);
@@ -239,7 +239,7 @@ public abstract class StateMachineContract {
     }
 
     @Test
-    void onDiskMachineThatWasNotSyncedHoldsThePrefixThatItReports() throws Exception {
+    void unsyncedStateMatchesItsReportedIndexAfterReopening() throws Exception {
         try (ManagedStateMachine twin = opened("twin")) {
             assumeThat(twin.kind()).isEqualTo(StateMachineKind.ON_DISK);
             update(twin, 1, COUNT);
@@ -261,7 +261,7 @@ public abstract class StateMachineContract {
     }
 
     @Test
-    void onDiskMachineThatRecoveredRemembersTheSnapshotsIndex() throws Exception {
+    void indexOfARestoredSnapshotSurvivesReopening() throws Exception {
         try (ManagedStateMachine source = opened("source")) {
             assumeThat(source.kind()).isEqualTo(StateMachineKind.ON_DISK);
             update(source, 1, COUNT);
