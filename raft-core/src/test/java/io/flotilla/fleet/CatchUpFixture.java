@@ -8,17 +8,15 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.StateMachineKind;
-import java.time.Duration;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 
 /**
- * Three initial members of group 1 that commit entries and compact their logs, and a member that must catch up: a
+ * A scenario on a {@link Fleet}: three initial members of group 1 that commit entries and compact their logs, and a member that must catch up: a
  * fourth host, or the third after downtime.
  */
 public final class CatchUpFixture {
-    public static final Duration TIMEOUT = Duration.ofSeconds(60);
     /** Snapshots of so many bytes take a dozen parts. */
     public static final int LARGE = 3 << 20;
 
@@ -26,7 +24,7 @@ public final class CatchUpFixture {
     private static final int FORGOTTEN_MIB = 44;
 
     public final Stage stage = new Stage(4, 7, EngineConfig.DEFAULT);
-    public final SimGroups sim = new SimGroups(stage, 1);
+    public final Fleet sim = Fleet.on(stage, 1);
     final TreeMap<String, HostCounter> machines = new TreeMap<>();
     public long proposed;
 
@@ -61,7 +59,7 @@ public final class CatchUpFixture {
     private NodeHost startFounder(long host) {
         NodeHost founder = stage.start("h" + host);
         founder.startReplica(
-                GroupConfig.founding(1, host, SimGroups.FOUNDERS).withSnapshotAfter(Long.MAX_VALUE, Long.MAX_VALUE),
+                GroupConfig.founding(1, host, Fleet.MEMBERS).withSnapshotAfter(Long.MAX_VALUE, Long.MAX_VALUE),
                 machine(host).factory());
         return founder;
     }
@@ -85,7 +83,7 @@ public final class CatchUpFixture {
 
     /** Everyone saves, and forgets what everyone has. */
     public void forget() {
-        stage.hosts().keySet().forEach(host -> sim.await(stage.host(host).snapshot(1, TIMEOUT)));
+        stage.hosts().keySet().forEach(host -> sim.await(stage.host(host).snapshot(1, Fleet.LONG)));
         await(() ->
                 stage.hosts().values().stream().allMatch(host -> host.info(1).firstIndex() > 10));
     }
@@ -97,8 +95,8 @@ public final class CatchUpFixture {
         await(() -> leader() != 0);
         long before = info(1).lastIndex();
         write(FORGOTTEN_MIB);
-        sim.await(host(1).snapshot(1, TIMEOUT));
-        sim.await(host(2).snapshot(1, TIMEOUT));
+        sim.await(host(1).snapshot(1, Fleet.LONG));
+        sim.await(host(2).snapshot(1, Fleet.LONG));
         await(() -> info(1).firstIndex() > before + 1 && info(2).firstIndex() > before + 1);
         return leader();
     }
@@ -106,7 +104,7 @@ public final class CatchUpFixture {
     public void write(int mib) {
         for (int i = 0; i < mib; i++) {
             proposed++;
-            sim.await(host(leader()).propose(1, new byte[1_000_000], TIMEOUT));
+            sim.await(host(leader()).propose(1, new byte[1_000_000], Fleet.LONG));
         }
     }
 
@@ -120,7 +118,7 @@ public final class CatchUpFixture {
         NodeHost fourth = stage.start("h4");
         fourth.startReplica(GroupConfig.joining(1), machine(4).factory());
         stage.runFor(500);
-        var unused = host(1).addMember(1, "h4", "h4:1", TIMEOUT);
+        var unused = host(1).addMember(1, "h4", "h4:1", Fleet.LONG);
         return fourth;
     }
 
@@ -133,8 +131,8 @@ public final class CatchUpFixture {
         await(() -> host(host).info().groups().stream()
                 .anyMatch(info ->
                         info.appliedIndex() == lastIndex() && !info.role().equals("installing")));
-        sim.await(host(host).ready(1, TIMEOUT));
-        assertThat(sim.await(host(host).read(1, "count", TIMEOUT))).isEqualTo(proposed);
+        sim.await(host(host).ready(1, Fleet.LONG));
+        assertThat(sim.await(host(host).read(1, "count", Fleet.LONG))).isEqualTo(proposed);
         assertThat(machine(host).open()).isEqualTo(1);
     }
 

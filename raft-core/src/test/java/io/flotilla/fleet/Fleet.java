@@ -1,5 +1,6 @@
 package io.flotilla.fleet;
 
+import static io.flotilla.engine.runtime.InternalLimits.PRODUCTION;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
@@ -16,8 +17,12 @@ import io.flotilla.sim.Shape;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
+import io.flotilla.testkit.CounterMachine;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -28,21 +33,45 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** Simulated hosts h1 to h5, with four step workers and a resolver for every group. Each replica counts its commands. */
+/**
+ * Simulated hosts for tests of the public API. Each replica counts its commands.
+ *
+ * <ul>
+ *   <li>The constructors and {@link #blocking} make hosts h1 to h5, with several step workers and a resolver for every
+ *       group. The test then calls {@link #create}.
+ *   <li>{@link #ready}, {@link #unstarted}, {@link #on} and {@link #manyGroups} put groups 1 to {@link #groupCount} on
+ *       h1 to h3, without a resolver.
+ * </ul>
+ */
 public final class Fleet {
     public static final Duration TIMEOUT = Duration.ofSeconds(10);
     public static final Duration SHORT = Duration.ofMillis(300);
+    public static final Duration MEDIUM = Duration.ofSeconds(5);
+    public static final Duration LONG = Duration.ofSeconds(60);
+
+    public static final List<String> HOSTS = List.of("h1", "h2", "h3");
+    /** The initial members of the groups that {@link #startHost} bootstraps. */
+    public static final Map<Long, String> MEMBERS = Map.of(1L, "h1", 2L, "h2", 3L, "h3");
 
     @SuppressWarnings("MutablePublicArray") // hosts copy each command
     public static final byte[] COMMAND = {1, 2, 3};
 
     public final Stage stage;
+    /** The number of groups that {@link #startHost} bootstraps. */
+    public final int groupCount;
+    /** The failures that have ended {@link #keepWriting}. */
+    public final List<Throwable> failures = new ArrayList<>();
     /** The state on disk, by "host/group". */
     public final Map<String, HostCounter> disks = new TreeMap<>();
 
     private final StateMachineKind kind;
+    /** How long {@link #until} and {@link #await} wait. */
+    private final long waitMs;
+
+    private long writes;
     /** The hosts on which the factories of {@link #factory} throw. */
     public final Set<String> failingToOpen = new TreeSet<>();
 
@@ -76,9 +105,56 @@ public final class Fleet {
                 new Stage(shape, 11, EngineConfig.forProcessors(4), InternalLimits.PRODUCTION), kind, settings);
     }
 
-    private Fleet(Stage stage, StateMachineKind kind, BiConsumer<String, NodeHostConfig.Builder> settings) {
+    /** Hosts h1 to h3, none of them running. */
+    public static Fleet unstarted(long seed, int groupCount, boolean applyWithStep) {
+        return unstarted(seed, groupCount, EngineConfig.DEFAULT.withApplyWithStep(applyWithStep));
+    }
+
+    public static Fleet unstarted(long seed, int groupCount, EngineConfig engine) {
+        return on(new Stage(3, seed, engine), groupCount);
+    }
+
+    /** As {@link #unstarted}, on a stage that may have more than three hosts. */
+    public static Fleet on(Stage stage, int groupCount) {
+        return new Fleet(stage, StateMachineKind.IN_MEMORY, groupCount, 10_000);
+    }
+
+    /** Hosts h1 to h3 run, and all groups are ready. */
+    public static Fleet ready(long seed, int groupCount) {
+        Fleet fleet = unstarted(seed, groupCount, true);
+        fleet.startAll();
+        fleet.awaitReady();
+        return fleet;
+    }
+
+    /** As {@link #ready}, for hundreds of groups, and with the network and disks of {@link Shape#plain}. */
+    public static Fleet manyGroups(int groupCount, InternalLimits limits, String... olderHosts) {
+        return manyGroups(groupCount, EngineConfig.DEFAULT, limits, olderHosts);
+    }
+
+    public static Fleet manyGroups(int groupCount, EngineConfig engine, InternalLimits limits, String... olderHosts) {
+        Fleet fleet = on(new Stage(Shape.plain().with(Setting.HOSTS, 3), 7, engine, limits), groupCount);
+        for (String host : olderHosts) {
+            fleet.stage.setOlderLiveness(host, true);
+        }
+        fleet.startAll();
+        fleet.poll(
+                () -> HOSTS.stream()
+                        .allMatch(host -> fleet.stage.host(host).health().ready()),
+                30_000);
+        fleet.stage.runFor(1_000);
+        return fleet;
+    }
+
+    private Fleet(Stage stage, StateMachineKind kind, int groupCount, long waitMs) {
         this.stage = stage;
         this.kind = kind;
+        this.groupCount = groupCount;
+        this.waitMs = waitMs;
+    }
+
+    private Fleet(Stage stage, StateMachineKind kind, BiConsumer<String, NodeHostConfig.Builder> settings) {
+        this(stage, kind, 0, 30_000);
         stage.configure(settings.andThen((host, config) -> config.resolver(new ReplicaResolver() {
             @Override
             public StateMachineFactory factory(long groupId) {
@@ -101,6 +177,24 @@ public final class Fleet {
         IntStream.rangeClosed(1, 4).forEach(this::start);
     }
 
+    /** The production limits, with these in their place. */
+    public static InternalLimits limits(int pacedRounds, int groupsInProgress, long logBlocks) {
+        return new InternalLimits(
+                PRODUCTION.maxMessageBytes(),
+                PRODUCTION.maxSessions(),
+                pacedRounds,
+                groupsInProgress,
+                PRODUCTION.manyAwake(),
+                logBlocks,
+                PRODUCTION.maxLogBytes(),
+                PRODUCTION.laggingLogBytes(),
+                true);
+    }
+
+    public static InternalLimits limits(int pacedRounds, int groupsInProgress) {
+        return limits(pacedRounds, groupsInProgress, PRODUCTION.logBlocks());
+    }
+
     public HostCounter disk(String host, long group) {
         return disks.computeIfAbsent(host + "/" + group, key -> new HostCounter(kind, 0));
     }
@@ -113,13 +207,35 @@ public final class Fleet {
                 : machines.apply(host, group);
     }
 
-    public NodeHost host(int host) {
+    public NodeHost host(long host) {
         return stage.host("h" + host);
     }
 
     public void start(int host) {
         assertThat(stage.start("h" + host).groups().startAll(group -> machines.apply("h" + host, group)))
                 .isEmpty();
+    }
+
+    public void startAll() {
+        for (long replica = 1; replica <= 3; replica++) {
+            startHost(replica, CounterMachine.factory());
+        }
+    }
+
+    public NodeHost startHost(long replica, StateMachineFactory factory) {
+        NodeHost host = stage.start("h" + replica);
+        for (long group = 1; group <= groupCount; group++) {
+            host.startReplica(GroupConfig.founding(group, replica, MEMBERS), factory);
+        }
+        return host;
+    }
+
+    public void awaitReady() {
+        for (NodeHost host : stage.hosts().values()) {
+            for (long group = 1; group <= groupCount; group++) {
+                await(host.ready(group, MEDIUM));
+            }
+        }
     }
 
     public void crash(int host) {
@@ -174,6 +290,61 @@ public final class Fleet {
         return await(host(host).read(1, "count", TIMEOUT));
     }
 
+    public CompletableFuture<ProposalResult> propose(long replica, long group, String text) {
+        return host(replica).propose(group, text.getBytes(StandardCharsets.UTF_8), MEDIUM);
+    }
+
+    /** Replica id of the group's leader as {@code replica}'s host knows it. */
+    public long leaderOf(long group, long asking) {
+        return host(asking).leader(group).replicaId();
+    }
+
+    @Nullable
+    public Object localCount(long replica, long group) {
+        return host(replica).staleRead(group, "count");
+    }
+
+    /** Keeps one write in flight until one fails. */
+    public void keepWriting(NodeHost host, long group) {
+        var unused = host.propose(group, COMMAND, TIMEOUT).whenComplete((result, cause) -> {
+            if (cause != null) {
+                failures.add(cause);
+                return;
+            }
+            writes++;
+            keepWriting(host, group);
+        });
+    }
+
+    /** Writes once to each group through h1, and checks that all writes succeed. */
+    public void assertAllAcceptWrites() {
+        List<? extends CompletableFuture<?>> results = ids().mapToObj(
+                        group -> stage.host("h1").propose(group, COMMAND, TIMEOUT))
+                .toList();
+        poll(() -> results.stream().allMatch(CompletableFuture::isDone), 11_000);
+        assertThat(results).noneMatch(CompletableFuture::isCompletedExceptionally);
+    }
+
+    /** The writes that {@link #keepWriting} has completed. */
+    public long writes() {
+        return writes;
+    }
+
+    public LongStream ids() {
+        return LongStream.rangeClosed(1, groupCount);
+    }
+
+    public NodeHost leaderHost(long group) {
+        return stage.host(stage.host("h1").leader(group).hostId());
+    }
+
+    /** The sum of a counter over all hosts. */
+    public long counter(String name) {
+        return stage.hosts().values().stream()
+                .mapToLong(host -> host.info().counters().getOrDefault(name, 0L))
+                .sum();
+    }
+
     /** Compacts the log of group 1 on these hosts. */
     public void compact(int... hosts) {
         for (int host : hosts) {
@@ -184,7 +355,7 @@ public final class Fleet {
     }
 
     public void until(BooleanSupplier condition) {
-        assertThat(stage.runUntil(condition, 30_000))
+        assertThat(stage.runUntil(condition, waitMs))
                 .as(() -> stage.hosts().values().stream()
                         .map(NodeHost::status)
                         .toList()
@@ -192,13 +363,27 @@ public final class Fleet {
                 .isTrue();
     }
 
+    /** Checks the condition every 50 ms, because it may look at every group. */
+    public void poll(BooleanSupplier condition, long ms) {
+        long deadlineMs = stage.nowMs() + ms;
+        while (!condition.getAsBoolean()) {
+            assertThat(stage.nowMs()).as(() -> stage.host("h1").status()).isLessThan(deadlineMs);
+            stage.runFor(50);
+        }
+    }
+
     public <T> T await(CompletableFuture<T> future) {
         until(future::isDone);
         return future.join();
     }
 
+    /** Waits for the future, and returns its exception. */
+    public Throwable failure(CompletableFuture<?> future) {
+        return await(future.<Throwable>handle((value, cause) -> cause));
+    }
+
     public void assertFails(CompletableFuture<?> future, Class<? extends FlotillaException> type, Outcome outcome) {
-        assertThat(await(future.<Throwable>handle((value, cause) -> cause)))
+        assertThat(failure(future))
                 .isInstanceOfSatisfying(
                         type, failure -> assertThat(failure.outcome()).isEqualTo(outcome));
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
 import io.flotilla.engine.runtime.InternalLimits;
-import io.flotilla.fleet.ManyGroups;
+import io.flotilla.fleet.Fleet;
 import java.time.Duration;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -23,10 +23,10 @@ class OneWayPartitionTest {
 
     @Test
     void busyGroupsFailOverTogether() {
-        ManyGroups groups = new ManyGroups(3_000, InternalLimits.PRODUCTION);
+        Fleet groups = Fleet.manyGroups(3_000, InternalLimits.PRODUCTION);
         NodeHost host = groups.stage.host("h2");
-        new Writes(groups.stage).atRate(groups.count / 2.0, number -> {
-            var unused = host.propose(1 + number % groups.count, CostlyHosts.COMMAND, Duration.ofSeconds(5));
+        new Writes(groups.stage).atRate(groups.groupCount / 2.0, number -> {
+            var unused = host.propose(1 + number % groups.groupCount, CostlyHosts.COMMAND, Duration.ofSeconds(5));
         });
         groups.stage.runFor(3_000);
         for (int from = 2; from <= 3; from++) {

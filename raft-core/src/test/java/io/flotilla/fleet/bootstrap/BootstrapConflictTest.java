@@ -6,7 +6,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.Stage;
 import io.flotilla.testkit.CounterMachine;
 import java.time.Duration;
@@ -19,7 +19,7 @@ class BootstrapConflictTest {
     private static final Map<Long, String> ALONE = Map.of(3L, "h3");
 
     private final Stage stage = new Stage(3, 7, EngineConfig.DEFAULT.withApplyWithStep(true));
-    private final SimGroups sim = new SimGroups(stage, 1);
+    private final Fleet sim = Fleet.on(stage, 1);
 
     private NodeHost startThird() {
         NodeHost third = stage.start("h3");

@@ -12,7 +12,7 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.identity.RecordKeys;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.SoloHost;
 import io.flotilla.model.HardState;
 import io.flotilla.model.LogWrite;
@@ -42,12 +42,12 @@ class IdentityTest {
 
     @Test
     void wipedInitialMemberIsRefusedAndTheGroupContinues() {
-        SimGroups sim = SimGroups.ready(11, 2);
+        Fleet sim = Fleet.ready(11, 2);
         sim.await(sim.propose(1, 1, "before"));
-        sim.cluster.crash("h1");
-        sim.cluster.wipe("h1");
+        sim.stage.crash("h1");
+        sim.stage.wipe("h1");
         NodeHost back = sim.startHost(1, CounterMachine.factory());
-        sim.cluster.runFor(5_000);
+        sim.stage.runFor(5_000);
         assertThat(back.info(1).role()).isEqualTo("waiting");
         assertThat(back.status()).contains("[1:1] waiting").contains("h2").contains("h3");
         assertThat(sim.host(2).status()).contains("host h1 is refused").contains("store");
@@ -57,36 +57,36 @@ class IdentityTest {
 
     @Test
     void bootstrapWaitsForAllInitialMembers() {
-        SimGroups sim = new SimGroups(12, 1, true);
+        Fleet sim = Fleet.unstarted(12, 1, true);
         sim.startHost(1, CounterMachine.factory());
         sim.startHost(2, CounterMachine.factory());
-        sim.cluster.runFor(10_000);
+        sim.stage.runFor(10_000);
         assertThat(sim.host(1).status()).contains("[1:1] waiting").contains("h3");
         sim.startHost(3, CounterMachine.factory());
         sim.awaitReady();
-        sim.cluster.crash("h3");
-        sim.cluster.crash("h2");
+        sim.stage.crash("h3");
+        sim.stage.crash("h2");
         sim.startHost(2, CounterMachine.factory());
-        sim.cluster.runFor(5_000);
+        sim.stage.runFor(5_000);
         assertThat(sim.await(sim.propose(2, 1, "two of three")).value()).isEqualTo(1);
     }
 
     @Test
     void bootstrapKeepsWaitingAfterARestart() {
-        SimGroups sim = new SimGroups(16, 1, true);
+        Fleet sim = Fleet.unstarted(16, 1, true);
         sim.startHost(1, CounterMachine.factory());
         sim.startHost(2, CounterMachine.factory());
-        sim.cluster.runFor(5_000);
-        sim.cluster.crash("h1");
+        sim.stage.runFor(5_000);
+        sim.stage.crash("h1");
         sim.startHost(1, CounterMachine.factory());
-        sim.cluster.runFor(5_000);
+        sim.stage.runFor(5_000);
         assertThat(sim.host(1).status())
                 .as("after a crash")
                 .contains("[1:1] waiting")
                 .contains("h3");
         sim.await(sim.host(2).groups().stopReplica(1));
         sim.host(2).startReplica(1, CounterMachine.factory());
-        sim.cluster.runFor(5_000);
+        sim.stage.runFor(5_000);
         assertThat(sim.host(2).status())
                 .as("after a stop")
                 .contains("[1:2] waiting")
@@ -97,13 +97,13 @@ class IdentityTest {
 
     @Test
     void aHostThatIsStartedAgainStillRefusesAWipedOne() {
-        SimGroups sim = SimGroups.ready(17, 1);
-        sim.cluster.crash("h1");
-        sim.cluster.wipe("h1");
-        sim.cluster.crash("h2");
+        Fleet sim = Fleet.ready(17, 1);
+        sim.stage.crash("h1");
+        sim.stage.wipe("h1");
+        sim.stage.crash("h2");
         sim.startHost(2, CounterMachine.factory());
         sim.startHost(1, CounterMachine.factory());
-        sim.cluster.runFor(5_000);
+        sim.stage.runFor(5_000);
         assertThat(sim.host(2).status()).contains("host h1 is refused");
     }
 
@@ -112,8 +112,8 @@ class IdentityTest {
         Stage cluster = new Stage(3, 13, EngineConfig.DEFAULT.withApplyWithStep(true));
         cluster.start("h1")
                 .startReplica(GroupConfig.founding(1, 1, Map.of(1L, "h1", 2L, "h2")), CounterMachine.factory());
-        cluster.start("h2").startReplica(GroupConfig.founding(1, 2, SimGroups.FOUNDERS), CounterMachine.factory());
-        cluster.start("h3").startReplica(GroupConfig.founding(1, 3, SimGroups.FOUNDERS), CounterMachine.factory());
+        cluster.start("h2").startReplica(GroupConfig.founding(1, 2, Fleet.MEMBERS), CounterMachine.factory());
+        cluster.start("h3").startReplica(GroupConfig.founding(1, 3, Fleet.MEMBERS), CounterMachine.factory());
         cluster.runFor(5_000);
         assertThat(cluster.host("h2").leader(1).hostId()).isIn("h2", "h3");
         assertThat(cluster.host("h1").leader(1).isKnown()).isFalse();
@@ -121,13 +121,13 @@ class IdentityTest {
 
     @Test
     void aStoreOfAnotherHostOrDeploymentIsRefused() {
-        SimGroups sim = SimGroups.ready(14, 1);
-        sim.cluster.crash("h1");
-        assertThatThrownBy(() -> sim.cluster.start("h1", "other-deployment", "h1"))
+        Fleet sim = Fleet.ready(14, 1);
+        sim.stage.crash("h1");
+        assertThatThrownBy(() -> sim.stage.start("h1", "other-deployment", "h1"))
                 .isInstanceOf(FlotillaException.BadDirectory.class)
                 .hasMessageContaining("\"sim\"")
                 .hasMessageContaining("\"other-deployment\"");
-        assertThatThrownBy(() -> sim.cluster.start("h1", "sim", "h9"))
+        assertThatThrownBy(() -> sim.stage.start("h1", "sim", "h9"))
                 .isInstanceOf(FlotillaException.BadDirectory.class)
                 .hasMessageContaining("\"h1\"")
                 .hasMessageContaining("\"h9\"");
@@ -256,7 +256,7 @@ class IdentityTest {
 
     @Test
     void initialMemberStartsOnlyOnItsHost() {
-        SimGroups sim = SimGroups.ready(18, 1);
+        Fleet sim = Fleet.ready(18, 1);
         assertThatThrownBy(() -> sim.host(2)
                         .startReplica(GroupConfig.founding(7, 1, Map.of(1L, "h1")), CounterMachine.factory()))
                 .isInstanceOf(FlotillaException.InvalidRequest.class)
@@ -266,9 +266,9 @@ class IdentityTest {
 
     @Test
     void aStartThatContradictsTheRecordIsRefused() {
-        SimGroups sim = SimGroups.ready(15, 1);
-        sim.cluster.crash("h1");
-        NodeHost host = sim.cluster.start("h1");
+        Fleet sim = Fleet.ready(15, 1);
+        sim.stage.crash("h1");
+        NodeHost host = sim.stage.start("h1");
         assertThatThrownBy(() -> host.startReplica(GroupConfig.restart(1, 2), CounterMachine.factory()))
                 .isInstanceOf(FlotillaException.InvalidRequest.class)
                 .hasMessageContaining("replica 1")

@@ -8,8 +8,8 @@ import io.flotilla.SnapshotInfo;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
-import io.flotilla.fleet.SimGroups;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
@@ -32,7 +32,7 @@ class ImportTest {
     private static final Map<Long, String> OTHERS = Map.of(1L, "h4", 2L, "h5", 3L, "h6");
 
     private final Stage stage = new Stage(6, 3, EngineConfig.DEFAULT.withApplyWithStep(true));
-    private final SimGroups sim = new SimGroups(stage, 1);
+    private final Fleet sim = Fleet.on(stage, 1);
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit
@@ -116,7 +116,7 @@ class ImportTest {
         for (long host = 1; host <= 3; host++) {
             stage.crash("h" + host);
             try (StoppedHost stopped = stage.stopped("h" + host)) {
-                GroupConfig before = GroupConfig.founding(1, host, SimGroups.FOUNDERS);
+                GroupConfig before = GroupConfig.founding(1, host, Fleet.MEMBERS);
                 assertRefused(stopped, before, "already has a replica on this host, with id " + host);
                 stopped.discard(1);
                 assertRefused(stopped, before, "cannot be reused; give the initial members higher ids");

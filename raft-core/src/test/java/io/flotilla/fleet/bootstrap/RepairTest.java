@@ -9,7 +9,7 @@ import io.flotilla.RepairPlan;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.model.Membership;
 import io.flotilla.sim.Stage;
 import io.flotilla.testkit.CounterMachine;
@@ -22,7 +22,7 @@ class RepairTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(8);
 
     private final Stage stage = new Stage(4, 3, EngineConfig.DEFAULT.withApplyWithStep(true));
-    private final SimGroups sim = new SimGroups(stage, 2);
+    private final Fleet sim = Fleet.on(stage, 2);
 
     /** Three members have five commands, the first of them in snapshots alone, and all have stopped. */
     private void stopped() {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.config.GroupConfig;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
@@ -24,19 +24,19 @@ import org.junit.jupiter.api.Test;
 class RollbackTest {
     private static final String WORDS = "was rolled back";
 
-    private final SimGroups sim = SimGroups.ready(21, 2);
+    private final Fleet sim = Fleet.ready(21, 2);
 
     private void restart(long replica) {
-        sim.cluster.crash("h" + replica);
+        sim.stage.crash("h" + replica);
         sim.startHost(replica, CounterMachine.factory());
     }
 
     /** Starts h1 on the copy of its disk, which the others must notice. */
     private NodeHost startOn(InMemoryDisk copy) {
-        sim.cluster.crash("h1");
-        sim.cluster.restore("h1", copy);
+        sim.stage.crash("h1");
+        sim.stage.restore("h1", copy);
         NodeHost back = sim.startHost(1, CounterMachine.factory());
-        assertThat(sim.cluster.runUntil(() -> back.status().contains(WORDS), 5_000))
+        assertThat(sim.stage.runUntil(() -> back.status().contains(WORDS), 5_000))
                 .as(back.status())
                 .isTrue();
         return back;
@@ -47,68 +47,67 @@ class RollbackTest {
                 .isInstanceOf(FlotillaException.Unavailable.class)
                 .hasMessageContaining(WORDS)
                 .hasMessageContaining("Rejoin with an empty data directory");
-        assertThat(sim.failure(back.read(1, "count", SimGroups.TIMEOUT)))
-                .isInstanceOf(FlotillaException.Unavailable.class);
-        sim.cluster.runFor(3_000);
+        assertThat(sim.failure(back.read(1, "count", Fleet.MEDIUM))).isInstanceOf(FlotillaException.Unavailable.class);
+        sim.stage.runFor(3_000);
         assertThat(back.info(1).role()).isEqualTo("failed");
         assertThat(back.leader(1).isKnown()).isFalse();
         assertThat(sim.host(2).status()).contains("host h1 is not connected: the data directory of host h1 " + WORDS);
         assertThat(sim.host(2).leader(1).hostId()).isIn("h2", "h3");
         sim.await(sim.propose(2, 1, "by the others"));
-        sim.cluster.crash("h3");
+        sim.stage.crash("h3");
         assertThat(sim.failure(sim.propose(2, 1, "with one voter"))).isInstanceOf(FlotillaException.class);
         sim.startHost(3, CounterMachine.factory());
-        sim.await(sim.host(2).ready(1, SimGroups.TIMEOUT));
+        sim.await(sim.host(2).ready(1, Fleet.MEDIUM));
     }
 
     @Test
     void aRestoredCopyIsRefusedUntilItJoinsAnew() {
-        sim.cluster.waive(Invariant.RECOVERY); // a disk is rolled back
+        sim.stage.waive(Invariant.RECOVERY); // a disk is rolled back
         sim.await(sim.propose(1, 1, "in the copy"));
-        sim.cluster.crash("h1");
-        InMemoryDisk copy = sim.cluster.disk("h1").copy();
+        sim.stage.crash("h1");
+        InMemoryDisk copy = sim.stage.disk("h1").copy();
         sim.startHost(1, CounterMachine.factory());
         sim.awaitReady();
         sim.await(sim.propose(1, 1, "after it"));
         assertTakesNoPart(startOn(copy));
         restart(1);
         assertThat(sim.host(1).status()).as("at once").contains(WORDS);
-        sim.cluster.crash("h1");
-        sim.cluster.wipe("h1");
-        NodeHost anew = sim.cluster.start("h1");
+        sim.stage.crash("h1");
+        sim.stage.wipe("h1");
+        NodeHost anew = sim.stage.start("h1");
         anew.startReplica(GroupConfig.joining(1), CounterMachine.factory());
-        sim.cluster.runFor(5_000); // the others have met its new store
-        sim.await(sim.host(2).addMember(1, "h1", "h1:1", SimGroups.TIMEOUT));
-        assertThat(sim.await(anew.read(1, "count", SimGroups.TIMEOUT)))
-                .isEqualTo(sim.await(sim.host(2).read(1, "count", SimGroups.TIMEOUT)));
+        sim.stage.runFor(5_000); // the others have met its new store
+        sim.await(sim.host(2).addMember(1, "h1", "h1:1", Fleet.MEDIUM));
+        assertThat(sim.await(anew.read(1, "count", Fleet.MEDIUM)))
+                .isEqualTo(sim.await(sim.host(2).read(1, "count", Fleet.MEDIUM)));
     }
 
     @Test
     void aDiskThatWasRolledBackWhileItsHostRanIsNoticed() {
-        sim.cluster.waive(Invariant.RECOVERY); // a disk is rolled back
-        InMemoryDisk copy = sim.cluster.disk("h1").copy();
+        sim.stage.waive(Invariant.RECOVERY); // a disk is rolled back
+        InMemoryDisk copy = sim.stage.disk("h1").copy();
         for (int i = 0; i < 30; i++) {
             sim.await(sim.propose(1, 1, "after the copy"));
-            sim.cluster.runFor(100);
+            sim.stage.runFor(100);
         }
         assertTakesNoPart(startOn(copy));
     }
 
     @Test
     void consistentCopiesOfAllHostsAreAccepted() {
-        sim.cluster.waive(Invariant.RECOVERY); // the disks are rolled back
+        sim.stage.waive(Invariant.RECOVERY); // the disks are rolled back
         sim.await(sim.propose(1, 1, "in the copies"));
         Map<String, InMemoryDisk> copies = new TreeMap<>();
         for (String host : new String[] {"h1", "h2", "h3"}) {
-            sim.cluster.crash(host);
-            copies.put(host, sim.cluster.disk(host).copy());
+            sim.stage.crash(host);
+            copies.put(host, sim.stage.disk(host).copy());
         }
         sim.startAll();
         sim.awaitReady();
         sim.await(sim.propose(2, 1, "after them"));
         for (int time = 0; time < 2; time++) {
-            copies.keySet().forEach(sim.cluster::crash);
-            copies.forEach(sim.cluster::restore);
+            copies.keySet().forEach(sim.stage::crash);
+            copies.forEach(sim.stage::restore);
             sim.startAll();
             sim.awaitReady();
             assertThat(sim.await(sim.propose(3, 1, "on the copies")).value()).isEqualTo(2);
@@ -120,9 +119,9 @@ class RollbackTest {
         for (int i = 0; i < 12; i++) {
             restart(i % 3 + 1);
             if (i % 4 == 0) {
-                sim.cluster.runFor(1_500);
+                sim.stage.runFor(1_500);
             }
-            sim.await(sim.host(i % 3 + 1).ready(1, SimGroups.TIMEOUT));
+            sim.await(sim.host(i % 3 + 1).ready(1, Fleet.MEDIUM));
             assertThat(sim.await(sim.propose(i % 3 + 1, 1, "again")).value()).isEqualTo(i + 1);
         }
         restart(1);
@@ -134,22 +133,22 @@ class RollbackTest {
 
     @Test
     void hostStartedOnAFullDiskJoinsOnceThereIsSpace() {
-        sim.cluster.crash("h1");
-        InMemoryDisk disk = sim.cluster.disk("h1");
+        sim.stage.crash("h1");
+        InMemoryDisk disk = sim.stage.disk("h1");
         disk.setFull(true);
         sim.startHost(1, CounterMachine.factory());
-        sim.cluster.runFor(2_000);
+        sim.stage.runFor(2_000);
         assertThat(sim.host(1).leader(1).isKnown()).as("with a reserve").isTrue();
-        sim.cluster.crash("h1");
+        sim.stage.crash("h1");
         disk.setNoReserve(true);
         NodeHost host = sim.startHost(1, CounterMachine.factory());
-        sim.cluster.runFor(5_000);
+        sim.stage.runFor(5_000);
         assertThat(host.leader(1).isKnown()).isFalse();
         assertThat(host.status()).contains("cannot record its start");
         assertThat(sim.host(2).status()).contains("host h1 is not connected: the disk of host h1 is full");
         disk.setFull(false);
-        sim.await(host.ready(1, SimGroups.TIMEOUT));
-        assertThat(sim.cluster.runUntil(() -> host.status().startsWith("ok"), 5_000))
+        sim.await(host.ready(1, Fleet.MEDIUM));
+        assertThat(sim.stage.runUntil(() -> host.status().startsWith("ok"), 5_000))
                 .as(host.status())
                 .isTrue();
     }
@@ -157,15 +156,15 @@ class RollbackTest {
     @Test
     void aDamagedRecordIsNamed() throws LogDbException {
         for (String key : new String[] {"opening/1", "seen/h2", "went-back"}) {
-            sim.cluster.crash("h1");
-            InMemoryDisk damaged = sim.cluster.disk("h1").copy();
+            sim.stage.crash("h1");
+            InMemoryDisk damaged = sim.stage.disk("h1").copy();
             WriteBatch damage = new WriteBatch();
             damage.records().add(new WriteBatch.RecordWrite(key, new byte[] {1, 2, 3}));
             try (LogDb store = damaged.open()) {
                 store.save(damage);
             }
-            sim.cluster.restore("h1", damaged);
-            assertThatThrownBy(() -> sim.cluster.start("h1"))
+            sim.stage.restore("h1", damaged);
+            assertThatThrownBy(() -> sim.stage.start("h1"))
                     .isInstanceOf(FlotillaException.BadDirectory.class)
                     .hasMessageContaining("\"" + key + "\" is damaged");
             damage.clear();
@@ -173,7 +172,7 @@ class RollbackTest {
             try (LogDb store = damaged.open()) {
                 store.save(damage);
             }
-            sim.cluster.restore("h1", damaged);
+            sim.stage.restore("h1", damaged);
         }
     }
 }

@@ -3,12 +3,12 @@ package io.flotilla.fleet.elections;
 import static io.flotilla.engine.runtime.InternalLimits.PRODUCTION;
 import static io.flotilla.fleet.Fleet.COMMAND;
 import static io.flotilla.fleet.Fleet.TIMEOUT;
-import static io.flotilla.fleet.ManyGroups.limits;
+import static io.flotilla.fleet.Fleet.limits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
 import io.flotilla.engine.runtime.InternalLimits;
-import io.flotilla.fleet.ManyGroups;
+import io.flotilla.fleet.Fleet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
@@ -21,15 +21,15 @@ class BriefPartitionTest {
 
     private static final InternalLimits FEW_ROUNDS = limits(PACED_ROUNDS, PRODUCTION.groupsInProgress());
 
-    private static ManyGroups ledByOneHost(int count, InternalLimits limits) {
-        ManyGroups groups = new ManyGroups(count, limits);
-        groups.until(groups.stage.host("h2").drain(TIMEOUT)::isDone, 11_000);
-        groups.until(groups.stage.host("h3").drain(TIMEOUT)::isDone, 11_000);
+    private static Fleet ledByOneHost(int count, InternalLimits limits) {
+        Fleet groups = Fleet.manyGroups(count, limits);
+        groups.poll(groups.stage.host("h2").drain(TIMEOUT)::isDone, 11_000);
+        groups.poll(groups.stage.host("h3").drain(TIMEOUT)::isDone, 11_000);
         groups.stage.crash("h3");
         return groups;
     }
 
-    private static void cut(ManyGroups groups, String from, String to, long ms) {
+    private static void cut(Fleet groups, String from, String to, long ms) {
         groups.stage.setCut(from, to, true);
         groups.stage.runFor(ms);
         groups.stage.setCut(from, to, false);
@@ -39,7 +39,7 @@ class BriefPartitionTest {
     @Test
     @Tag("long")
     void groupsCommitSoonAfterAConnectionReset() {
-        ManyGroups groups = ledByOneHost(15_000, PRODUCTION);
+        Fleet groups = ledByOneHost(15_000, PRODUCTION);
         NodeHost host = groups.stage.host("h1");
         for (int i = 0; i < 2; i++) {
             groups.ids().forEach(group -> {
@@ -56,7 +56,7 @@ class BriefPartitionTest {
 
         cut(groups, "h1", "h2", 20);
         long healedMs = groups.stage.nowMs();
-        groups.until(() -> writes.stream().allMatch(CompletableFuture::isDone), 11_000);
+        groups.poll(() -> writes.stream().allMatch(CompletableFuture::isDone), 11_000);
 
         assertThat(groups.stage.nowMs() - healedMs)
                 .as("ms until the last write")
@@ -67,7 +67,7 @@ class BriefPartitionTest {
     /** The cut ends before the quorum check, but after the two rounds that are not paced. */
     @Test
     void leadersSurviveACutThatEndsBeforeTheirQuorumCheck() {
-        ManyGroups groups = ledByOneHost(120, FEW_ROUNDS);
+        Fleet groups = ledByOneHost(120, FEW_ROUNDS);
         groups.stage.setDelays(50);
         groups.ids().forEach(group -> groups.keepWriting(groups.stage.host("h1"), group));
         groups.stage.runFor(4_000);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
-import io.flotilla.fleet.ManyGroups;
+import io.flotilla.fleet.Fleet;
 import org.junit.jupiter.api.Test;
 
 /** The step worker of h3 pauses for longer than an election timeout. Limits are a 64th of those in production. */
@@ -14,7 +14,7 @@ class PulseLapseTest {
     private static final int SLOTS = 4;
     private static final int MANY_AWAKE = 16;
 
-    private final ManyGroups groups = new ManyGroups(
+    private final Fleet groups = Fleet.manyGroups(
             COUNT,
             EngineConfig.DEFAULT.withMaxElections(SLOTS),
             new InternalLimits(

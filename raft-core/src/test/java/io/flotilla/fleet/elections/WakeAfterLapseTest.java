@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
-import io.flotilla.fleet.ManyGroups;
+import io.flotilla.fleet.Fleet;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
@@ -15,8 +15,8 @@ class WakeAfterLapseTest {
     private static final int MANY_AWAKE = 16;
 
     /** Returns groups that were awake and idle when h3 paused. */
-    private static ManyGroups afterPause(String... olderHosts) {
-        ManyGroups groups = new ManyGroups(
+    private static Fleet afterPause(String... olderHosts) {
+        Fleet groups = Fleet.manyGroups(
                 600,
                 EngineConfig.DEFAULT.withMaxElections(SLOTS),
                 new InternalLimits(
@@ -43,7 +43,7 @@ class WakeAfterLapseTest {
     /** The leader on h3 saw no lapse, so it sends no heartbeats unless its followers ask for them. */
     @Test
     void followerThatAnAppendWakesKeepsItsLeader() {
-        ManyGroups groups = afterPause();
+        Fleet groups = afterPause();
         long campaigns = groups.counter("campaigns");
 
         groups.assertAllAcceptWrites();
@@ -55,7 +55,7 @@ class WakeAfterLapseTest {
     /** The members on h2 need heartbeats until they have accepted an offer to sleep. */
     @Test
     void leaderKeepsSendingHeartbeatsToAMemberOnAnOlderRelease() {
-        ManyGroups groups = afterPause("h2");
+        Fleet groups = afterPause("h2");
         long[] ledByH1 = groups.ids()
                 .filter(group -> groups.stage.host("h1").leader(group).replicaId() == 1)
                 .toArray();

@@ -10,7 +10,6 @@ import io.flotilla.RecordedReplica;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
-import io.flotilla.fleet.SimGroups;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.statemachine.StateMachineKind;
@@ -217,7 +216,7 @@ class RebuildTest {
 
     @Test
     void hostWithoutAResolverUsesTheFactoryOfItsStart() {
-        SimGroups sim = SimGroups.ready(7, 1);
+        Fleet sim = Fleet.ready(7, 1);
         sim.await(sim.propose(1, 1, "one"));
 
         sim.await(sim.host(3).groups().rebuild(1, TIMEOUT));

@@ -10,7 +10,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.testkit.CapturedTransport;
 import io.flotilla.testkit.CounterMachine;
 import io.flotilla.testkit.InMemoryDisk;
@@ -77,7 +77,7 @@ class BadConfigTest {
 
     @Test
     void electionTimeoutTooShortForTheHeartbeatIsRejected() {
-        SimGroups sim = SimGroups.ready(53, 1);
+        Fleet sim = Fleet.ready(53, 1);
         int twice = 2 * EngineConfig.DEFAULT.heartbeatIntervalMs();
         GroupConfig group = GroupConfig.founding(2, 1, Map.of(1L, "h1"));
         assertThatThrownBy(() -> sim.host(1).startReplica(group.withElectionTimeoutMs(twice), CounterMachine.factory()))
@@ -88,7 +88,7 @@ class BadConfigTest {
 
     @Test
     void invalidAddressesLeaveTheOldOnesInPlace() {
-        SimGroups sim = SimGroups.ready(51, 1);
+        Fleet sim = Fleet.ready(51, 1);
         assertThatThrownBy(() -> sim.host(1).setAddresses(Map.of("h2", "h2")))
                 .isInstanceOf(FlotillaException.InvalidRequest.class)
                 .hasMessageContaining("\"h2\"");
@@ -97,16 +97,16 @@ class BadConfigTest {
 
     @Test
     void aChangedAddressIsNoContradictionAndIsLogged() {
-        SimGroups sim = SimGroups.ready(52, 1);
+        Fleet sim = Fleet.ready(52, 1);
         Logger logger = (Logger) LoggerFactory.getLogger("io.flotilla.engine");
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.start();
         logger.addAppender(log);
         try {
             sim.host(1).setAddresses(Map.of("h1", "h1:1", "h2", "h2:2", "h3", "h3:1"));
-            sim.cluster.crash("h3");
-            sim.cluster.move("h3", "h3:7");
-            sim.cluster.start("h3");
+            sim.stage.crash("h3");
+            sim.stage.move("h3", "h3:7");
+            sim.stage.start("h3");
         } finally {
             logger.detachAppender(log);
         }

@@ -7,8 +7,8 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
-import io.flotilla.fleet.SimGroups;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
 import io.flotilla.model.EntryKind;
@@ -61,7 +61,7 @@ public class FaultTest {
 
     @Test
     void hostWithAStalledStoreGivesUpLeadership() {
-        SimGroups sim = new SimGroups(33, 4, true);
+        Fleet sim = Fleet.unstarted(33, 4, true);
         for (long replica = 1; replica <= 3; replica++) {
             sim.startHost(replica, CounterMachine.factory());
         }
@@ -69,27 +69,27 @@ public class FaultTest {
         long sick = sim.leaderOf(1, 1);
         long other = sick % 3 + 1;
         assertThat(leads(sim, other, sick)).isPositive();
-        sim.cluster.hangStore("h" + sick, true);
+        sim.stage.hangStore("h" + sick, true);
         List<Object> underWay = new ArrayList<>();
         for (long group = 1; group <= 4; group++) {
             underWay.add(sim.propose(other, group, "command"));
         }
         assertThat(underWay).hasSize(4);
-        assertThat(sim.cluster.runUntil(() -> leads(sim, other, sick) + leads(sim, other, 0) == 0, 10_000))
+        assertThat(sim.stage.runUntil(() -> leads(sim, other, sick) + leads(sim, other, 0) == 0, 10_000))
                 .as("it hands its leaderships over")
                 .isTrue();
         for (long group = 1; group <= 4; group++) {
             sim.await(sim.propose(other, group, "another"));
         }
-        sim.cluster.runFor(30_000);
+        sim.stage.runFor(30_000);
         assertThat(leads(sim, other, sick))
                 .as("groups it leads while the store hangs")
                 .isZero();
-        sim.cluster.hangStore("h" + sick, false);
+        sim.stage.hangStore("h" + sick, false);
         for (long group = 1; group <= 4; group++) {
             sim.await(sim.propose(sick, group, "third"));
-            sim.await(sim.host(sick).read(group, "count", SimGroups.TIMEOUT));
-            assertThat((Long) sim.count(sick, group)).isGreaterThanOrEqualTo(2L);
+            sim.await(sim.host(sick).read(group, "count", Fleet.MEDIUM));
+            assertThat((Long) sim.localCount(sick, group)).isGreaterThanOrEqualTo(2L);
         }
     }
 
@@ -99,29 +99,29 @@ public class FaultTest {
      */
     @Test
     void leaderWithAStalledStoreStepsDownWithoutASuccessor() {
-        SimGroups sim = SimGroups.ready(40, 1);
+        Fleet sim = Fleet.ready(40, 1);
         if (sim.leaderOf(1, 1) != 1) {
-            sim.await(sim.host(1).transferLeadership(1, 1, SimGroups.TIMEOUT));
+            sim.await(sim.host(1).transferLeadership(1, 1, Fleet.MEDIUM));
         }
-        sim.cluster.crash("h2");
-        sim.cluster.crash("h3");
+        sim.stage.crash("h2");
+        sim.stage.crash("h3");
         var tail = sim.propose(1, 1, "durable on one host alone");
-        sim.cluster.runFor(100);
+        sim.stage.runFor(100);
         assertThat(tail).as("durable, and not committed").isNotDone();
-        sim.cluster.crash("h1");
+        sim.stage.crash("h1");
 
         sim.startHost(1, CounterMachine.factory());
         sim.startHost(2, CounterMachine.factory());
-        assertThat(sim.cluster.runUntil(() -> sim.leaderOf(1, 1) == 1, 10_000))
+        assertThat(sim.stage.runUntil(() -> sim.leaderOf(1, 1) == 1, 10_000))
                 .as("h1 leads, for its log is longer")
                 .isTrue();
-        sim.cluster.hangStore("h1", true);
+        sim.stage.hangStore("h1", true);
         sim.startHost(3, CounterMachine.factory());
         var asked = sim.propose(1, 1, "what its store owes an answer for");
-        sim.cluster.runFor(1_000);
+        sim.stage.runFor(1_000);
         assertThat(asked).isNotDone();
         assertThat(sim.host(1).info(1).status()).contains("READING");
-        sim.cluster.runFor(15_000);
+        sim.stage.runFor(15_000);
         assertThat(sim.leaderOf(1, 2))
                 .as("h2 and h3 have a leader among themselves")
                 .isGreaterThan(1);
@@ -134,28 +134,28 @@ public class FaultTest {
      */
     @Test
     void hostKeepsNewLeadershipsAfterAStoreStall() {
-        SimGroups sim = new SimGroups(39, 4, EngineConfig.DEFAULT.withWorkers(2, 1));
+        Fleet sim = Fleet.unstarted(39, 4, EngineConfig.DEFAULT.withWorkers(2, 1));
         sim.startAll();
         sim.awaitReady();
-        sim.cluster.hangStore("h1", true);
+        sim.stage.hangStore("h1", true);
         List<Object> underWay = new ArrayList<>();
         for (long group = 1; group <= 4; group++) {
             underWay.add(sim.propose(2, group, "command"));
         }
-        sim.cluster.runFor(10_000);
+        sim.stage.runFor(10_000);
         assertThat(underWay).hasSize(4);
         assertThat(leads(sim, 2, 1)).as("while the store hangs").isZero();
-        sim.cluster.hangStore("h1", false);
+        sim.stage.hangStore("h1", false);
         for (long group = 1; group <= 4; group++) {
-            sim.await(sim.host(1).transferLeadership(group, 1, SimGroups.TIMEOUT));
+            sim.await(sim.host(1).transferLeadership(group, 1, Fleet.MEDIUM));
         }
-        sim.cluster.runFor(2_000);
+        sim.stage.runFor(2_000);
         assertThat(leads(sim, 2, 1)).as("two seconds later").isEqualTo(4);
     }
 
     @Test
     void hostWithASlowStoreKeepsLeadership() {
-        SimGroups sim = new SimGroups(34, 4, true);
+        Fleet sim = Fleet.unstarted(34, 4, true);
         for (long replica = 1; replica <= 3; replica++) {
             sim.startHost(replica, CounterMachine.factory());
         }
@@ -164,12 +164,12 @@ public class FaultTest {
         long term = sim.host(slow).leader(1).term();
         List<Object> underWay = new ArrayList<>();
         for (int i = 0; i < 12; i++) {
-            sim.cluster.hangStore("h" + slow, true);
+            sim.stage.hangStore("h" + slow, true);
             underWay.add(sim.propose(slow, 1, "command"));
-            sim.cluster.runFor(4_000);
-            sim.cluster.hangStore("h" + slow, false);
+            sim.stage.runFor(4_000);
+            sim.stage.hangStore("h" + slow, false);
             underWay.add(sim.propose(slow, 1, "command"));
-            sim.cluster.runFor(50);
+            sim.stage.runFor(50);
         }
         assertThat(underWay).hasSize(24);
         assertThat(sim.host(slow).leader(1).replicaId()).isEqualTo(slow);
@@ -208,7 +208,7 @@ public class FaultTest {
     }
 
     /** Groups that host {@code asked} believes to be led by {@code replica}; 0 for those without a leader. */
-    private static long leads(SimGroups sim, long asked, long replica) {
+    private static long leads(Fleet sim, long asked, long replica) {
         return LongStream.rangeClosed(1, 4)
                 .filter(group -> sim.leaderOf(group, asked) == replica)
                 .count();
@@ -216,13 +216,13 @@ public class FaultTest {
 
     @Test
     void aStateMachineThatThrowsStopsItsReplicaAndNoOther() {
-        SimGroups sim = new SimGroups(31, 2, true);
+        Fleet sim = Fleet.unstarted(31, 2, true);
         sim.startHost(1, StateMachineFactory.inMemory((g, r) -> new Poisoned((byte) (g == 1 ? 'p' : 0))));
         sim.startHost(2, CounterMachine.factory());
         sim.startHost(3, CounterMachine.factory());
         sim.awaitReady();
         assertThat(sim.await(sim.propose(2, 1, "poison")).index()).isPositive();
-        sim.cluster.runFor(3_000);
+        sim.stage.runFor(3_000);
         assertThat(sim.host(1).status()).contains("[1:1] quarantined").contains("poison at");
         assertThat(sim.failure(sim.propose(1, 1, "x"))).isInstanceOf(FlotillaException.Unavailable.class);
         assertThat(sim.await(sim.propose(2, 1, "the others go on")).index()).isPositive();
@@ -234,27 +234,27 @@ public class FaultTest {
     }
 
     /** Three hosts with two groups. The machine of group 1 on host 1 has thrown at its first command, which the others have applied. */
-    public static SimGroups withPoisonedReplica(long seed) {
-        SimGroups sim = new SimGroups(seed, 2, true);
+    public static Fleet withPoisonedReplica(long seed) {
+        Fleet sim = Fleet.unstarted(seed, 2, true);
         sim.startHost(1, poisonedInGroup1());
         sim.startHost(2, CounterMachine.factory());
         sim.startHost(3, CounterMachine.factory());
         sim.awaitReady();
         sim.await(sim.propose(2, 1, "poison"));
-        sim.cluster.runFor(3_000);
+        sim.stage.runFor(3_000);
         assertThat(sim.host(1).info(1).role()).isEqualTo("quarantined");
         return sim;
     }
 
     /** As {@link #withPoisonedReplica}, with state machines on disk on host 1. */
-    public static SimGroups withPoisonedDisk(long seed) {
-        SimGroups sim = new SimGroups(seed, 2, true);
+    public static Fleet withPoisonedDisk(long seed) {
+        Fleet sim = Fleet.unstarted(seed, 2, true);
         sim.startHost(1, onDisk(true, group -> {}));
         sim.startHost(2, CounterMachine.factory());
         sim.startHost(3, CounterMachine.factory());
         sim.awaitReady();
         sim.await(sim.propose(2, 1, "poison"));
-        sim.cluster.runFor(3_000);
+        sim.stage.runFor(3_000);
         assertThat(sim.host(1).info(1).role()).isEqualTo("quarantined");
         return sim;
     }
@@ -275,44 +275,44 @@ public class FaultTest {
 
     @Test
     void aQuarantinedReplicaStaysSoAfterARestartAndDoesNotVote() {
-        SimGroups sim = withPoisonedDisk(35);
-        sim.cluster.crash("h1");
+        Fleet sim = withPoisonedDisk(35);
+        sim.stage.crash("h1");
         List<Long> made = new ArrayList<>();
         sim.startHost(1, onDisk(false, made::add));
         assertThat(made).containsExactly(2L);
-        sim.cluster.runFor(3_000);
+        sim.stage.runFor(3_000);
         assertThat(sim.host(1).status()).contains("[1:1] quarantined").contains("poison at");
         assertThat(sim.host(1).info(2).status()).isEqualTo("ok");
         assertThat(sim.failure(sim.propose(1, 1, "x")))
                 .isInstanceOf(FlotillaException.Unavailable.class)
                 .hasMessageContaining("poison at");
-        assertThatThrownBy(() -> sim.count(1, 1)).isInstanceOf(FlotillaException.Unavailable.class);
-        sim.cluster.crash("h3");
-        sim.cluster.runFor(5_000);
+        assertThatThrownBy(() -> sim.localCount(1, 1)).isInstanceOf(FlotillaException.Unavailable.class);
+        sim.stage.crash("h3");
+        sim.stage.runFor(5_000);
         assertThat(sim.leaderOf(1, 2)).isZero();
         assertThat(sim.leaderOf(2, 2)).isNotZero();
     }
 
     @Test
     void resumeEndsAQuarantineOnceTheCauseIsFixed() {
-        SimGroups sim = withPoisonedReplica(36);
-        sim.cluster.crash("h1");
+        Fleet sim = withPoisonedReplica(36);
+        sim.stage.crash("h1");
         sim.startHost(1, CounterMachine.factory());
         sim.await(sim.host(1).groups().resume(1));
         sim.await(sim.host(1).groups().stopReplica(1));
         sim.host(1).startReplica(1, CounterMachine.factory());
-        sim.await(sim.host(1).ready(1, SimGroups.TIMEOUT));
-        assertThat(sim.await(sim.host(1).read(1, "count", SimGroups.TIMEOUT))).isEqualTo(1L);
-        sim.cluster.crash("h1");
+        sim.await(sim.host(1).ready(1, Fleet.MEDIUM));
+        assertThat(sim.await(sim.host(1).read(1, "count", Fleet.MEDIUM))).isEqualTo(1L);
+        sim.stage.crash("h1");
         sim.startHost(1, CounterMachine.factory());
-        sim.await(sim.host(1).ready(1, SimGroups.TIMEOUT));
+        sim.await(sim.host(1).ready(1, Fleet.MEDIUM));
     }
 
     @Test
     void replicaRestartsWhileWaitingForInitialMembers() {
-        SimGroups sim = new SimGroups(38, 1, true);
+        Fleet sim = Fleet.unstarted(38, 1, true);
         sim.startHost(1, CounterMachine.factory());
-        sim.cluster.runFor(100);
+        sim.stage.runFor(100);
         sim.await(sim.host(1).groups().stopReplica(1));
         sim.host(1).startReplica(1, CounterMachine.factory());
         sim.startHost(2, CounterMachine.factory());
@@ -322,26 +322,26 @@ public class FaultTest {
 
     @Test
     void aStoreThatFailsTakesItsHostOutAndLosesNothing() {
-        SimGroups sim = SimGroups.ready(32, 2);
+        Fleet sim = Fleet.ready(32, 2);
         long leader = sim.leaderOf(1, 1);
         long other = leader % 3 + 1;
         sim.await(sim.propose(leader, 1, "before"));
-        sim.cluster.disk("h" + leader).failNextSave(InMemoryDisk.FailedSave.LOST);
+        sim.stage.disk("h" + leader).failNextSave(InMemoryDisk.FailedSave.LOST);
         assertThat(sim.failure(sim.propose(leader, 1, "during"))).isInstanceOf(FlotillaException.class);
-        sim.cluster.runFor(4_000);
+        sim.stage.runFor(4_000);
         assertThat(sim.host(leader).status()).contains("is disabled");
         assertThat(sim.await(sim.propose(other, 1, "after")).value()).isBetween(2L, 3L);
     }
 
     @Test
     void voteIsNotSentIfItsWriteFails() {
-        SimGroups sim = SimGroups.ready(35, 1);
+        Fleet sim = Fleet.ready(35, 1);
         long leader = sim.leaderOf(1, 1);
         long voter = leader % 3 + 1;
         long other = voter % 3 + 1;
-        sim.cluster.crash("h" + leader);
-        sim.cluster.disk("h" + voter).failNextSave(InMemoryDisk.FailedSave.WRITTEN);
-        sim.cluster.runFor(20_000);
+        sim.stage.crash("h" + leader);
+        sim.stage.disk("h" + voter).failNextSave(InMemoryDisk.FailedSave.WRITTEN);
+        sim.stage.runFor(20_000);
         assertThat(sim.host(voter).status()).contains("is disabled");
         assertThat(sim.leaderOf(1, other))
                 .as("of two, one cannot promise anything")
@@ -350,19 +350,19 @@ public class FaultTest {
 
     @Test
     void replicaThatLostAcknowledgedEntriesStops() {
-        SimGroups sim = SimGroups.ready(36, 2);
-        sim.cluster.waive(Invariant.RECOVERY); // a disk ignores syncs
+        Fleet sim = Fleet.ready(36, 2);
+        sim.stage.waive(Invariant.RECOVERY); // a disk ignores syncs
         long leader = sim.leaderOf(1, 1);
         long liar = leader % 3 + 1;
-        sim.cluster.disk("h" + liar).setSyncsIgnored(true);
+        sim.stage.disk("h" + liar).setSyncsIgnored(true);
         for (int i = 0; i < 5; i++) {
             sim.await(sim.propose(leader, 1, "entry " + i));
         }
-        sim.cluster.runFor(1_000);
-        sim.cluster.crash("h" + liar);
-        sim.cluster.disk("h" + liar).setSyncsIgnored(false);
+        sim.stage.runFor(1_000);
+        sim.stage.crash("h" + liar);
+        sim.stage.disk("h" + liar).setSyncsIgnored(false);
         sim.startHost(liar, CounterMachine.factory());
-        sim.cluster.runFor(3_000);
+        sim.stage.runFor(3_000);
         assertThat(sim.host(liar).status())
                 .contains("[1:" + liar + "] quarantined")
                 .contains("lost");
@@ -374,41 +374,41 @@ public class FaultTest {
 
     @Test
     void aFullDiskRefusesProposalsAndRecoversByItself() {
-        SimGroups sim = SimGroups.ready(33, 1);
+        Fleet sim = Fleet.ready(33, 1);
         long leader = sim.leaderOf(1, 1);
-        sim.cluster.disk("h" + leader).setFull(true);
+        sim.stage.disk("h" + leader).setFull(true);
         var waiting = sim.propose(leader, 1, "waits for space");
-        sim.cluster.runFor(300);
+        sim.stage.runFor(300);
         assertThat(sim.host(leader).status()).contains("full");
         assertThat(sim.failure(sim.propose(leader, 1, "refused")))
                 .isInstanceOf(FlotillaException.Busy.class)
                 .hasMessageContaining("full");
-        sim.cluster.disk("h" + leader).setFull(false);
+        sim.stage.disk("h" + leader).setFull(false);
         sim.await(waiting);
         sim.await(sim.propose(leader, 1, "taken again"));
     }
 
     @Test
     void anIsolatedLeaderIsReplacedAndFollowsAfterTheHeal() {
-        SimGroups sim = SimGroups.ready(34, 1);
+        Fleet sim = Fleet.ready(34, 1);
         long leader = sim.leaderOf(1, 1);
         long other = leader % 3 + 1;
         isolate(sim, leader, true);
-        sim.cluster.runFor(5_000);
+        sim.stage.runFor(5_000);
         assertThat(sim.leaderOf(1, other)).isNotIn(0L, leader);
         assertThat(sim.leaderOf(1, leader)).isZero();
         sim.await(sim.propose(other, 1, "by the majority"));
         isolate(sim, leader, false);
-        sim.cluster.runFor(3_000);
-        assertThat(sim.count(leader, 1)).isEqualTo(1L);
+        sim.stage.runFor(3_000);
+        assertThat(sim.localCount(leader, 1)).isEqualTo(1L);
         assertThat(sim.await(sim.propose(leader, 1, "forwarded")).value()).isEqualTo(2);
     }
 
-    private static void isolate(SimGroups sim, long replica, boolean cut) {
+    private static void isolate(Fleet sim, long replica, boolean cut) {
         for (long other = 1; other <= 3; other++) {
             if (other != replica) {
-                sim.cluster.setCut("h" + replica, "h" + other, cut);
-                sim.cluster.setCut("h" + other, "h" + replica, cut);
+                sim.stage.setCut("h" + replica, "h" + other, cut);
+                sim.stage.setCut("h" + other, "h" + replica, cut);
             }
         }
     }
@@ -418,14 +418,14 @@ public class FaultTest {
      */
     @Test
     void replayEndsAtTheCommitIndexInTheMiddleOfABlock() throws LogDbException {
-        SimGroups sim = SimGroups.ready(64, 1);
-        sim.cluster.waive(Invariant.RECOVERY); // the test writes to a log directly
+        Fleet sim = Fleet.ready(64, 1);
+        sim.stage.waive(Invariant.RECOVERY); // the test writes to a log directly
         sim.await(sim.propose(1, 1, "before"));
-        sim.cluster.runFor(1_000);
+        sim.stage.runFor(1_000);
         for (long host = 1; host <= 3; host++) {
-            sim.cluster.crash("h" + host);
+            sim.stage.crash("h" + host);
         }
-        try (LogDb store = sim.cluster.disk("h1").open()) {
+        try (LogDb store = sim.stage.disk("h1").open()) {
             RecoveredLog log = store.recovered().get(0);
             long next = log.terms().lastIndex() + 1;
             EntryBlockBuilder three = new EntryBlockBuilder();
@@ -439,21 +439,23 @@ public class FaultTest {
             store.save(batch);
         }
         sim.startHost(1, CounterMachine.factory());
-        sim.cluster.runFor(1_000);
-        assertThat(sim.count(1, 1)).as("before, and the first of the block").isEqualTo(2L);
+        sim.stage.runFor(1_000);
+        assertThat(sim.localCount(1, 1))
+                .as("before, and the first of the block")
+                .isEqualTo(2L);
         assertThat(sim.host(1).status()).doesNotContain("quarantined");
     }
 
     @Test
     void aLogThatCannotBeReadQuarantinesItsReplicaAndIsNotTakenForAShorterOne() {
-        SimGroups sim = SimGroups.ready(65, 1);
+        Fleet sim = Fleet.ready(65, 1);
         sim.await(sim.propose(1, 1, "one"));
-        sim.cluster.runFor(1_000);
+        sim.stage.runFor(1_000);
         long last = sim.host(1).info(1).lastIndex();
-        sim.cluster.crash("h1");
-        sim.cluster.disk("h1").corrupt(new ReplicaKey(1, 1), last);
+        sim.stage.crash("h1");
+        sim.stage.disk("h1").corrupt(new ReplicaKey(1, 1), last);
         sim.startHost(1, CounterMachine.factory());
-        sim.cluster.runFor(3_000);
+        sim.stage.runFor(3_000);
         assertThat(sim.host(1).status()).contains("[1:1] quarantined: its log cannot be read");
     }
 }

@@ -9,7 +9,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.Stage;
 import io.flotilla.testkit.CapturedTransport;
 import io.flotilla.testkit.CounterMachine;
@@ -27,7 +27,7 @@ class ListenerTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     private final Stage stage = new Stage(3, 5, EngineConfig.DEFAULT.withApplyWithStep(true));
-    private final SimGroups sim = new SimGroups(stage, 1);
+    private final Fleet sim = Fleet.on(stage, 1);
     private final List<String> told = new ArrayList<>();
 
     /** Notes everything, and then fails: the next change is told all the same. */

@@ -8,8 +8,8 @@ import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HangingMachine;
-import io.flotilla.fleet.SimGroups;
 import io.flotilla.fleet.SoloHost;
 import io.flotilla.sim.OneStepWorker;
 import io.flotilla.spi.LogDb;
@@ -35,17 +35,17 @@ class StopTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void closingAnswersEveryCallerThatWaits(boolean applyWithStep) {
-        SimGroups sim = new SimGroups(51, 1, applyWithStep);
+        Fleet sim = Fleet.unstarted(51, 1, applyWithStep);
         sim.startAll();
         sim.awaitReady();
         long leader = sim.leaderOf(1, 1);
         for (long other = 1; other <= 3; other++) {
             if (other != leader) {
-                sim.cluster.crash("h" + other);
+                sim.stage.crash("h" + other);
             }
         }
         List<CompletableFuture<?>> appended = ask(sim.host(leader));
-        sim.cluster.runFor(5);
+        sim.stage.runFor(5);
         List<CompletableFuture<?>> untouched = ask(sim.host(leader));
         assertThat(appended).noneMatch(CompletableFuture::isDone);
         sim.host(leader).close();
@@ -56,7 +56,7 @@ class StopTest {
     @Test
     @SuppressWarnings("deprecation") // tests the released methods of NodeHost
     void closedHostReportsItsState() {
-        SimGroups sim = SimGroups.ready(60, 1);
+        Fleet sim = Fleet.ready(60, 1);
         NodeHost host = sim.host(1);
         host.close();
         Stream.<ThrowingCallable>of(
@@ -74,20 +74,20 @@ class StopTest {
 
     private static List<CompletableFuture<?>> ask(NodeHost host) {
         return List.of(
-                host.propose(1, new byte[8], SimGroups.TIMEOUT),
-                host.read(1, "count", SimGroups.TIMEOUT),
-                host.transferLeadership(1, 1, SimGroups.TIMEOUT));
+                host.propose(1, new byte[8], Fleet.MEDIUM),
+                host.read(1, "count", Fleet.MEDIUM),
+                host.transferLeadership(1, 1, Fleet.MEDIUM));
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void readyCallFailsOnStopAndOnClose(boolean closes) {
-        SimGroups sim = SimGroups.ready(61, 1);
-        sim.cluster.crash("h2");
-        sim.cluster.crash("h3");
-        sim.cluster.runFor(5_000);
-        CompletableFuture<?> ready = sim.host(1).ready(1, SimGroups.TIMEOUT);
-        sim.cluster.runFor(10);
+        Fleet sim = Fleet.ready(61, 1);
+        sim.stage.crash("h2");
+        sim.stage.crash("h3");
+        sim.stage.runFor(5_000);
+        CompletableFuture<?> ready = sim.host(1).ready(1, Fleet.MEDIUM);
+        sim.stage.runFor(10);
         assertThat(ready).as("without a quorum").isNotDone();
         if (closes) {
             sim.host(1).close();
@@ -111,13 +111,13 @@ class StopTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void quarantinedReplicaCanBeStopped(boolean applyWithStep) {
-        SimGroups sim = new SimGroups(52, 1, applyWithStep);
+        Fleet sim = Fleet.unstarted(52, 1, applyWithStep);
         sim.startHost(1, FaultTest.poisonedBy('p'));
         sim.startHost(2, CounterMachine.factory());
         sim.startHost(3, CounterMachine.factory());
         sim.awaitReady();
         sim.await(sim.propose(2, 1, "poison"));
-        sim.cluster.runFor(3_000);
+        sim.stage.runFor(3_000);
         assertThat(sim.host(1).status()).contains("[1:1] quarantined");
         sim.await(sim.host(1).groups().stopReplica(1));
         assertThat(sim.host(1).info().groups()).isEmpty();
@@ -126,9 +126,9 @@ class StopTest {
 
     @Test
     void aReplicaOnAFencedStoreCanBeStopped() {
-        SimGroups sim = SimGroups.ready(53, 2);
+        Fleet sim = Fleet.ready(53, 2);
         long leader = sim.leaderOf(1, 1);
-        sim.cluster.disk("h" + leader).failNextSave(InMemoryDisk.FailedSave.LOST);
+        sim.stage.disk("h" + leader).failNextSave(InMemoryDisk.FailedSave.LOST);
         CompletableFuture<?> during = sim.propose(leader, 1, "during");
         CompletableFuture<?> early = sim.host(leader).groups().stopReplica(2);
         assertThat(sim.failure(during)).isInstanceOf(FlotillaException.class);
@@ -143,16 +143,16 @@ class StopTest {
     @Test
     @OneStepWorker
     void aStopThatWaitsForAWriteEndsWhenTheStoreIsFenced() {
-        SimGroups sim = SimGroups.ready(55, 2);
+        Fleet sim = Fleet.ready(55, 2);
         long leader = sim.leaderOf(1, 1);
-        sim.cluster.hangStore("h" + leader, true);
+        sim.stage.hangStore("h" + leader, true);
         CompletableFuture<?> during = sim.propose(leader, 1, "during");
-        sim.cluster.runFor(10);
+        sim.stage.runFor(10);
         CompletableFuture<?> waiting = sim.host(leader).groups().stopReplica(2);
-        sim.cluster.runFor(10);
+        sim.stage.runFor(10);
         assertThat(waiting).as("the stop of a replica with a write under way").isNotDone();
-        sim.cluster.disk("h" + leader).failNextSave(InMemoryDisk.FailedSave.LOST);
-        sim.cluster.hangStore("h" + leader, false);
+        sim.stage.disk("h" + leader).failNextSave(InMemoryDisk.FailedSave.LOST);
+        sim.stage.hangStore("h" + leader, false);
         assertThat(sim.failure(during)).isInstanceOf(FlotillaException.class);
         sim.await(waiting);
     }
@@ -163,24 +163,24 @@ class StopTest {
      */
     @Test
     void stopWaitsForAllPendingWrites() throws LogDbException {
-        SimGroups sim = SimGroups.ready(59, 1);
+        Fleet sim = Fleet.ready(59, 1);
         long leader = sim.leaderOf(1, 1);
-        sim.cluster.hangStore("h" + leader, true);
+        sim.stage.hangStore("h" + leader, true);
         List<CompletableFuture<?>> asked = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             asked.add(sim.propose(leader, 1, "command " + i));
-            sim.cluster.runFor(5);
+            sim.stage.runFor(5);
         }
         assertThat(asked).noneMatch(CompletableFuture::isDone);
         long last = sim.host(leader).info(1).lastIndex();
         CompletableFuture<?> stopped =
-                sim.host(leader).groups().stopReplica(1).thenRun(() -> sim.cluster.hangStore("h" + leader, true));
-        sim.cluster.runFor(10);
+                sim.host(leader).groups().stopReplica(1).thenRun(() -> sim.stage.hangStore("h" + leader, true));
+        sim.stage.runFor(10);
         assertThat(stopped).isNotDone();
-        sim.cluster.hangStore("h" + leader, false);
+        sim.stage.hangStore("h" + leader, false);
         sim.await(stopped);
-        sim.cluster.crash("h" + leader);
-        try (LogDb store = sim.cluster.disk("h" + leader).open()) {
+        sim.stage.crash("h" + leader);
+        try (LogDb store = sim.stage.disk("h" + leader).open()) {
             assertThat(store.recovered().get(0).terms().lastIndex()).isEqualTo(last);
         }
     }
@@ -188,19 +188,19 @@ class StopTest {
     /** The first is on its way when the save fails, and may be there at the next start: this one is. */
     @Test
     void anEndOfAQuarantineIsAnsweredOnAFencedStoreToo() {
-        SimGroups sim = SimGroups.ready(56, 2);
+        Fleet sim = Fleet.ready(56, 2);
         long leader = sim.leaderOf(1, 1);
-        sim.cluster.disk("h" + leader).failNextSave(InMemoryDisk.FailedSave.WRITTEN);
+        sim.stage.disk("h" + leader).failNextSave(InMemoryDisk.FailedSave.WRITTEN);
         assertStoreFailed(sim.failure(sim.host(leader).groups().resume(2)), Outcome.UNKNOWN);
         assertStoreFailed(sim.failure(sim.host(leader).groups().resume(1)), Outcome.NOT_APPLIED);
     }
 
     @Test
     void anEndOfAQuarantineIsAnsweredWhenTheHostIsClosedFirst() {
-        SimGroups sim = SimGroups.ready(57, 1);
-        sim.cluster.hangStore("h1", true);
+        Fleet sim = Fleet.ready(57, 1);
+        sim.stage.hangStore("h1", true);
         CompletableFuture<?> resumed = sim.host(1).groups().resume(1);
-        sim.cluster.runFor(10);
+        sim.stage.runFor(10);
         assertThat(resumed).as("its record is under way").isNotDone();
         sim.host(1).close();
         assertThat(resumed).isCompletedExceptionally();
@@ -259,13 +259,13 @@ class StopTest {
     /** The leader had a commit index to announce; doing so for a stopped replica would arm its timer again. */
     @Test
     void aLeaderThatIsStoppedWhileMembersLagLeavesNoTimer() {
-        SimGroups sim = SimGroups.ready(58, 1);
+        Fleet sim = Fleet.ready(58, 1);
         long leader = sim.leaderOf(1, 1);
         sim.await(sim.propose(leader, 1, "its commit index rides on nothing"));
         CompletableFuture<?> stopped = sim.host(leader).groups().stopReplica(1);
-        sim.cluster.runFor(5);
+        sim.stage.runFor(5);
         assertThat(stopped).isDone();
-        sim.cluster.runFor(1_500);
+        sim.stage.runFor(1_500);
         assertThat(sim.host(leader).info().underWay()).isEmpty();
     }
 
@@ -275,16 +275,16 @@ class StopTest {
      */
     @Test
     void aReplicaThatIsStoppedInTheTurnOfItsStartIsGone() {
-        SimGroups sim = SimGroups.ready(54, 1);
+        Fleet sim = Fleet.ready(54, 1);
         NodeHost host = sim.host(1);
         GroupConfig alone = GroupConfig.founding(7, 1, Map.of(1L, "h1"));
         host.startReplica(alone, CounterMachine.factory());
-        sim.await(host.ready(7, SimGroups.TIMEOUT));
+        sim.await(host.ready(7, Fleet.MEDIUM));
         sim.await(host.groups().stopReplica(7));
         host.startReplica(alone, CounterMachine.factory());
         sim.await(host.groups().stopReplica(7));
         host.startReplica(alone, CounterMachine.factory());
-        sim.cluster.runFor(5_000);
+        sim.stage.runFor(5_000);
         assertThat(sim.await(sim.propose(1, 7, "one writes")).value()).isEqualTo(1);
         assertThat(sim.await(sim.propose(1, 1, "the store takes it")).value()).isEqualTo(1);
     }

@@ -6,7 +6,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.Stage;
 import io.flotilla.testkit.CounterMachine;
 import java.nio.charset.StandardCharsets;
@@ -131,12 +131,12 @@ class WholeHostTest {
     /** Whatever the worker of the leader waits for else, it wakes in time to tell them. */
     @Test
     void commitIndexIsAnnouncedWithoutFurtherWrites() {
-        SimGroups sim = SimGroups.ready(65, 1);
+        Fleet sim = Fleet.ready(65, 1);
         long leader = sim.leaderOf(1, 1);
         for (int phase = 0; phase < 20; phase++) {
-            sim.cluster.runFor(500 + phase);
+            sim.stage.runFor(500 + phase);
             long index = sim.await(sim.propose(leader, 1, "in phase " + phase)).index();
-            sim.cluster.runFor(12);
+            sim.stage.runFor(12);
             for (long replica = 1; replica <= 3; replica++) {
                 assertThat(sim.host(replica).info(1).commitIndex())
                         .as("of replica " + replica + " in phase " + phase)

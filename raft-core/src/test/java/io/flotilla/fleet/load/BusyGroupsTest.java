@@ -3,12 +3,12 @@ package io.flotilla.fleet.load;
 import static io.flotilla.engine.runtime.InternalLimits.PRODUCTION;
 import static io.flotilla.fleet.Fleet.COMMAND;
 import static io.flotilla.fleet.Fleet.TIMEOUT;
-import static io.flotilla.fleet.ManyGroups.limits;
+import static io.flotilla.fleet.Fleet.limits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
-import io.flotilla.fleet.ManyGroups;
+import io.flotilla.fleet.Fleet;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,9 +26,9 @@ class BusyGroupsTest {
 
     /** Each write takes 600 ms, which is six heartbeat intervals. */
     private long backgroundMessages(int count, String... olderHosts) {
-        ManyGroups groups = new ManyGroups(count, PRODUCTION, olderHosts);
+        Fleet groups = Fleet.manyGroups(count, PRODUCTION, olderHosts);
         groups.stage.setDelays(300);
-        groups.ids().forEach(group -> groups.keepWriting(groups.leaderOf(group), group));
+        groups.ids().forEach(group -> groups.keepWriting(groups.leaderHost(group), group));
         groups.stage.runFor(3_150);
         long campaigns = groups.counter("campaigns");
         long before = groups.counter("messages_sent") - MESSAGES_PER_WRITE * groups.writes();
@@ -49,14 +49,14 @@ class BusyGroupsTest {
 
     @Test
     void heartbeatsToAHostThatIsDownAreBounded() {
-        ManyGroups groups = new ManyGroups(300, limits(8, 1024, 1 << 20));
+        Fleet groups = Fleet.manyGroups(300, limits(8, 1024, 1 << 20));
         groups.stage.crash("h3");
-        groups.until(
+        groups.poll(
                 () -> groups.ids()
                         .allMatch(group -> groups.stage.host("h1").leader(group).replicaId() % 3 != 0),
                 20_000);
         groups.stage.setDelays(300);
-        groups.ids().forEach(group -> groups.keepWriting(groups.leaderOf(group), group));
+        groups.ids().forEach(group -> groups.keepWriting(groups.leaderHost(group), group));
         groups.stage.runFor(6_150);
         long before = groups.counter("messages_sent") - 2 * groups.writes();
 
@@ -70,15 +70,15 @@ class BusyGroupsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void overloadIsRefusedAndEndsWithoutElections(boolean forwarded) {
-        ManyGroups groups = new ManyGroups(810, limits(256, 3, 1 << 20));
+        Fleet groups = Fleet.manyGroups(810, limits(256, 3, 1 << 20));
         groups.stage.setDelays(10); // so each leader serves about 150 of its 270 groups a second
         long campaigns = groups.counter("campaigns");
         List<Throwable> failures = new ArrayList<>();
         List<Long> latencies = new ArrayList<>();
         for (int i = 0; i < 30_000; i++) {
-            long group = 1L + i % groups.count;
+            long group = 1L + i % groups.groupCount;
             long beginMs = groups.stage.nowMs();
-            NodeHost host = forwarded ? groups.stage.host("h1") : groups.leaderOf(group);
+            NodeHost host = forwarded ? groups.stage.host("h1") : groups.leaderHost(group);
             var unused = host.propose(group, COMMAND, TIMEOUT)
                     .handle((result, cause) ->
                             cause == null ? latencies.add(groups.stage.nowMs() - beginMs) : failures.add(cause));
@@ -87,7 +87,7 @@ class BusyGroupsTest {
         CompletableFuture<?> lease = groups.stage.host("h1").groups().setLease(1, Duration.ofMillis(500), TIMEOUT);
         groups.stage.runFor(4_000);
 
-        groups.until(lease::isDone, 1_000);
+        groups.poll(lease::isDone, 1_000);
         assertThat(lease).as("an administrative call").isCompleted();
         assertThat(failures).hasSizeGreaterThan(5_000).hasOnlyElementsOfType(FlotillaException.Busy.class);
         assertThat(latencies)
@@ -95,13 +95,13 @@ class BusyGroupsTest {
                 .hasSizeGreaterThan(8_000)
                 .allMatch(ms -> ms < 3_000);
         assertThat(groups.counter("campaigns")).isEqualTo(campaigns);
-        assertThat(groups.stage.runUntil(groups.leaderOf(1).propose(1, COMMAND, TIMEOUT)::isDone, 30))
+        assertThat(groups.stage.runUntil(groups.leaderHost(1).propose(1, COMMAND, TIMEOUT)::isDone, 30))
                 .isTrue();
     }
 
     @Test
     void groupsThatAreStuckGiveUpTheirSlots() {
-        ManyGroups groups = new ManyGroups(60, limits(256, 4, 1 << 20));
+        Fleet groups = Fleet.manyGroups(60, limits(256, 4, 1 << 20));
         NodeHost host = groups.stage.host("h1");
         List<Long> led = groups.ids()
                 .filter(group -> host.leader(group).replicaId() == 1)
@@ -122,7 +122,7 @@ class BusyGroupsTest {
 
     @Test
     void requestBehindStuckGroupsFailsAtItsDeadline() {
-        ManyGroups groups = new ManyGroups(120, limits(256, 2, 1 << 20));
+        Fleet groups = Fleet.manyGroups(120, limits(256, 2, 1 << 20));
         NodeHost host = groups.stage.host("h1");
         groups.stage.hangStore("h1", true);
         groups.ids().forEach(group -> groups.keepWriting(host, group));
@@ -136,7 +136,7 @@ class BusyGroupsTest {
     /** One iteration reads a proposal while all slots are taken, then answers that free a slot, then a second proposal. */
     @Test
     void forwardedProposalsKeepTheirOrder() {
-        ManyGroups groups = new ManyGroups(3_300, PRODUCTION);
+        Fleet groups = Fleet.manyGroups(3_300, PRODUCTION);
         NodeHost caller = groups.stage.host("h1");
         NodeHost leader = groups.stage.host("h2");
         groups.ids().forEach(group -> {
@@ -167,7 +167,7 @@ class BusyGroupsTest {
 
     @Test
     void snapshotNeedsNoTurnInTheElectionQueue() {
-        ManyGroups groups = new ManyGroups(600, limits(4, 1024, 1 << 20));
+        Fleet groups = Fleet.manyGroups(600, limits(4, 1024, 1 << 20));
         groups.stage.crash("h2");
         groups.stage.crash("h3");
         groups.stage.runFor(15_000);
@@ -176,13 +176,13 @@ class BusyGroupsTest {
                 .mapToObj(group -> groups.stage.host("h1").snapshot(group, TIMEOUT))
                 .toList();
 
-        groups.until(() -> snapshots.stream().allMatch(CompletableFuture::isDone), 11_000);
+        groups.poll(() -> snapshots.stream().allMatch(CompletableFuture::isDone), 11_000);
         assertThat(snapshots).noneMatch(CompletableFuture::isCompletedExceptionally);
     }
 
     @Test
     void manyTransfersWaitForTheirTurnAndSucceed() {
-        ManyGroups groups = new ManyGroups(90, limits(4, 1024, 1 << 20));
+        Fleet groups = Fleet.manyGroups(90, limits(4, 1024, 1 << 20));
         groups.stage.setDelays(20);
         long campaigns = groups.counter("campaigns");
         List<? extends CompletableFuture<?>> transfers = groups.ids()
@@ -191,7 +191,7 @@ class BusyGroupsTest {
         groups.stage.runFor(70);
         assertThat(groups.counter("campaigns") - campaigns).isBetween(1L, 8L);
 
-        groups.until(() -> transfers.stream().allMatch(CompletableFuture::isDone), 10_000);
+        groups.poll(() -> transfers.stream().allMatch(CompletableFuture::isDone), 10_000);
 
         assertThat(transfers).noneMatch(CompletableFuture::isCompletedExceptionally);
         assertThat(groups.ids())
@@ -200,7 +200,7 @@ class BusyGroupsTest {
 
     @Test
     void drainMovesLeadersThatFallAsleepWhileTheyWait() {
-        ManyGroups groups = new ManyGroups(2_100, PRODUCTION);
+        Fleet groups = Fleet.manyGroups(2_100, PRODUCTION);
         NodeHost host = groups.stage.host("h1");
         groups.ids().forEach(group -> {
             var unused = host.propose(group, COMMAND, TIMEOUT);
@@ -210,17 +210,17 @@ class BusyGroupsTest {
 
         CompletableFuture<List<Long>> left = host.drain(Duration.ofSeconds(60));
 
-        groups.until(left::isDone, 60_000);
+        groups.poll(left::isDone, 60_000);
         assertThat(left.join()).isEmpty();
     }
 
     /** The leader commits nothing for almost five seconds, and what its follower sends reaches it later and later. */
     @Test
     void followerThatWaitsForTheCommitOfAnOverloadedLeaderStartsNoElection() {
-        ManyGroups groups = new ManyGroups(30, PRODUCTION);
+        Fleet groups = Fleet.manyGroups(30, PRODUCTION);
         NodeHost leader = groups.stage.host("h1");
-        groups.ids().forEach(group -> groups.until(leader.groups().removeMember(group, "h3", TIMEOUT)::isDone, 11_000));
-        groups.until(groups.stage.host("h2").drain(TIMEOUT)::isDone, 11_000);
+        groups.ids().forEach(group -> groups.poll(leader.groups().removeMember(group, "h3", TIMEOUT)::isDone, 11_000));
+        groups.poll(groups.stage.host("h2").drain(TIMEOUT)::isDone, 11_000);
         groups.stage.runFor(1_500);
         long campaigns = groups.counter("campaigns");
 
@@ -236,12 +236,12 @@ class BusyGroupsTest {
 
     @Test
     void busyGroupsShareABoundOnTheirLogs() {
-        ManyGroups groups = new ManyGroups(10, limits(256, 1024, 4_000));
-        groups.ids().forEach(group -> groups.keepWriting(groups.leaderOf(group), group));
+        Fleet groups = Fleet.manyGroups(10, limits(256, 1024, 4_000));
+        groups.ids().forEach(group -> groups.keepWriting(groups.leaderHost(group), group));
 
-        groups.until(() -> groups.writes() >= 10 * 1_000, 60_000);
+        groups.poll(() -> groups.writes() >= 10 * 1_000, 60_000);
 
         assertThat(groups.ids())
-                .allMatch(group -> groups.leaderOf(group).info(group).firstIndex() > 400);
+                .allMatch(group -> groups.leaderHost(group).info(group).firstIndex() > 400);
     }
 }

@@ -3,12 +3,12 @@ package io.flotilla.fleet.load;
 import static io.flotilla.engine.runtime.InternalLimits.PRODUCTION;
 import static io.flotilla.fleet.Fleet.COMMAND;
 import static io.flotilla.fleet.Fleet.TIMEOUT;
-import static io.flotilla.fleet.ManyGroups.limits;
+import static io.flotilla.fleet.Fleet.limits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
-import io.flotilla.fleet.ManyGroups;
+import io.flotilla.fleet.Fleet;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -19,25 +19,25 @@ class CongestionTest {
     private static final int PACED_ROUNDS = 4;
 
     /** Makes h1 the leader of all groups, and returns it. */
-    private static NodeHost leadAll(ManyGroups groups) {
+    private static NodeHost leadAll(Fleet groups) {
         NodeHost host = groups.stage.host("h1");
         List<? extends CompletableFuture<?>> transfers = groups.ids()
                 .mapToObj(group -> host.transferLeadership(group, 1, TIMEOUT))
                 .toList();
-        groups.until(() -> transfers.stream().allMatch(CompletableFuture::isDone), 11_000);
+        groups.poll(() -> transfers.stream().allMatch(CompletableFuture::isDone), 11_000);
         assertThat(groups.ids()).allMatch(group -> host.leader(group).replicaId() == 1);
         return host;
     }
 
     /** Delays grow by 20 ms in every 50 ms, so pulses keep arriving. */
-    private static void raiseDelays(ManyGroups groups, int untilMs) {
+    private static void raiseDelays(Fleet groups, int untilMs) {
         for (int delayMs = 100; delayMs <= untilMs; delayMs += 20) {
             groups.stage.setDelays(delayMs);
             groups.stage.runFor(50);
         }
     }
 
-    private static void assertAllServe(ManyGroups groups) {
+    private static void assertAllServe(Fleet groups) {
         groups.stage.heal();
         groups.stage.setDelays(100);
         groups.stage.runFor(8_000);
@@ -46,10 +46,10 @@ class CongestionTest {
 
     @Test
     void roundTripsThatGrowBeyondTheElectionTimeoutStartNoElection() {
-        ManyGroups groups = new ManyGroups(90, PRODUCTION);
+        Fleet groups = Fleet.manyGroups(90, PRODUCTION);
         long campaigns = groups.counter("campaigns");
         groups.stage.setDelays(100);
-        groups.ids().forEach(group -> groups.keepWriting(groups.leaderOf(group), group));
+        groups.ids().forEach(group -> groups.keepWriting(groups.leaderHost(group), group));
 
         raiseDelays(groups, 1_500);
         groups.stage.runFor(10_000);
@@ -64,7 +64,7 @@ class CongestionTest {
     @Test
     void manyLeadersRepeatUnansweredHeartbeatsAtABoundedRate() {
         int count = 300;
-        ManyGroups groups = new ManyGroups(count, limits(PACED_ROUNDS, PRODUCTION.groupsInProgress()));
+        Fleet groups = Fleet.manyGroups(count, limits(PACED_ROUNDS, PRODUCTION.groupsInProgress()));
         NodeHost leader = leadAll(groups);
         groups.stage.setDelays(100);
         groups.ids().forEach(group -> groups.keepWriting(leader, group));
@@ -86,7 +86,7 @@ class CongestionTest {
     @Test
     void slowGroupsKeepTheirAdmissionSlots() {
         int slots = 50; // a round trip of 200 ms multiplies the configured slots by 10
-        ManyGroups groups = new ManyGroups(200, limits(PRODUCTION.pacedRounds(), slots / 10));
+        Fleet groups = Fleet.manyGroups(200, limits(PRODUCTION.pacedRounds(), slots / 10));
         NodeHost leader = leadAll(groups);
         groups.stage.setDelays(100);
         groups.ids().forEach(group -> groups.keepWriting(leader, group));
@@ -101,15 +101,15 @@ class CongestionTest {
     /** Each client waits for its answer, so the queue cannot grow, and there is nothing to refuse. */
     @Test
     void briefDiskStallRefusesNoWriteOfAClosedLoop() {
-        ManyGroups groups = new ManyGroups(900, limits(PRODUCTION.pacedRounds(), 20));
+        Fleet groups = Fleet.manyGroups(900, limits(PRODUCTION.pacedRounds(), 20));
         NodeHost leader = leadAll(groups);
         groups.stage.setDelays(15);
         groups.ids().forEach(group -> groups.keepWriting(leader, group));
         groups.stage.runFor(4_000);
 
-        ManyGroups.HOSTS.forEach(host -> groups.stage.hangStore(host, true));
+        Fleet.HOSTS.forEach(host -> groups.stage.hangStore(host, true));
         groups.stage.runFor(1_500);
-        ManyGroups.HOSTS.forEach(host -> groups.stage.hangStore(host, false));
+        Fleet.HOSTS.forEach(host -> groups.stage.hangStore(host, false));
         groups.stage.runFor(3_000);
 
         assertThat(groups.failures).isEmpty();
@@ -118,7 +118,7 @@ class CongestionTest {
     /** Ten turns of 200 ms serve all groups. One request per turn would take twenty times as long. */
     @Test
     void waitingRequestsOfAGroupShareItsTurnAndKeepTheirOrder() {
-        ManyGroups groups = new ManyGroups(100, limits(PRODUCTION.pacedRounds(), 10));
+        Fleet groups = Fleet.manyGroups(100, limits(PRODUCTION.pacedRounds(), 10));
         NodeHost leader = leadAll(groups);
         groups.stage.setDelays(100);
         List<CompletableFuture<ProposalResult>> results = new ArrayList<>();
@@ -126,18 +126,18 @@ class CongestionTest {
             groups.ids().forEach(group -> results.add(leader.propose(group, COMMAND, TIMEOUT)));
         }
 
-        groups.until(() -> results.stream().allMatch(CompletableFuture::isDone), 3_000);
+        groups.poll(() -> results.stream().allMatch(CompletableFuture::isDone), 3_000);
 
-        for (int i = groups.count; i < results.size(); i++) {
+        for (int i = groups.groupCount; i < results.size(); i++) {
             assertThat(results.get(i).join().index())
-                    .isEqualTo(results.get(i - groups.count).join().index() + 1);
+                    .isEqualTo(results.get(i - groups.groupCount).join().index() + 1);
         }
     }
 
     /** h1 and h2 commit without h3, which answers later and later, and misses the last append of each group. */
     @Test
     void idleLeadersDoNotSleepWithoutAMemberThatIsOnlyLate() {
-        ManyGroups groups = new ManyGroups(30, PRODUCTION);
+        Fleet groups = Fleet.manyGroups(30, PRODUCTION);
         NodeHost leader = leadAll(groups);
         groups.stage.runFor(1_000);
         long campaigns = groups.counter("campaigns");
@@ -156,13 +156,13 @@ class CongestionTest {
         assertThat(groups.counter("campaigns")).isEqualTo(campaigns);
     }
 
-    private static void writeToAll(ManyGroups groups, NodeHost host) {
+    private static void writeToAll(Fleet groups, NodeHost host) {
         groups.ids().forEach(group -> {
             var unused = host.propose(group, COMMAND, TIMEOUT);
         });
     }
 
-    private static long sent(ManyGroups groups) {
+    private static long sent(Fleet groups) {
         return groups.stage.host("h1").info().counters().getOrDefault("messages_sent", 0L);
     }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
 import io.flotilla.engine.runtime.InternalLimits;
-import io.flotilla.fleet.ManyGroups;
+import io.flotilla.fleet.Fleet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
@@ -20,7 +20,7 @@ class LogMemoryTest {
     /** A tenth of what the groups write. */
     private static final long SLACK_BYTES = (long) GROUPS * COMMAND.length / 10;
 
-    private final ManyGroups groups = new ManyGroups(
+    private final Fleet groups = Fleet.manyGroups(
             GROUPS,
             new InternalLimits(
                     PRODUCTION.maxMessageBytes(),
@@ -37,7 +37,7 @@ class LogMemoryTest {
 
     @BeforeEach
     void moveLeadersOffTheThirdHost() {
-        groups.until(groups.stage.host("h3").drain(TIMEOUT)::isDone, 11_000);
+        groups.poll(groups.stage.host("h3").drain(TIMEOUT)::isDone, 11_000);
     }
 
     private void measure() {
@@ -48,7 +48,7 @@ class LogMemoryTest {
 
     private void writeToEachGroup() {
         groups.ids().forEach(group -> {
-            CompletableFuture<?> write = groups.leaderOf(group).propose(group, COMMAND, TIMEOUT);
+            CompletableFuture<?> write = groups.leaderHost(group).propose(group, COMMAND, TIMEOUT);
             assertThat(groups.stage.runUntil(write::isDone, 11_000)).isTrue();
             write.join();
         });
@@ -62,7 +62,7 @@ class LogMemoryTest {
         List<Long> lastIndexes = groups.stage.host("h1").info().groups().stream()
                 .map(info -> info.lastIndex())
                 .toList();
-        groups.until(
+        groups.poll(
                 () -> {
                     measure();
                     return groups.stage.host("h3").info().groups().stream()

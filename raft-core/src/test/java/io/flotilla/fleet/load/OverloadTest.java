@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.ProposalResult;
 import io.flotilla.config.EngineConfig;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -31,14 +31,14 @@ class OverloadTest {
         private static final int PAUSE_STEPS = 10;
         private static final int ATTEMPTS = 4;
 
-        private final SimGroups sim;
+        private final Fleet sim;
         private final byte[] command;
         private long host;
         private int attempts;
         private int pause;
         private CompletableFuture<ProposalResult> asked;
 
-        Caller(SimGroups sim, byte[] command, long host) {
+        Caller(Fleet sim, byte[] command, long host) {
             this.sim = sim;
             this.command = command;
             this.host = host;
@@ -71,7 +71,7 @@ class OverloadTest {
 
     /** Callers who come all the time, and how they fared. */
     private static final class Crowd {
-        private final SimGroups sim;
+        private final Fleet sim;
         private final byte[] command;
         private final List<Caller> callers = new ArrayList<>();
         private final long largeSteps;
@@ -82,7 +82,7 @@ class OverloadTest {
         private long lastGaveUpStep;
 
         /** For {@code largeSeconds} 500 come a second, then 20. */
-        Crowd(SimGroups sim, int commandBytes, int largeSeconds) {
+        Crowd(Fleet sim, int commandBytes, int largeSeconds) {
             this.sim = sim;
             this.command = new byte[commandBytes];
             this.largeSteps = largeSeconds * 1_000L / STEP_MS;
@@ -97,7 +97,7 @@ class OverloadTest {
             while (steps < end) {
                 step();
             }
-            sim.cluster
+            sim.stage
                     .hosts()
                     .values()
                     .forEach(host -> assertThat(host.info().underWay().getOrDefault("memory_lent_bytes", 0L))
@@ -111,7 +111,7 @@ class OverloadTest {
             }
             steps++;
             callers.removeIf(this::leaves);
-            sim.cluster.runFor(STEP_MS);
+            sim.stage.runFor(STEP_MS);
         }
 
         private boolean leaves(Caller caller) {
@@ -132,8 +132,8 @@ class OverloadTest {
             run(10);
             assertThat(servedAtOnce).isEqualTo(served).isGreaterThan(190);
             assertThat(gaveUp).isZero();
-            sim.cluster.runFor(4_000);
-            sim.cluster
+            sim.stage.runFor(4_000);
+            sim.stage
                     .hosts()
                     .values()
                     .forEach(host -> assertThat(host.info().underWay()).isEmpty());
@@ -149,25 +149,25 @@ class OverloadTest {
     }
 
     /** 50 ms from host to host: of commands of 100 KB the leader's three blocks at a time are 60 a second. */
-    private static void stretch(SimGroups sim) {
-        sim.cluster.setDelays(50);
+    private static void stretch(Fleet sim) {
+        sim.stage.setDelays(50);
     }
 
     @Test
     @Tag("long")
     void groupRecoversFromOverloadAndAPartition() {
-        SimGroups sim = new SimGroups(83, 1, engine(true));
+        Fleet sim = Fleet.unstarted(83, 1, engine(true));
         sim.startAll();
         sim.awaitReady();
         stretch(sim);
         Crowd crowd = new Crowd(sim, 100_000, 16);
         crowd.run(3);
         String leader = "h" + sim.leaderOf(1, 1);
-        List<String> others = new ArrayList<>(sim.cluster.hosts().keySet());
+        List<String> others = new ArrayList<>(sim.stage.hosts().keySet());
         others.remove(leader);
-        sim.cluster.partition(List.of(leader), others);
+        sim.stage.partition(List.of(leader), others);
         crowd.run(10);
-        sim.cluster.heal();
+        sim.stage.heal();
         stretch(sim);
 
         crowd.run(3);
@@ -181,8 +181,8 @@ class OverloadTest {
     @Test
     void groupRecoversFromAnOverloadedStateMachine() {
         List<Crowd> crowds = new ArrayList<>();
-        SimGroups sim = new SimGroups(84, 1, engine(false));
-        sim.cluster.setOlderLiveness("h1", true); // so that it does not hand over to a faster replica
+        Fleet sim = Fleet.unstarted(84, 1, engine(false));
+        sim.stage.setOlderLiveness("h1", true); // so that it does not hand over to a faster replica
         sim.startHost(1, StateMachineFactory.inMemory((group, replica) -> new NoSnapshots.InMemory() {
             @Override
             public Result update(Command command) {
@@ -199,7 +199,7 @@ class OverloadTest {
         sim.startHost(3, CounterMachine.factory());
         sim.awaitReady();
         if (sim.leaderOf(1, 1) != 1) {
-            sim.await(sim.host(1).transferLeadership(1, 1, SimGroups.TIMEOUT));
+            sim.await(sim.host(1).transferLeadership(1, 1, Fleet.MEDIUM));
         }
         Crowd crowd = new Crowd(sim, 1_000, 10);
         crowds.add(crowd);

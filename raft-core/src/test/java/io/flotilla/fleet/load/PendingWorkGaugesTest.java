@@ -10,7 +10,7 @@ import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.hosts.FaultTest;
 import io.flotilla.sim.Stage;
 import io.flotilla.testkit.CounterMachine;
@@ -35,22 +35,22 @@ class PendingWorkGaugesTest {
         return host.info().underWay();
     }
 
-    private static void isAtRest(SimGroups sim) {
-        sim.cluster.runFor(4_000);
-        sim.cluster.hosts().values().forEach(host -> assertThat(of(host)).isEmpty());
+    private static void isAtRest(Fleet sim) {
+        sim.stage.runFor(4_000);
+        sim.stage.hosts().values().forEach(host -> assertThat(of(host)).isEmpty());
     }
 
     @Test
     void gaugesRiseDuringAStoreStallAndDrainAfterIt() {
-        SimGroups sim = SimGroups.ready(91, 1);
+        Fleet sim = Fleet.ready(91, 1);
         isAtRest(sim);
         long leader = sim.leaderOf(1, 1);
         long asker = leader % 3 + 1;
-        HOSTS.forEach(host -> sim.cluster.hangStore(host, true));
+        HOSTS.forEach(host -> sim.stage.hangStore(host, true));
         List<CompletableFuture<ProposalResult>> all = Stream.of(leader, asker)
                 .map(replica -> sim.host(replica).propose(1, new byte[36], LONG))
                 .toList();
-        sim.cluster.runFor(1_500);
+        sim.stage.runFor(1_500);
         assertThat(of(sim.host(leader)))
                 .containsEntry("proposal_bytes", 200L)
                 .containsEntry("memory_lent_bytes", 1L << 10)
@@ -61,48 +61,48 @@ class PendingWorkGaugesTest {
                 .containsEntry("proposal_bytes", 100L)
                 .containsEntry("forwarded_requests", 1L)
                 .containsKeys("promises_held", "log_bytes");
-        HOSTS.forEach(host -> sim.cluster.hangStore(host, false));
+        HOSTS.forEach(host -> sim.stage.hangStore(host, false));
         all.forEach(sim::await);
         isAtRest(sim);
     }
 
     @Test
     void aReadWhoseCallerHasGoneIsForgotten() {
-        SimGroups sim = SimGroups.ready(92, 1);
+        Fleet sim = Fleet.ready(92, 1);
         long leader = sim.leaderOf(1, 1);
         long asker = leader % 3 + 1;
-        sim.cluster.setLoss("h" + asker, "h" + leader, 100);
+        sim.stage.setLoss("h" + asker, "h" + leader, 100);
         CompletableFuture<Object> read = sim.host(asker).read(1, "count", Duration.ofMillis(1_500));
-        sim.cluster.runFor(1_100);
+        sim.stage.runFor(1_100);
         assertThat(of(sim.host(asker))).containsEntry("reads_waiting", 1L);
         assertThat(sim.failure(read)).hasMessageContaining("deadline");
-        sim.cluster.heal();
-        sim.cluster.runFor(1_000);
+        sim.stage.heal();
+        sim.stage.runFor(1_000);
         assertThat(of(sim.host(asker))).containsKey("reads_unplaced");
         isAtRest(sim);
     }
 
     @Test
     void proposalThatExpiresBeforeItsAppendReleasesMemory() {
-        SimGroups sim = SimGroups.ready(95, 1);
+        Fleet sim = Fleet.ready(95, 1);
         long leader = sim.leaderOf(1, 1);
-        HOSTS.forEach(host -> sim.cluster.hangStore(host, true));
+        HOSTS.forEach(host -> sim.stage.hangStore(host, true));
         List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
         for (int i = 0; i < 12; i++) { // more than one window
             all.add(sim.host(leader).propose(1, new byte[1_000_000], Duration.ofMillis(300)));
-            sim.cluster.runFor(5);
+            sim.stage.runFor(5);
         }
         assertThat(sim.failure(all.get(11)))
                 .isInstanceOfSatisfying(
                         FlotillaException.DeadlineExceeded.class,
                         late -> assertThat(late.outcome()).isEqualTo(Outcome.NOT_APPLIED));
-        HOSTS.forEach(host -> sim.cluster.hangStore(host, false));
+        HOSTS.forEach(host -> sim.stage.hangStore(host, false));
         isAtRest(sim);
     }
 
     @Test
     void callThatThrowsLeaksNoMemory() {
-        SimGroups sim = SimGroups.ready(97, 1);
+        Fleet sim = Fleet.ready(97, 1);
         isAtRest(sim);
         NodeHost host = sim.host(1);
         UnsafeBuffer buffer = new UnsafeBuffer(new byte[16]);
@@ -113,7 +113,7 @@ class PendingWorkGaugesTest {
 
     @Test
     void proposalRejectedByAnInactiveReplicaReleasesMemory() {
-        SimGroups sim = new SimGroups(96, 1, true);
+        Fleet sim = Fleet.unstarted(96, 1, true);
         sim.startHost(1, CounterMachine.factory());
         assertThat(sim.failure(sim.propose(1, 1, "too early"))).isInstanceOf(FlotillaException.NoLeader.class);
         assertThat(of(sim.host(1))).doesNotContainKey("memory_lent_bytes");
@@ -122,7 +122,7 @@ class PendingWorkGaugesTest {
     /** One more than the inbox of a worker takes; and so many that a machine is given them in pieces which do not end where blocks do. */
     @Test
     void rejectedAndSplitBatchesReleaseMemoryOnce() {
-        SimGroups sim = SimGroups.ready(93, 1);
+        Fleet sim = Fleet.ready(93, 1);
         long leader = sim.leaderOf(1, 1);
         List<CompletableFuture<ProposalResult>> all = IntStream.rangeClosed(0, 1 << 17)
                 .mapToObj(i -> sim.host(leader).propose(1, new byte[0], LONG))
@@ -157,7 +157,7 @@ class PendingWorkGaugesTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void proposalsBehindAFailedUpdateReleaseMemory(boolean applyWithStep) {
-        SimGroups sim = new SimGroups(98, 1, applyWithStep);
+        Fleet sim = Fleet.unstarted(98, 1, applyWithStep);
         for (long replica = 1; replica <= 3; replica++) {
             sim.startHost(replica, replica == 1 ? FaultTest.poisonedBy('p') : CounterMachine.factory());
         }
@@ -165,15 +165,15 @@ class PendingWorkGaugesTest {
         if (sim.leaderOf(1, 1) != 1) {
             sim.await(sim.host(1).transferLeadership(1, 1, LONG));
         }
-        HOSTS.forEach(host -> sim.cluster.hangStore(host, true));
+        HOSTS.forEach(host -> sim.stage.hangStore(host, true));
         List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
         for (String text : List.of("poison", "behind it", "and behind that", "further")) {
             all.add(sim.propose(1, 1, text));
-            sim.cluster.runFor(5);
+            sim.stage.runFor(5);
         }
-        HOSTS.forEach(host -> sim.cluster.hangStore(host, false));
+        HOSTS.forEach(host -> sim.stage.hangStore(host, false));
         all.forEach(sim::failure);
-        sim.cluster.runFor(2_000);
+        sim.stage.runFor(2_000);
         assertThat(sim.host(1).info(1).role()).isEqualTo("quarantined");
         assertThat(of(sim.host(1))).doesNotContainKeys("memory_lent_bytes", "proposal_bytes");
     }

@@ -2,12 +2,12 @@ package io.flotilla.fleet.load;
 
 import static io.flotilla.engine.runtime.InternalLimits.PRODUCTION;
 import static io.flotilla.fleet.Fleet.TIMEOUT;
-import static io.flotilla.fleet.ManyGroups.limits;
+import static io.flotilla.fleet.Fleet.limits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
 import io.flotilla.engine.runtime.InternalLimits;
-import io.flotilla.fleet.ManyGroups;
+import io.flotilla.fleet.Fleet;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -28,12 +28,12 @@ class SlowHostTest {
     /** Reads on h1 for the groups that h3 leads hold their admission slots for the whole round trip. */
     @Test
     void readsThatWaitForASlowLeaderDoNotBlockOtherGroups() {
-        ManyGroups groups = new ManyGroups(300, FEW_SLOTS);
+        Fleet groups = Fleet.manyGroups(300, FEW_SLOTS);
         NodeHost host = groups.stage.host("h1");
         List<? extends CompletableFuture<?>> transfers = groups.ids()
                 .mapToObj(group -> host.transferLeadership(group, leaderFor(group), TIMEOUT))
                 .toList();
-        groups.until(() -> transfers.stream().allMatch(CompletableFuture::isDone), 11_000);
+        groups.poll(() -> transfers.stream().allMatch(CompletableFuture::isDone), 11_000);
         groups.stage.runFor(1_000);
         for (int delayMs = 100; delayMs <= 900; delayMs += 100) {
             groups.stage.setDelay("h3", "h1", delayMs);
@@ -44,14 +44,14 @@ class SlowHostTest {
         List<CompletableFuture<?>> independent = new ArrayList<>();
         Random random = new Random(1);
         for (int i = 0; i < 2_000; i++) {
-            long group = 1L + random.nextInt(groups.count);
+            long group = 1L + random.nextInt(groups.groupCount);
             CompletableFuture<?> read = host.read(group, "count", TIMEOUT);
             if (leaderFor(group) != 3) {
                 independent.add(read);
             }
             groups.stage.runFor(10);
         }
-        groups.until(() -> independent.stream().allMatch(CompletableFuture::isDone), 11_000);
+        groups.poll(() -> independent.stream().allMatch(CompletableFuture::isDone), 11_000);
 
         assertThat(independent.stream()
                         .filter(CompletableFuture::isCompletedExceptionally)

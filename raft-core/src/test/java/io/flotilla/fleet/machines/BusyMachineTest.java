@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -49,24 +49,24 @@ class BusyMachineTest {
     }
 
     /** Starts all, with machines on host 1 that are busy for as long as {@code busy} runs, and makes host 1 the leader of all groups. */
-    private static SimGroups led(long seed, int groups, Consumer<SimGroups> busy) {
-        SimGroups sim = new SimGroups(seed, groups, false);
+    private static Fleet led(long seed, int groups, Consumer<Fleet> busy) {
+        Fleet sim = Fleet.unstarted(seed, groups, false);
         sim.startHost(1, StateMachineFactory.inMemory((group, replica) -> new Busy(() -> busy.accept(sim))));
         sim.startHost(2, CounterMachine.factory());
         sim.startHost(3, CounterMachine.factory());
         sim.awaitReady();
         for (long group = 1; group <= groups; group++) {
             if (sim.leaderOf(group, 1) != 1) {
-                sim.await(sim.host(1).transferLeadership(group, 1, SimGroups.TIMEOUT));
+                sim.await(sim.host(1).transferLeadership(group, 1, Fleet.MEDIUM));
             }
         }
         return sim;
     }
 
     /** Who leads, and in which term, as every host sees it; and how often anybody stood for election. */
-    private static Map<String, Object> leaders(SimGroups sim, int groups) {
+    private static Map<String, Object> leaders(Fleet sim, int groups) {
         Map<String, Object> all = new TreeMap<>();
-        sim.cluster.hosts().forEach((name, host) -> {
+        sim.stage.hosts().forEach((name, host) -> {
             for (long group = 1; group <= groups; group++) {
                 all.put(name + " of " + group, host.leader(group));
             }
@@ -85,17 +85,17 @@ class BusyMachineTest {
         List<CompletableFuture<ProposalResult>> served = new ArrayList<>();
         List<CompletableFuture<ProposalResult>> committed = new ArrayList<>();
         List<Object> counts = new ArrayList<>();
-        SimGroups sim = led(81, groups, now -> {
+        Fleet sim = led(81, groups, now -> {
             for (int second = 0; second < BUSY_SECONDS; second++) {
                 committed.add(now.propose(2, 1, "committed meanwhile"));
                 for (long group = 2; group <= groups; group++) {
                     served.add(now.propose(1, group, "another group"));
                 }
-                now.cluster.runFor(1_000);
-                counts.add(now.count(2, 1));
+                now.stage.runFor(1_000);
+                counts.add(now.localCount(2, 1));
             }
         });
-        sim.cluster.runFor(1_000);
+        sim.stage.runFor(1_000);
         Map<String, Object> before = leaders(sim, groups);
 
         Throwable late = sim.failure(sim.propose(1, 1, "busy"));
@@ -110,7 +110,7 @@ class BusyMachineTest {
         assertThat(committed).hasSize(BUSY_SECONDS);
         assertThat(counts).as("applied by a follower, a second each").last().isEqualTo(BUSY_SECONDS + 1L);
         assertThat(sim.await(sim.propose(1, 1, "after")).value()).isEqualTo(BUSY_SECONDS + 2);
-        sim.cluster.runFor(2_000);
+        sim.stage.runFor(2_000);
         assertThat(sim.host(1).info(1).status()).isEqualTo("ok");
     }
 
@@ -119,8 +119,8 @@ class BusyMachineTest {
     @Tag("long")
     void hostWhoseStateMachinesAreAllBusyHandsOverEachGroupOnce() {
         int groups = 12;
-        SimGroups sim = led(82, groups, now -> now.cluster.runFor(BUSY_SECONDS * 1_000));
-        sim.cluster.runFor(1_000);
+        Fleet sim = led(82, groups, now -> now.stage.runFor(BUSY_SECONDS * 1_000));
+        sim.stage.runFor(1_000);
         long[] terms = LongStream.rangeClosed(1, groups)
                 .map(group -> sim.host(2).leader(group).term())
                 .toArray();
@@ -129,7 +129,7 @@ class BusyMachineTest {
             all.add(sim.propose(1, group, "busy"));
         }
 
-        all.forEach(one -> assertThat(sim.cluster.runUntil(one::isDone, 10_000)).isTrue());
+        all.forEach(one -> assertThat(sim.stage.runUntil(one::isDone, 10_000)).isTrue());
 
         for (int group = 1; group <= groups; group++) {
             assertThat(sim.host(2).leader(group).hostId()).isIn("h2", "h3");

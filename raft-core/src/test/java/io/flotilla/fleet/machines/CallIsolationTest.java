@@ -9,8 +9,8 @@ import io.flotilla.Outcome;
 import io.flotilla.codec.RequestCodec;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
-import io.flotilla.fleet.SimGroups;
 import io.flotilla.fleet.SoloHost;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.Command;
@@ -88,11 +88,11 @@ class CallIsolationTest {
 
     @Test
     void oversizedResultFailsOnlyTheForwardedCall() {
-        SimGroups sim = new SimGroups(1, 1, false);
+        Fleet sim = Fleet.unstarted(1, 1, false);
         for (long host = 1; host <= 3; host++) {
             sim.startHost(host, StateMachineFactory.inMemory((group, replica) -> new SizedResults()));
         }
-        sim.await(sim.host(1).transferLeadership(1, 1, SimGroups.TIMEOUT));
+        sim.await(sim.host(1).transferLeadership(1, 1, Fleet.MEDIUM));
         int limit = RequestCodec.MAX_RESULT_BYTES;
 
         assertThat(sim.failure(sim.propose(2, 1, String.valueOf(limit + 1))))
@@ -107,7 +107,7 @@ class CallIsolationTest {
     void factoryThatReturnsNullFailsTheStart() {
         StateMachineFactory broken = StateMachineFactory.inMemory((group, replica) -> (new StateMachine[1])[0]);
 
-        assertThatThrownBy(() -> new SimGroups(1, 1, false).startHost(1, broken))
+        assertThatThrownBy(() -> Fleet.unstarted(1, 1, false).startHost(1, broken))
                 .isInstanceOf(FlotillaException.Unavailable.class)
                 .hasMessageContaining("returned null");
     }

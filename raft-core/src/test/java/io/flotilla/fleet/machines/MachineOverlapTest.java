@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.fleet.CatchUpFixture;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.OneStepWorker;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.ArrayList;
@@ -22,15 +23,15 @@ class MachineOverlapTest {
         long lastIndex = late.info(3).lastIndex();
         late.write(44);
         // The snapshots show that the state is smaller than the log.
-        late.sim.await(late.host(1).snapshot(1, CatchUpFixture.TIMEOUT));
-        late.sim.await(late.host(2).snapshot(1, CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(1).snapshot(1, Fleet.LONG));
+        late.sim.await(late.host(2).snapshot(1, Fleet.LONG));
         late.await(() -> late.info(1).firstIndex() > lastIndex + 1);
         late.stage.heal();
     }
 
     @BeforeEach
     void leadOnFirstHost() {
-        late.sim.await(late.host(1).transferLeadership(1, 1, CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(1).transferLeadership(1, 1, Fleet.LONG));
     }
 
     /** The worker learns in one iteration that an update has returned and that the snapshot is complete. */
@@ -90,7 +91,7 @@ class MachineOverlapTest {
 
     @Test
     void removalClosesTheStateMachine() {
-        late.sim.await(late.host(1).groups().removeMember(1, "h3", CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(1).groups().removeMember(1, "h3", Fleet.LONG));
         late.stage.runFor(1_000);
         assertThat(late.machine(3).open()).isZero();
     }

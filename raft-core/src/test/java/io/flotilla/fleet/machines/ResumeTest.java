@@ -7,7 +7,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.FaultyLogDb;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.SoloHost;
 import io.flotilla.fleet.hosts.FaultTest;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -33,7 +33,7 @@ class ResumeTest {
     @ParameterizedTest
     @EnumSource
     void failedReplicaResumesInTheSameProcess(Order order) {
-        SimGroups sim = FaultTest.withPoisonedReplica(37);
+        Fleet sim = FaultTest.withPoisonedReplica(37);
         if (order == Order.STOPPED_AND_RESUMED) {
             sim.await(sim.host(1).groups().stopReplica(1));
         }
@@ -45,20 +45,20 @@ class ResumeTest {
 
         sim.host(1).startReplica(1, CounterMachine.factory());
 
-        sim.await(sim.host(1).ready(1, SimGroups.TIMEOUT));
-        assertThat(sim.await(sim.host(1).read(1, "count", SimGroups.TIMEOUT))).isEqualTo(2L);
-        sim.await(sim.host(1).transferLeadership(1, 1, SimGroups.TIMEOUT));
-        sim.cluster.crash("h2"); // its vote counts again
+        sim.await(sim.host(1).ready(1, Fleet.MEDIUM));
+        assertThat(sim.await(sim.host(1).read(1, "count", Fleet.MEDIUM))).isEqualTo(2L);
+        sim.await(sim.host(1).transferLeadership(1, 1, Fleet.MEDIUM));
+        sim.stage.crash("h2"); // its vote counts again
         sim.await(sim.propose(1, 1, "third"));
-        sim.cluster.crash("h1");
+        sim.stage.crash("h1");
         sim.startHost(1, CounterMachine.factory());
-        sim.await(sim.host(1).ready(1, SimGroups.TIMEOUT));
-        assertThat(sim.await(sim.host(1).read(1, "count", SimGroups.TIMEOUT))).isEqualTo(3L);
+        sim.await(sim.host(1).ready(1, Fleet.MEDIUM));
+        assertThat(sim.await(sim.host(1).read(1, "count", Fleet.MEDIUM))).isEqualTo(3L);
     }
 
     @Test
     void aReplicaThatWasNotResumedDoesNotStart() {
-        SimGroups sim = FaultTest.withPoisonedDisk(37);
+        Fleet sim = FaultTest.withPoisonedDisk(37);
         assertThatThrownBy(() -> sim.host(1).startReplica(1, FaultTest.onDisk(false, group -> {})))
                 .isInstanceOf(FlotillaException.InvalidRequest.class)
                 .hasMessageContaining("Groups.resume");
@@ -71,31 +71,31 @@ class ResumeTest {
 
     @Test
     void resumedReplicaFailsAgainIfTheCauseRemains() {
-        SimGroups sim = FaultTest.withPoisonedDisk(41);
+        Fleet sim = FaultTest.withPoisonedDisk(41);
         sim.await(sim.host(1).groups().resume(1));
         sim.host(1).startReplica(1, FaultTest.onDisk(true, group -> {}));
-        sim.cluster.runFor(1_000);
+        sim.stage.runFor(1_000);
         assertThat(sim.host(1).status()).contains("[1:1] quarantined").contains("poison at");
-        sim.cluster.crash("h1");
+        sim.stage.crash("h1");
         sim.startHost(1, FaultTest.onDisk(false, group -> {}));
-        sim.cluster.runFor(1_000);
+        sim.stage.runFor(1_000);
         assertThat(sim.host(1).status()).contains("[1:1] quarantined").contains("poison at");
     }
 
     /** Resumed for the next process, which has a machine that is mended. */
     @Test
     void aReplicaThatIsResumedAndNotStartedBeginsWithItsHost() {
-        SimGroups sim = FaultTest.withPoisonedReplica(42);
+        Fleet sim = FaultTest.withPoisonedReplica(42);
         sim.await(sim.host(1).groups().resume(1));
-        sim.cluster.runFor(5_000);
-        sim.cluster.crash("h1");
+        sim.stage.runFor(5_000);
+        sim.stage.crash("h1");
         sim.startHost(1, CounterMachine.factory());
-        sim.await(sim.host(1).ready(1, SimGroups.TIMEOUT));
+        sim.await(sim.host(1).ready(1, Fleet.MEDIUM));
     }
 
     @Test
     void failedLeaderResumesFromItsDurableLog() {
-        SimGroups sim = new SimGroups(43, 1, true);
+        Fleet sim = Fleet.unstarted(43, 1, true);
         for (long replica = 1; replica <= 3; replica++) {
             sim.startHost(replica, FaultTest.poisonedBy((char) ('0' + replica)));
         }
@@ -106,17 +106,17 @@ class ResumeTest {
         asked.add(sim.propose(leader, 1, leader + " fails the leader alone"));
         for (int i = 0; i < 20; i++) {
             asked.add(sim.propose(leader, 1, "x"));
-            sim.cluster.runFor(1);
+            sim.stage.runFor(1);
         }
-        assertThat(sim.cluster.runUntil(() -> sim.host(leader).info(1).role().equals("quarantined"), 5_000))
+        assertThat(sim.stage.runUntil(() -> sim.host(leader).info(1).role().equals("quarantined"), 5_000))
                 .isTrue();
         sim.await(sim.host(leader).groups().resume(1));
         sim.host(leader).startReplica(1, CounterMachine.factory());
-        sim.await(sim.host(leader).ready(1, SimGroups.TIMEOUT));
-        asked.forEach(future ->
-                assertThat(sim.cluster.runUntil(future::isDone, 10_000)).isTrue());
+        sim.await(sim.host(leader).ready(1, Fleet.MEDIUM));
+        asked.forEach(
+                future -> assertThat(sim.stage.runUntil(future::isDone, 10_000)).isTrue());
         long last = sim.await(sim.propose(other, 1, "x")).index();
-        sim.await(sim.host(leader).read(1, "count", SimGroups.TIMEOUT));
+        sim.await(sim.host(leader).read(1, "count", Fleet.MEDIUM));
         assertThat(sim.host(leader).info(1).appliedIndex()).isGreaterThanOrEqualTo(last);
     }
 
@@ -124,7 +124,7 @@ class ResumeTest {
     @Test
     void failedSyncNeedsAHostRestart() {
         OnDiskCounter.Disks disks = new OnDiskCounter.Disks();
-        SimGroups sim = new SimGroups(44, 1, true);
+        Fleet sim = Fleet.unstarted(44, 1, true);
         sim.startHost(1, disks.factory());
         sim.startHost(2, CounterMachine.factory());
         sim.startHost(3, CounterMachine.factory());
@@ -133,7 +133,7 @@ class ResumeTest {
             throw new IllegalStateException("the disk failed");
         });
         sim.await(sim.propose(2, 1, "one"));
-        assertThat(sim.cluster.runUntil(() -> sim.host(1).info(1).role().equals("quarantined"), 20_000))
+        assertThat(sim.stage.runUntil(() -> sim.host(1).info(1).role().equals("quarantined"), 20_000))
                 .isTrue();
         disks.onSync(() -> {});
 
@@ -142,9 +142,9 @@ class ResumeTest {
                 .isInstanceOf(FlotillaException.Unavailable.class)
                 .hasMessageContaining("when the host is opened again");
 
-        sim.cluster.crash("h1");
+        sim.stage.crash("h1");
         sim.startHost(1, disks.factory());
-        sim.await(sim.host(1).ready(1, SimGroups.TIMEOUT));
+        sim.await(sim.host(1).ready(1, Fleet.MEDIUM));
     }
 
     /** One of another's making, from before stores could tell what they have while they are open. */
@@ -170,7 +170,7 @@ class ResumeTest {
     @Test
     @SuppressWarnings("deprecation") // tests the released methods of NodeHost
     void unknownReplicaCannotBeResumed() {
-        SimGroups sim = SimGroups.ready(45, 1);
+        Fleet sim = Fleet.ready(45, 1);
         assertThatThrownBy(() -> sim.host(1).resume(9)).isInstanceOf(FlotillaException.UnknownGroup.class);
     }
 }

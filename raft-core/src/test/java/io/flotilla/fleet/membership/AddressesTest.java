@@ -6,7 +6,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.sim.Stage;
@@ -23,7 +23,7 @@ class AddressesTest {
     private static final Map<String, String> FOUNDERS = Map.of("h1", "h1:1", "h2", "h2:1", "h3", "h3:1");
 
     private final Stage stage = new Stage(5, 3, EngineConfig.DEFAULT.withApplyWithStep(true));
-    private final SimGroups sim = new SimGroups(stage, 1);
+    private final Fleet sim = Fleet.on(stage, 1);
 
     /** The founders are configured with each other's addresses, others with none. */
     AddressesTest() {

@@ -10,8 +10,8 @@ import io.flotilla.codec.HostRequest;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.Limits;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.ScriptedPeer;
-import io.flotilla.fleet.SimGroups;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.sim.Stage;
@@ -35,7 +35,7 @@ class MembershipCallsTest {
     private static final Duration SHORT = Duration.ofSeconds(2);
 
     private final Stage stage = new Stage(5, 3, EngineConfig.DEFAULT);
-    private final SimGroups sim = new SimGroups(stage, 1);
+    private final Fleet sim = Fleet.on(stage, 1);
 
     @BeforeEach
     void startWithLeaderOnFirstHost() {

@@ -8,7 +8,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.CatchUpFixture;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
 import io.flotilla.sim.Stage;
@@ -29,7 +29,7 @@ class MembershipChangeTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(8);
 
     private final Stage stage = new Stage(5, 3, EngineConfig.DEFAULT.withApplyWithStep(true));
-    private final SimGroups sim = new SimGroups(stage, 1);
+    private final Fleet sim = Fleet.on(stage, 1);
 
     private void started() {
         sim.startAll();
@@ -63,7 +63,7 @@ class MembershipChangeTest {
     @Test
     void noChangeBeginsBesideAHostOfAnOlderRelease() throws TransportException {
         Stage four = new Stage(4, 3, EngineConfig.DEFAULT.withApplyWithStep(true));
-        SimGroups beside = new SimGroups(four, 1);
+        Fleet beside = Fleet.on(four, 1);
         beside.startAll();
         beside.awaitReady();
         Transport older = four.impersonate("h4");
@@ -108,8 +108,8 @@ class MembershipChangeTest {
         assertThat(sim.await(sim.propose(leader % 3 + 1, 1, "without it")).value())
                 .isEqualTo(6);
         assertThatExceptionOfType(FlotillaException.InvalidRequest.class)
-                .isThrownBy(() -> host.startReplica(
-                        GroupConfig.founding(1, leader, SimGroups.FOUNDERS), CounterMachine.factory()))
+                .isThrownBy(() ->
+                        host.startReplica(GroupConfig.founding(1, leader, Fleet.MEMBERS), CounterMachine.factory()))
                 .withMessageContaining("removed");
         host.startReplica(GroupConfig.joining(1), CounterMachine.factory());
         Membership now = sim.await(sim.host(leader % 3 + 1).addMember(1, "h" + leader, "", TIMEOUT));
@@ -134,9 +134,9 @@ class MembershipChangeTest {
         NodeHost host = late.host(leaving);
         late.awaitCaughtUp(leaving);
         late.stage.hang("h" + leaving, "snapshot-0", "snapshot-1");
-        CompletableFuture<?> saved = host.snapshot(1, CatchUpFixture.TIMEOUT);
+        CompletableFuture<?> saved = host.snapshot(1, Fleet.LONG);
         late.propose(leader, 1);
-        late.sim.await(late.host(leader).groups().removeMember(1, "h" + leaving, CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(leader).groups().removeMember(1, "h" + leaving, Fleet.LONG));
         late.await(() -> late.info(leaving).role().equals("removed"));
         late.stage.hang("h" + leaving);
         late.sim.await(host.groups().stopReplica(1));
@@ -144,7 +144,7 @@ class MembershipChangeTest {
         host.startReplica(GroupConfig.joining(1), late.machine(leaving).factory());
         late.stage.runFor(1_000);
         assertThat(late.stage.snapshots("h" + leaving).names()).isEmpty();
-        late.sim.await(late.host(leader).addMember(1, "h" + leaving, "", CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(leader).addMember(1, "h" + leaving, "", Fleet.LONG));
         late.awaitCaughtUp(leaving);
         late.stage.crash("h" + leaving);
         late.machine(leaving).crash();
@@ -300,7 +300,7 @@ class MembershipChangeTest {
         stage.runFor(5_000);
         for (long host = 1; host <= 2; host++) {
             assertThat(sim.host(host).leader(1).isKnown()).isFalse();
-            assertThat(sim.count(host, 1)).isEqualTo(0L);
+            assertThat(sim.localCount(host, 1)).isEqualTo(0L);
         }
         assertThat(sim.await(sim.propose(3, 1, "in the only group")).value()).isEqualTo(6);
     }

@@ -3,7 +3,7 @@ package io.flotilla.fleet.membership;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.config.EngineConfig;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.sim.Stage;
 import java.time.Duration;
@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A membership change must not make a group depend on a disk that had stalled before the change began. */
 class StalledMemberTest {
     private final Stage stage = new Stage(3, 1, EngineConfig.DEFAULT);
-    private final SimGroups sim = new SimGroups(stage, 1);
+    private final Fleet sim = Fleet.on(stage, 1);
 
     @ParameterizedTest
     @CsvSource({"true, 1", "true, 2", "false, 1", "false, 2"})

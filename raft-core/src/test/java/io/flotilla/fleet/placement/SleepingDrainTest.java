@@ -4,7 +4,7 @@ import static io.flotilla.engine.runtime.InternalLimits.PRODUCTION;
 import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.fleet.ManyGroups;
+import io.flotilla.fleet.Fleet;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A drain also moves the leaders that fall asleep after their first attempt. */
 class SleepingDrainTest {
-    private static long ledByFirstHost(ManyGroups groups) {
+    private static long ledByFirstHost(Fleet groups) {
         return groups.ids()
                 .filter(group -> groups.stage.host("h1").leader(group).replicaId() == 1)
                 .count();
@@ -24,13 +24,13 @@ class SleepingDrainTest {
     @Test
     @Tag("long")
     void drainMovesAllLeadersIfAPeerHasJustCrashed() {
-        ManyGroups groups = new ManyGroups(9_000, PRODUCTION);
+        Fleet groups = Fleet.manyGroups(9_000, PRODUCTION);
         groups.stage.runFor(12_000);
         groups.stage.setDelays(200);
         groups.stage.crash("h3");
 
         CompletableFuture<List<Long>> left = groups.stage.host("h1").drain(Duration.ofMinutes(2));
-        groups.until(left::isDone, 120_000);
+        groups.poll(left::isDone, 120_000);
 
         assertThat(left.join()).isEmpty();
     }
@@ -38,9 +38,9 @@ class SleepingDrainTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void leadersSleepWhileNoPeerCanTakeThemAndMoveOnceOneCan(boolean olderPeer) {
-        ManyGroups groups = olderPeer ? new ManyGroups(30, PRODUCTION, "h2") : new ManyGroups(30, PRODUCTION);
+        Fleet groups = olderPeer ? Fleet.manyGroups(30, PRODUCTION, "h2") : Fleet.manyGroups(30, PRODUCTION);
         for (String host : List.of("h2", "h3", "h1")) {
-            groups.until(groups.stage.host(host).drain(TIMEOUT)::isDone, 11_000);
+            groups.poll(groups.stage.host(host).drain(TIMEOUT)::isDone, 11_000);
         }
         groups.stage.runFor(15_000);
         long steps = groups.counter("steps");

@@ -3,11 +3,11 @@ package io.flotilla.fleet.placement;
 import static io.flotilla.engine.runtime.InternalLimits.PRODUCTION;
 import static io.flotilla.fleet.Fleet.COMMAND;
 import static io.flotilla.fleet.Fleet.TIMEOUT;
-import static io.flotilla.fleet.ManyGroups.limits;
+import static io.flotilla.fleet.Fleet.limits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
-import io.flotilla.fleet.ManyGroups;
+import io.flotilla.fleet.Fleet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -17,7 +17,7 @@ class TransferPacingTest {
     private static final int COUNT = 100;
     private static final int PACED_ROUNDS = 4;
 
-    private final ManyGroups groups = new ManyGroups(COUNT, limits(PACED_ROUNDS, PRODUCTION.groupsInProgress()));
+    private final Fleet groups = Fleet.manyGroups(COUNT, limits(PACED_ROUNDS, PRODUCTION.groupsInProgress()));
     private final NodeHost leader = groups.stage.host("h1");
 
     TransferPacingTest() {
@@ -31,7 +31,7 @@ class TransferPacingTest {
     }
 
     private void awaitAll(List<? extends CompletableFuture<?>> results) {
-        groups.until(() -> results.stream().allMatch(CompletableFuture::isDone), 11_000);
+        groups.poll(() -> results.stream().allMatch(CompletableFuture::isDone), 11_000);
         assertThat(results).noneMatch(CompletableFuture::isCompletedExceptionally);
     }
 
@@ -60,7 +60,7 @@ class TransferPacingTest {
         }
         assertThat(ledByOtherHosts()).isGreaterThanOrEqualTo(3 * 4 * PACED_ROUNDS);
 
-        groups.until(() -> ledByOtherHosts() == COUNT, 5_000);
+        groups.poll(() -> ledByOtherHosts() == COUNT, 5_000);
         awaitAll(groups.ids()
                 .mapToObj(group -> groups.stage.host("h2").propose(group, COMMAND, TIMEOUT))
                 .toList());
@@ -68,7 +68,7 @@ class TransferPacingTest {
 
     @Test
     void queuedTransferDoesNotWakeItsLeader() {
-        groups.until(() -> asleepOnLeader() == COUNT, 10_000);
+        groups.poll(() -> asleepOnLeader() == COUNT, 10_000);
         groups.stage.setDelays(100);
 
         List<? extends CompletableFuture<?>> transfers = transferAllTo(2);

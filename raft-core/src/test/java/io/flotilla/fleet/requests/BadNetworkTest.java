@@ -8,7 +8,7 @@ import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.Stage;
 import io.flotilla.testkit.CounterMachine;
 import java.time.Duration;
@@ -25,7 +25,7 @@ class BadNetworkTest {
 
     @Test
     void readsAndProposalsUnderLossEndInTimeAndNothingAcknowledgedIsLost() {
-        SimGroups sim = SimGroups.ready(71, 1);
+        Fleet sim = Fleet.ready(71, 1);
         lose(sim, 15);
         List<CompletableFuture<ProposalResult>> proposals = new ArrayList<>();
         List<CompletableFuture<Object>> reads = new ArrayList<>();
@@ -33,9 +33,9 @@ class BadNetworkTest {
             long replica = i % 3 + 1L;
             proposals.add(sim.host(replica).propose(1, new byte[] {(byte) i}, SHORT));
             reads.add(sim.host(replica).read(1, "count", SHORT));
-            sim.cluster.runFor(20);
+            sim.stage.runFor(20);
         }
-        sim.cluster.runFor(SHORT.toMillis() + 100);
+        sim.stage.runFor(SHORT.toMillis() + 100);
         assertThat(proposals).allMatch(CompletableFuture::isDone);
         assertThat(reads).allMatch(CompletableFuture::isDone);
         long acknowledged =
@@ -43,21 +43,20 @@ class BadNetworkTest {
         long served = reads.stream().filter(f -> !f.isCompletedExceptionally()).count();
         assertThat(acknowledged).as("acknowledged under loss").isGreaterThan(60);
         assertThat(served).as("read under loss: lost questions are asked again").isGreaterThan(100);
-        sim.cluster.heal();
-        sim.cluster.runFor(5_000);
-        assertThat((Long) sim.await(sim.host(1).read(1, "count", SimGroups.TIMEOUT)))
-                .isBetween(acknowledged, 200L);
-        sim.await(sim.host(2).read(1, "count", SimGroups.TIMEOUT));
+        sim.stage.heal();
+        sim.stage.runFor(5_000);
+        assertThat((Long) sim.await(sim.host(1).read(1, "count", Fleet.MEDIUM))).isBetween(acknowledged, 200L);
+        sim.await(sim.host(2).read(1, "count", Fleet.MEDIUM));
         assertThat(sim.host(2).staleRead(1, "hash")).isEqualTo(sim.host(1).staleRead(1, "hash"));
     }
 
     /** A lost question is asked again, before the answer to the first can be there: that answer counts all the same. */
     @Test
     void readsSucceedIfTheRoundTripExceedsTheRetryInterval() {
-        SimGroups sim = SimGroups.ready(75, 1);
-        sim.cluster.setDelays(200);
+        Fleet sim = Fleet.ready(75, 1);
+        sim.stage.setDelays(200);
         for (long replica = 1; replica <= 3; replica++) {
-            sim.await(sim.host(replica).read(1, "count", SimGroups.TIMEOUT));
+            sim.await(sim.host(replica).read(1, "count", Fleet.MEDIUM));
         }
     }
 
@@ -66,35 +65,35 @@ class BadNetworkTest {
     void readsAreServedAfterAPauseAsBefore() {
         // Among five voters each question takes a round, and so is counted.
         Map<Long, String> five = Map.of(1L, "h1", 2L, "h2", 3L, "h3", 4L, "h4", 5L, "h5");
-        SimGroups sim = new SimGroups(new Stage(5, 76, EngineConfig.DEFAULT.withApplyWithStep(true)), 1);
+        Fleet sim = Fleet.on(new Stage(5, 76, EngineConfig.DEFAULT.withApplyWithStep(true)), 1);
         for (long replica = 1; replica <= 5; replica++) {
-            sim.cluster
+            sim.stage
                     .start("h" + replica)
                     .startReplica(GroupConfig.founding(1, replica, five), CounterMachine.factory());
         }
         sim.awaitReady();
-        sim.cluster.setDelays(20);
-        sim.cluster.runFor(1_000);
-        sim.cluster.sleep(20_000);
-        sim.cluster.runFor(1_000);
+        sim.stage.setDelays(20);
+        sim.stage.runFor(1_000);
+        sim.stage.sleep(20_000);
+        sim.stage.runFor(1_000);
         long before = readRounds(sim);
         for (long replica = 1; replica <= 5; replica++) {
-            sim.await(sim.host(replica).read(1, "count", SimGroups.TIMEOUT));
+            sim.await(sim.host(replica).read(1, "count", Fleet.MEDIUM));
         }
         assertThat(readRounds(sim) - before).as("each is asked once").isEqualTo(5);
     }
 
-    private static long readRounds(SimGroups sim) {
-        return sim.cluster.hosts().values().stream()
+    private static long readRounds(Fleet sim) {
+        return sim.stage.hosts().values().stream()
                 .mapToLong(host -> host.info().counters().getOrDefault("read_rounds", 0L))
                 .sum();
     }
 
-    private static void lose(SimGroups sim, int percent) {
+    private static void lose(Fleet sim, int percent) {
         for (int from = 1; from <= 3; from++) {
             for (int to = 1; to <= 3; to++) {
                 if (from != to) {
-                    sim.cluster.setLoss("h" + from, "h" + to, percent);
+                    sim.stage.setLoss("h" + from, "h" + to, percent);
                 }
             }
         }
@@ -102,44 +101,44 @@ class BadNetworkTest {
 
     @Test
     void forwardedRequestFailsEarlyWhenItsConnectionBreaks() {
-        SimGroups sim = SimGroups.ready(72, 1);
+        Fleet sim = Fleet.ready(72, 1);
         long leader = sim.leaderOf(1, 1);
         long asker = leader % 3 + 1;
-        sim.cluster.setDelay("h" + asker, "h" + leader, 500);
+        sim.stage.setDelay("h" + asker, "h" + leader, 500);
         CompletableFuture<ProposalResult> forwarded = sim.propose(asker, 1, "on its way");
-        sim.cluster.runFor(10);
+        sim.stage.runFor(10);
         assertThat(forwarded).isNotDone();
-        sim.cluster.setCut("h" + asker, "h" + leader, true);
-        sim.cluster.runFor(10);
+        sim.stage.setCut("h" + asker, "h" + leader, true);
+        sim.stage.runFor(10);
         assertThat(forwarded).isCompletedExceptionally();
         assertThat(sim.failure(forwarded)).hasMessageContaining("connection to the leader's host h" + leader);
     }
 
     @Test
     void unsentRequestWaitsForALeaderIfAllowed() {
-        SimGroups sim = SimGroups.ready(78, 1);
+        Fleet sim = Fleet.ready(78, 1);
         long leader = sim.leaderOf(1, 1);
         long asker = leader % 3 + 1;
-        sim.cluster.setCut("h" + asker, "h" + leader, true);
+        sim.stage.setCut("h" + asker, "h" + leader, true);
         CompletableFuture<ProposalResult> patient = sim.propose(asker, 1, "waits");
-        CompletableFuture<ProposalResult> forwarded = sim.host(asker)
-                .propose(1, new UnsafeBuffer(new byte[1]), 0, 1, SimGroups.TIMEOUT, Routing.FORWARD_OR_FAIL);
-        sim.cluster.runFor(10);
+        CompletableFuture<ProposalResult> forwarded =
+                sim.host(asker).propose(1, new UnsafeBuffer(new byte[1]), 0, 1, Fleet.MEDIUM, Routing.FORWARD_OR_FAIL);
+        sim.stage.runFor(10);
         assertThat(forwarded).isCompletedExceptionally();
         assertThat(sim.failure(forwarded))
                 .hasMessageContaining("nothing was sent")
                 .isInstanceOfSatisfying(
                         FlotillaException.class,
                         cause -> assertThat(cause.outcome()).isEqualTo(Outcome.NOT_APPLIED));
-        sim.cluster.runFor(300);
+        sim.stage.runFor(300);
         assertThat(patient).isNotDone();
-        sim.cluster.crash("h" + leader);
+        sim.stage.crash("h" + leader);
         assertThat(sim.await(patient).value()).isEqualTo(1);
     }
 
     @Test
     void aCallerWhoseLeaderIsNoLongerOnItsHostIsServedByTheNext() {
-        SimGroups sim = SimGroups.ready(79, 1);
+        Fleet sim = Fleet.ready(79, 1);
         long leader = sim.leaderOf(1, 1);
         long asker = leader % 3 + 1;
         sim.await(sim.host(leader).groups().stopReplica(1));
@@ -150,29 +149,29 @@ class BadNetworkTest {
     /** Each direction has a connection of its own: the one on which the answer was to come can break while the other lasts. */
     @Test
     void forwardedRequestFailsEarlyWhenItsResponseIsLost() {
-        SimGroups sim = SimGroups.ready(77, 1);
+        Fleet sim = Fleet.ready(77, 1);
         long leader = sim.leaderOf(1, 1);
         long asker = leader % 3 + 1;
-        sim.cluster.setDelay("h" + leader, "h" + asker, 500);
+        sim.stage.setDelay("h" + leader, "h" + asker, 500);
         CompletableFuture<ProposalResult> forwarded = sim.propose(asker, 1, "answered");
-        sim.cluster.runFor(100);
+        sim.stage.runFor(100);
         assertThat(forwarded).isNotDone();
-        sim.cluster.setCut("h" + leader, "h" + asker, true);
-        sim.cluster.runFor(10);
-        sim.cluster.heal();
-        sim.cluster.runFor(300);
+        sim.stage.setCut("h" + leader, "h" + asker, true);
+        sim.stage.runFor(10);
+        sim.stage.heal();
+        sim.stage.runFor(300);
         assertThat(forwarded).isCompletedExceptionally();
         assertThat(sim.failure(forwarded)).hasMessageContaining("connection to the leader's host h" + leader);
     }
 
     @Test
     void aPauseOfTheWholeMachineStartsNoElection() {
-        SimGroups sim = SimGroups.ready(73, 2);
+        Fleet sim = Fleet.ready(73, 2);
         long leader = sim.leaderOf(1, 1);
         long term = sim.host(1).leader(1).term();
-        sim.cluster.runFor(1_000);
-        sim.cluster.sleep(20_000);
-        sim.cluster.runFor(5_000);
+        sim.stage.runFor(1_000);
+        sim.stage.sleep(20_000);
+        sim.stage.runFor(5_000);
         assertThat(sim.leaderOf(1, 1)).isEqualTo(leader);
         assertThat(sim.host(1).leader(1).term()).isEqualTo(term);
         sim.await(sim.propose(1, 1, "goes on"));
@@ -180,24 +179,24 @@ class BadNetworkTest {
 
     @Test
     void proposalsDuringATransferAreNotLost() {
-        SimGroups sim = SimGroups.ready(74, 1);
+        Fleet sim = Fleet.ready(74, 1);
         long leader = sim.leaderOf(1, 1);
         long target = leader % 3 + 1;
-        CompletableFuture<?> transfer = sim.host(leader).transferLeadership(1, target, SimGroups.TIMEOUT);
+        CompletableFuture<?> transfer = sim.host(leader).transferLeadership(1, target, Fleet.MEDIUM);
         List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            all.add(sim.host(i % 3 + 1).propose(1, new byte[] {(byte) i}, SimGroups.TIMEOUT));
+            all.add(sim.host(i % 3 + 1).propose(1, new byte[] {(byte) i}, Fleet.MEDIUM));
             if (i % 10 == 0) {
-                sim.cluster.runFor(1);
+                sim.stage.runFor(1);
             }
         }
         sim.await(transfer);
-        sim.cluster.runFor(6_000);
+        sim.stage.runFor(6_000);
         assertThat(all).allMatch(CompletableFuture::isDone);
         assertThat(sim.leaderOf(1, target)).isEqualTo(target);
         long acknowledged =
                 all.stream().filter(f -> !f.isCompletedExceptionally()).count();
-        long applied = (Long) sim.await(sim.host(1).read(1, "count", SimGroups.TIMEOUT));
+        long applied = (Long) sim.await(sim.host(1).read(1, "count", Fleet.MEDIUM));
         assertThat(acknowledged).isPositive();
         assertThat(applied).isBetween(acknowledged, 100L);
         List<Long> values = all.stream()

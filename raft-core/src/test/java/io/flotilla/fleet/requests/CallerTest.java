@@ -9,7 +9,7 @@ import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.StepWorker;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.testkit.CounterMachine;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,11 +27,11 @@ class CallerTest {
 
     @Test
     void codeOfCallersNeverRunsOnAStepWorker() {
-        SimGroups sim = new SimGroups(41, 1, false);
+        Fleet sim = Fleet.unstarted(41, 1, false);
         sim.startAll();
         List<CompletableFuture<?>> asked = new ArrayList<>();
         for (long replica = 1; replica <= 3; replica++) {
-            asked.add(sim.host(replica).ready(1, SimGroups.TIMEOUT));
+            asked.add(sim.host(replica).ready(1, Fleet.MEDIUM));
         }
         List<Boolean> onStepWorker = new ArrayList<>();
         asked.forEach(future -> watch(future, onStepWorker));
@@ -41,13 +41,13 @@ class CallerTest {
         asked.clear();
         asked.add(sim.propose(leader, 1, "here"));
         asked.add(sim.propose(follower, 1, "forwarded"));
-        asked.add(sim.host(follower).read(1, "count", SimGroups.TIMEOUT));
+        asked.add(sim.host(follower).read(1, "count", Fleet.MEDIUM));
         asked.forEach(future -> watch(future, onStepWorker));
         asked.forEach(sim::await);
-        CompletableFuture<?> transferred = sim.host(follower).transferLeadership(1, follower, SimGroups.TIMEOUT);
+        CompletableFuture<?> transferred = sim.host(follower).transferLeadership(1, follower, Fleet.MEDIUM);
         watch(transferred, onStepWorker);
         sim.await(transferred);
-        CompletableFuture<?> refused = sim.host(leader).transferLeadership(1, 9, SimGroups.TIMEOUT);
+        CompletableFuture<?> refused = sim.host(leader).transferLeadership(1, 9, Fleet.MEDIUM);
         CompletableFuture<?> stopped = sim.host(leader).groups().stopReplica(1);
         watch(refused, onStepWorker);
         watch(stopped, onStepWorker);
@@ -64,7 +64,7 @@ class CallerTest {
 
     @Test
     void waitingForAFutureInsideACallbackIsRefused() {
-        SimGroups sim = SimGroups.ready(42, 1);
+        Fleet sim = Fleet.ready(42, 1);
         CompletableFuture<ProposalResult> waits = sim.propose(1, 1, "one")
                 .thenApply(done -> sim.propose(1, 1, "two").join());
         assertThat(sim.failure(waits))
@@ -74,13 +74,13 @@ class CallerTest {
                 .thenApply(done -> sim.propose(1, 1, "four").thenApply(x -> x).join());
         assertThat(sim.failure(derived)).hasCauseInstanceOf(FlotillaException.WouldDeadlock.class);
         CompletableFuture<ProposalResult> chained =
-                sim.propose(1, 1, "five").thenCompose(done -> sim.host(1).propose(1, ONE, SimGroups.TIMEOUT));
+                sim.propose(1, 1, "five").thenCompose(done -> sim.host(1).propose(1, ONE, Fleet.MEDIUM));
         assertThat(sim.await(chained).value()).isEqualTo(6);
     }
 
     @Test
     void aStartAndAClosingInsideACallbackAreRefused() {
-        SimGroups sim = SimGroups.ready(64, 1);
+        Fleet sim = Fleet.ready(64, 1);
         NodeHost host = sim.host(1);
         Runnable starts = () -> host.startReplica(GroupConfig.restart(1, 1), CounterMachine.factory());
         assertThat(sim.failure(sim.propose(1, 1, "one").thenRun(starts)))
@@ -91,7 +91,7 @@ class CallerTest {
 
     @Test
     void blockingInACallbackIsRejectedUnlessTheFutureIsDone() {
-        SimGroups sim = SimGroups.ready(53, 1);
+        Fleet sim = Fleet.ready(53, 1);
         List<Wait> ways =
                 List.of(CompletableFuture::join, CompletableFuture::get, future -> future.get(1, TimeUnit.SECONDS));
         for (Wait way : ways) {
@@ -120,14 +120,14 @@ class CallerTest {
 
     @Test
     void forwardedProposalsCountUntilTheyAreAnswered() {
-        SimGroups sim = SimGroups.ready(43, 1);
+        Fleet sim = Fleet.ready(43, 1);
         long leader = sim.leaderOf(1, 1);
         long follower = leader % 3 + 1;
-        sim.cluster.setDelay("h" + follower, "h" + leader, 2000);
+        sim.stage.setDelay("h" + follower, "h" + leader, 2000);
         List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             all.add(sim.host(follower).propose(1, new byte[1_000_000], Duration.ofMillis(400)));
-            sim.cluster.runFor(1);
+            sim.stage.runFor(1);
         }
         long busy = all.stream().filter(CompletableFuture::isDone).count();
         assertThat(busy).isEqualTo(100 - 67);
@@ -136,58 +136,58 @@ class CallerTest {
                 .isInstanceOfSatisfying(
                         FlotillaException.class,
                         cause -> assertThat(cause.outcome()).isEqualTo(Outcome.UNKNOWN));
-        sim.cluster.heal();
-        sim.cluster.runFor(3_000);
+        sim.stage.heal();
+        sim.stage.runFor(3_000);
         assertThat(sim.await(sim.propose(follower, 1, "room again")).value()).isPositive();
     }
 
     @Test
     void leaderLimitAppliesToForwardedProposals() {
-        SimGroups sim = SimGroups.ready(60, 1);
+        Fleet sim = Fleet.ready(60, 1);
         long leader = sim.leaderOf(1, 1);
         for (long host = 1; host <= 3; host++) {
-            sim.cluster.hangStore("h" + host, true);
+            sim.stage.hangStore("h" + host, true);
         }
         List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
         for (int i = 0; i < 67; i++) {
-            all.add(sim.host(leader).propose(1, new byte[1_000_000], SimGroups.TIMEOUT));
+            all.add(sim.host(leader).propose(1, new byte[1_000_000], Fleet.MEDIUM));
         }
         CompletableFuture<ProposalResult> forwarded =
-                sim.host(leader % 3 + 1).propose(1, new byte[1_000_000], SimGroups.TIMEOUT);
-        sim.cluster.runFor(100);
+                sim.host(leader % 3 + 1).propose(1, new byte[1_000_000], Fleet.MEDIUM);
+        sim.stage.runFor(100);
         assertThat(forwarded).as("refused by the leader's host").isDone();
         assertThat(sim.failure(forwarded)).isInstanceOf(FlotillaException.Busy.class);
         for (long host = 1; host <= 3; host++) {
-            sim.cluster.hangStore("h" + host, false);
+            sim.stage.hangStore("h" + host, false);
         }
         all.forEach(sim::await);
     }
 
     @Test
     void readsThatWaitAreBounded() {
-        SimGroups sim = SimGroups.ready(44, 1);
+        Fleet sim = Fleet.ready(44, 1);
         long leader = sim.leaderOf(1, 1);
         long follower = leader % 3 + 1;
-        sim.cluster.setCut("h" + follower, "h" + leader, true);
+        sim.stage.setCut("h" + follower, "h" + leader, true);
         List<CompletableFuture<Object>> all = new ArrayList<>();
         for (int i = 0; i < 70_000; i++) {
-            all.add(sim.host(follower).read(1, "count", SimGroups.TIMEOUT));
+            all.add(sim.host(follower).read(1, "count", Fleet.MEDIUM));
         }
-        sim.cluster.runFor(1);
+        sim.stage.runFor(1);
         assertThat(all.subList(0, 65_536)).noneMatch(CompletableFuture::isDone);
         assertThat(sim.failure(all.get(65_536)))
                 .isInstanceOf(FlotillaException.Busy.class)
                 .hasMessageContaining("65536 reads");
-        sim.cluster.setCut("h" + follower, "h" + leader, false);
+        sim.stage.setCut("h" + follower, "h" + leader, false);
         assertThat(sim.await(all.get(0))).isEqualTo(0L);
     }
 
     @Test
     void callersThatWaitForALeaderAreBounded() {
-        SimGroups sim = SimGroups.ready(57, 1);
-        sim.cluster.crash("h2");
-        sim.cluster.crash("h3");
-        sim.cluster.runFor(5_000);
+        Fleet sim = Fleet.ready(57, 1);
+        sim.stage.crash("h2");
+        sim.stage.crash("h3");
+        sim.stage.runFor(5_000);
         List<CompletableFuture<Void>> all = ready(sim, 1_100);
         assertThat(all.subList(0, 1_024)).noneMatch(CompletableFuture::isDone);
         assertThat(sim.failure(all.get(1_024)))
@@ -197,7 +197,7 @@ class CallerTest {
 
     @Test
     void requestsAtAnInactiveReplicaAreBounded() {
-        SimGroups sim = new SimGroups(58, 1, true);
+        Fleet sim = Fleet.unstarted(58, 1, true);
         sim.startHost(1, CounterMachine.factory());
         List<CompletableFuture<Void>> all = ready(sim, 70_000);
         assertThat(all.subList(0, 65_536)).noneMatch(CompletableFuture::isDone);
@@ -211,25 +211,25 @@ class CallerTest {
 
     @Test
     void readyCallTimesOut() {
-        SimGroups sim = SimGroups.ready(61, 1);
-        sim.cluster.crash("h2");
-        sim.cluster.crash("h3");
-        sim.cluster.runFor(5_000);
+        Fleet sim = Fleet.ready(61, 1);
+        sim.stage.crash("h2");
+        sim.stage.crash("h3");
+        sim.stage.runFor(5_000);
         assertTimesOut(sim, "is not ready");
     }
 
     @Test
     void requestToAnInactiveReplicaTimesOut() {
-        SimGroups sim = new SimGroups(62, 1, true);
+        Fleet sim = Fleet.unstarted(62, 1, true);
         sim.startHost(1, CounterMachine.factory());
         assertTimesOut(sim, "is not active on this host yet");
     }
 
-    private static void assertTimesOut(SimGroups sim, String words) {
+    private static void assertTimesOut(Fleet sim, String words) {
         CompletableFuture<Void> ready = sim.host(1).ready(1, Duration.ofMillis(100));
-        sim.cluster.runFor(95);
+        sim.stage.runFor(95);
         assertThat(ready).as("before its deadline").isNotDone();
-        sim.cluster.runFor(30);
+        sim.stage.runFor(30);
         assertThat(ready).as("25 ms after it").isDone();
         assertThat(sim.failure(ready))
                 .hasMessageContaining(words)
@@ -241,46 +241,46 @@ class CallerTest {
     /** Both are gathered in one turn, for one block. */
     @Test
     void proposalsInOneBlockKeepTheirOwnDeadlines() {
-        SimGroups sim = SimGroups.ready(63, 1);
+        Fleet sim = Fleet.ready(63, 1);
         long leader = sim.leaderOf(1, 1);
-        sim.cluster.crash("h" + (leader % 3 + 1));
-        sim.cluster.crash("h" + ((leader + 1) % 3 + 1));
+        sim.stage.crash("h" + (leader % 3 + 1));
+        sim.stage.crash("h" + ((leader + 1) % 3 + 1));
         CompletableFuture<ProposalResult> early = sim.host(leader).propose(1, ONE, Duration.ofMillis(100));
         CompletableFuture<ProposalResult> later = sim.host(leader).propose(1, ONE, Duration.ofSeconds(10));
-        sim.cluster.runFor(125);
+        sim.stage.runFor(125);
         assertThat(early).as("25 ms after its deadline").isDone();
         assertThat(sim.failure(early)).isInstanceOf(FlotillaException.DeadlineExceeded.class);
         assertThat(later).isNotDone();
     }
 
-    private static List<CompletableFuture<Void>> ready(SimGroups sim, int count) {
+    private static List<CompletableFuture<Void>> ready(Fleet sim, int count) {
         List<CompletableFuture<Void>> all = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            all.add(sim.host(1).ready(1, SimGroups.TIMEOUT));
+            all.add(sim.host(1).ready(1, Fleet.MEDIUM));
         }
-        sim.cluster.runFor(1);
+        sim.stage.runFor(1);
         return all;
     }
 
     @Test
     void aReplicaThatIsStoppingIsNotStartedUntilItHasStopped() {
-        SimGroups sim = SimGroups.ready(45, 1);
+        Fleet sim = Fleet.ready(45, 1);
         CompletableFuture<?> stopped = sim.host(2).groups().stopReplica(1);
         assertThatThrownBy(() -> sim.host(2).startReplica(1, CounterMachine.factory()))
                 .isInstanceOf(FlotillaException.InvalidRequest.class)
                 .hasMessageContaining("stopping");
         sim.await(stopped);
         sim.host(2).startReplica(1, CounterMachine.factory());
-        sim.await(sim.host(2).ready(1, SimGroups.TIMEOUT));
+        sim.await(sim.host(2).ready(1, Fleet.MEDIUM));
     }
 
     @Test
     void aGroupThatIsRecordedStartsByItsIdAlone() {
-        SimGroups sim = SimGroups.ready(46, 1);
-        sim.cluster.crash("h2");
-        var host = sim.cluster.start("h2");
+        Fleet sim = Fleet.ready(46, 1);
+        sim.stage.crash("h2");
+        var host = sim.stage.start("h2");
         host.startReplica(1, CounterMachine.factory());
-        sim.await(host.ready(1, SimGroups.TIMEOUT));
+        sim.await(host.ready(1, Fleet.MEDIUM));
         assertThat(host.info(1).replicaId()).isEqualTo(2);
         assertThatThrownBy(() -> host.startReplica(7, CounterMachine.factory()))
                 .isInstanceOf(FlotillaException.InvalidRequest.class)
@@ -290,44 +290,44 @@ class CallerTest {
     @Test
     @SuppressWarnings("deprecation") // tests the released methods of NodeHost
     void aClosedHostAnswersStopsAndRequestsThatComeLate() {
-        SimGroups sim = SimGroups.ready(47, 2);
+        Fleet sim = Fleet.ready(47, 2);
         CompletableFuture<?> stopping = sim.host(1).stopReplica(2);
         sim.host(1).close();
         assertThat(stopping).isDone();
-        assertThat(sim.host(1).read(1, "count", SimGroups.TIMEOUT)).isCompletedExceptionally();
+        assertThat(sim.host(1).read(1, "count", Fleet.MEDIUM)).isCompletedExceptionally();
         assertThatThrownBy(() -> sim.host(1).stopReplica(1)).isInstanceOf(FlotillaException.Stopped.class);
         assertThatThrownBy(() -> sim.host(1).startReplica(GroupConfig.restart(1, 1), CounterMachine.factory()))
                 .isInstanceOf(FlotillaException.Stopped.class);
-        assertThat(sim.host(1).propose(1, ONE, SimGroups.TIMEOUT)).isCompletedExceptionally();
+        assertThat(sim.host(1).propose(1, ONE, Fleet.MEDIUM)).isCompletedExceptionally();
     }
 
     /** Nothing else may wake the worker: its host hears nobody, and idle leaders speak rarely. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void idleWorkerEnforcesDeadlines(boolean forwarded) {
-        SimGroups sim = SimGroups.ready(48, 1);
+        Fleet sim = Fleet.ready(48, 1);
         long leader = sim.leaderOf(1, 1);
         long asked = forwarded ? leader % 3 + 1 : leader;
-        sim.cluster.runFor(2_000);
+        sim.stage.runFor(2_000);
         for (long other = 1; other <= 3; other++) {
             if (other != asked) {
-                sim.cluster.setLoss("h" + asked, "h" + other, 100);
-                sim.cluster.setLoss("h" + other, "h" + asked, 100);
+                sim.stage.setLoss("h" + asked, "h" + other, 100);
+                sim.stage.setLoss("h" + other, "h" + asked, 100);
             }
         }
         CompletableFuture<?> late = sim.host(asked).propose(1, ONE, Duration.ofMillis(130));
-        sim.cluster.runFor(125);
+        sim.stage.runFor(125);
         assertThat(late).as("before its deadline").isNotDone();
-        sim.cluster.runFor(30);
+        sim.stage.runFor(30);
         assertThat(late).as("25 ms after it").isDone();
     }
 
     @Test
     void concurrentTransferCallsBothComplete() {
-        SimGroups sim = SimGroups.ready(49, 1);
+        Fleet sim = Fleet.ready(49, 1);
         long leader = sim.leaderOf(1, 1);
-        CompletableFuture<?> first = sim.host(leader).transferLeadership(1, leader % 3 + 1, SimGroups.TIMEOUT);
-        CompletableFuture<?> second = sim.host(leader).transferLeadership(1, (leader + 1) % 3 + 1, SimGroups.TIMEOUT);
+        CompletableFuture<?> first = sim.host(leader).transferLeadership(1, leader % 3 + 1, Fleet.MEDIUM);
+        CompletableFuture<?> second = sim.host(leader).transferLeadership(1, (leader + 1) % 3 + 1, Fleet.MEDIUM);
         assertThat(sim.failure(second)).isInstanceOf(FlotillaException.Busy.class);
         sim.await(first);
         assertThat(sim.leaderOf(1, leader)).isEqualTo(leader % 3 + 1);
@@ -335,12 +335,12 @@ class CallerTest {
 
     @Test
     void transferTimesOutButMayStillSucceed() {
-        SimGroups sim = SimGroups.ready(50, 1);
+        Fleet sim = Fleet.ready(50, 1);
         long leader = sim.leaderOf(1, 1);
         long target = leader % 3 + 1;
-        sim.cluster.crash("h" + target);
+        sim.stage.crash("h" + target);
         CompletableFuture<?> late = sim.host(leader).transferLeadership(1, target, Duration.ofMillis(200));
-        sim.cluster.runFor(300);
+        sim.stage.runFor(300);
         assertThat(late).isDone();
         assertThat(sim.failure(late))
                 .isInstanceOfSatisfying(
@@ -351,14 +351,14 @@ class CallerTest {
     /** The time that its caller allowed runs from when the leader's host has it. */
     @Test
     void aTransferThatAnotherHostAsksForMayTakeItsTime() {
-        SimGroups sim = SimGroups.ready(61, 1);
-        sim.cluster.runFor(2 * SimGroups.TIMEOUT.toMillis());
+        Fleet sim = Fleet.ready(61, 1);
+        sim.stage.runFor(2 * Fleet.MEDIUM.toMillis());
         long leader = sim.leaderOf(1, 1);
         long target = leader % 3 + 1;
         for (String to : List.of("h1", "h2", "h3")) {
-            sim.cluster.setDelay("h" + target, to, 30);
+            sim.stage.setDelay("h" + target, to, 30);
         }
-        sim.await(sim.host(target).transferLeadership(1, target, SimGroups.TIMEOUT));
+        sim.await(sim.host(target).transferLeadership(1, target, Fleet.MEDIUM));
         assertThat(sim.leaderOf(1, target)).isEqualTo(target);
     }
 }

@@ -7,7 +7,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.config.EngineConfig;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.SoloHost;
 import io.flotilla.testkit.CounterMachine;
 import java.time.Duration;
@@ -23,14 +23,14 @@ class DeferredRequestTest {
 
     @Test
     void proposalsAndReadsWaitUntilTheGroupHasALeader() {
-        SimGroups sim = new SimGroups(31, 1, true);
+        Fleet sim = Fleet.unstarted(31, 1, true);
         sim.startHost(1, CounterMachine.factory());
         List<CompletableFuture<ProposalResult>> early = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             early.add(sim.propose(1, 1, "early " + i));
         }
         CompletableFuture<?> transfer = sim.host(1).transferLeadership(1, 2, TIMEOUT);
-        sim.cluster.runFor(1_000);
+        sim.stage.runFor(1_000);
         assertThat(early).noneMatch(CompletableFuture::isDone);
         assertThat(transfer).isNotDone();
         sim.startHost(2, CounterMachine.factory());
@@ -47,11 +47,11 @@ class DeferredRequestTest {
 
     @Test
     void requestsOnOtherHostsSurviveALeaderCrash() {
-        SimGroups sim = SimGroups.ready(32, 1);
+        Fleet sim = Fleet.ready(32, 1);
         long leader = sim.leaderOf(1, 1);
         long other = leader % 3 + 1;
-        sim.cluster.crash("h" + leader);
-        sim.cluster.runUntil(() -> !sim.host(other).leader(1).isKnown(), 5_000);
+        sim.stage.crash("h" + leader);
+        sim.stage.runUntil(() -> !sim.host(other).leader(1).isKnown(), 5_000);
         CompletableFuture<?> read = sim.host(other).read(1, "count", TIMEOUT);
         assertThat(sim.await(sim.propose(other, 1, "late")).value()).isEqualTo(1);
         assertThat(sim.await(read)).isIn(0L, 1L);
@@ -59,12 +59,12 @@ class DeferredRequestTest {
 
     @Test
     void requestWithoutWaitingFailsAtOnce() {
-        SimGroups sim = new SimGroups(33, 1, true);
+        Fleet sim = Fleet.unstarted(33, 1, true);
         NodeHost host = sim.startHost(1, CounterMachine.factory());
         for (Routing routing : List.of(Routing.FORWARD_OR_FAIL, Routing.LOCAL_ONLY)) {
             CompletableFuture<ProposalResult> refused =
                     host.propose(1, new UnsafeBuffer(new byte[1]), 0, 1, TIMEOUT, routing);
-            sim.cluster.runFor(50);
+            sim.stage.runFor(50);
             assertThat(refused).isDone();
             assertThat(sim.failure(refused)).isInstanceOf(FlotillaException.NoLeader.class);
         }
@@ -72,12 +72,12 @@ class DeferredRequestTest {
 
     @Test
     void deferredRequestFailsWithNoLeaderAtItsDeadline() {
-        SimGroups sim = new SimGroups(34, 1, true);
+        Fleet sim = Fleet.unstarted(34, 1, true);
         NodeHost host = sim.startHost(1, CounterMachine.factory());
         CompletableFuture<?> read = host.read(1, "count", Duration.ofMillis(300));
-        sim.cluster.runFor(250);
+        sim.stage.runFor(250);
         assertThat(read).isNotDone();
-        sim.cluster.runFor(100);
+        sim.stage.runFor(100);
         assertThat(read).isDone();
         assertThat(sim.failure(read)).isInstanceOf(FlotillaException.NoLeader.class);
     }

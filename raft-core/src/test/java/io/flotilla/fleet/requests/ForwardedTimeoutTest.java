@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
-import io.flotilla.fleet.ManyGroups;
+import io.flotilla.fleet.Fleet;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +18,7 @@ class ForwardedTimeoutTest {
     @Test
     void manyForwardedProposalsTimeOutTogether() {
         // The simulated apply threads would take as long to complete the futures.
-        ManyGroups groups = new ManyGroups(1, EngineConfig.DEFAULT.withApplyWithStep(true), PRODUCTION);
+        Fleet groups = Fleet.manyGroups(1, EngineConfig.DEFAULT.withApplyWithStep(true), PRODUCTION);
         String leader = groups.stage.host("h1").leader(1).hostId();
         NodeHost follower = groups.stage.host(leader.equals("h1") ? "h2" : "h1");
         groups.stage.hang(leader, "step-0");

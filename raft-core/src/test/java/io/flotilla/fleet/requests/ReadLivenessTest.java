@@ -3,7 +3,7 @@ package io.flotilla.fleet.requests;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
@@ -11,11 +11,11 @@ import org.junit.jupiter.api.Test;
 
 /** Linearizable reads must not make a stopped replica on a live host look alive. */
 class ReadLivenessTest {
-    private final SimGroups sim = SimGroups.ready(3, 1);
+    private final Fleet sim = Fleet.ready(3, 1);
 
     @BeforeEach
     void stopSecondReplicaUnderReads() {
-        sim.await(sim.host(1).transferLeadership(1, 1, SimGroups.TIMEOUT));
+        sim.await(sim.host(1).transferLeadership(1, 1, Fleet.MEDIUM));
         readFor(1_000);
         var unused = sim.host(2).groups().stopReplica(1);
     }
@@ -23,13 +23,13 @@ class ReadLivenessTest {
     private void readFor(long ms) {
         for (long passed = 0; passed < ms; passed += 2) {
             var unused = sim.host(1).read(1, "count", Duration.ofMillis(100));
-            sim.cluster.runFor(2);
+            sim.stage.runFor(2);
         }
     }
 
     @Test
     void leaderStepsDownWithoutAQuorumOfReplicas() {
-        sim.cluster.crash("h3");
+        sim.stage.crash("h3");
 
         readFor(3_000);
 

@@ -9,7 +9,7 @@ import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.codec.Handshake;
 import io.flotilla.config.EngineConfig;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.Stage;
 import io.flotilla.spi.Transport;
 import io.flotilla.spi.TransportException;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 /** A host without a replica of a group passes proposals on to one that has it. */
 class RemoteProposalTest {
     private final Stage stage = new Stage(4, 81, EngineConfig.DEFAULT.withApplyWithStep(true));
-    private final SimGroups sim = new SimGroups(stage, 1);
+    private final Fleet sim = Fleet.on(stage, 1);
 
     /** Hosts 1 to 3 have group 1, host 4 has nothing. */
     private NodeHost outsider() {
@@ -38,7 +38,7 @@ class RemoteProposalTest {
     }
 
     private static CompletableFuture<ProposalResult> propose(NodeHost host, long group, Routing routing) {
-        return host.propose(group, new UnsafeBuffer(new byte[] {1}), 0, 1, SimGroups.TIMEOUT, routing);
+        return host.propose(group, new UnsafeBuffer(new byte[] {1}), 0, 1, Fleet.MEDIUM, routing);
     }
 
     @Test
@@ -78,7 +78,7 @@ class RemoteProposalTest {
         NodeHost fourth = outsider();
         assertThat(sim.failure(propose(fourth, 1, Routing.LOCAL_ONLY)))
                 .isInstanceOf(FlotillaException.UnknownGroup.class);
-        assertThat(sim.failure(fourth.read(1, "count", SimGroups.TIMEOUT)))
+        assertThat(sim.failure(fourth.read(1, "count", Fleet.MEDIUM)))
                 .isInstanceOf(FlotillaException.UnknownGroup.class);
     }
 
@@ -109,7 +109,7 @@ class RemoteProposalTest {
     void aLeadershipThatMovesIsFollowed() {
         NodeHost fourth = outsider();
         for (long target = 1; target <= 3; target++) {
-            sim.await(sim.host(1).transferLeadership(1, target, SimGroups.TIMEOUT));
+            sim.await(sim.host(1).transferLeadership(1, target, Fleet.MEDIUM));
             assertThat(sim.await(propose(fourth, 1, Routing.FORWARD)).value()).isEqualTo(target);
         }
     }

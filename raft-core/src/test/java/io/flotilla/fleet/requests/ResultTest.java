@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.ProposalResult;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -19,12 +19,12 @@ import org.junit.jupiter.api.Test;
 class ResultTest {
     @Test
     void proposalsThatShareABlockGetTheirOwnResultsInOrder() {
-        SimGroups sim = SimGroups.ready(91, 1);
+        Fleet sim = Fleet.ready(91, 1);
         long leader = sim.leaderOf(1, 1);
         long term = sim.host(1).leader(1).term();
         List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
         for (int i = 0; i < 500; i++) {
-            all.add(sim.host(leader).propose(1, new byte[] {(byte) i}, SimGroups.TIMEOUT));
+            all.add(sim.host(leader).propose(1, new byte[] {(byte) i}, Fleet.MEDIUM));
         }
         long previous = 0;
         for (int i = 0; i < all.size(); i++) {
@@ -38,7 +38,7 @@ class ResultTest {
 
     @Test
     void bytesReachTheirCallerHereAndFromTheHostOfTheLeader() {
-        SimGroups sim = new SimGroups(93, 1, true);
+        Fleet sim = Fleet.unstarted(93, 1, true);
         for (long replica = 1; replica <= 3; replica++) {
             sim.startHost(replica, StateMachineFactory.inMemory((group, self) -> new Echo()));
         }
@@ -73,14 +73,14 @@ class ResultTest {
     @Test
     @Tag("long")
     void rejectedProposalDoesNotCountAgainstTheLimit() {
-        SimGroups sim = SimGroups.ready(92, 1);
+        Fleet sim = Fleet.ready(92, 1);
         long leader = sim.leaderOf(1, 1);
         for (int round = 0; round < 4; round++) {
             List<CompletableFuture<ProposalResult>> all = new ArrayList<>();
             for (int i = 0; i < 100; i++) {
-                all.add(sim.host(leader).propose(1, new byte[1_000_000], SimGroups.TIMEOUT));
+                all.add(sim.host(leader).propose(1, new byte[1_000_000], Fleet.MEDIUM));
             }
-            sim.cluster.runFor(4_000);
+            sim.stage.runFor(4_000);
             assertThat(all).allMatch(CompletableFuture::isDone);
             assertThat(all.stream().filter(CompletableFuture::isCompletedExceptionally))
                     .as("round " + round)

@@ -3,7 +3,7 @@ package io.flotilla.fleet.requests;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -13,22 +13,22 @@ class StaleLeaderTest {
 
     @Test
     void deposedLeaderServesNoStaleRead() {
-        SimGroups sim = SimGroups.ready(7, 1);
+        Fleet sim = Fleet.ready(7, 1);
         NodeHost first = sim.host(1);
-        sim.await(first.transferLeadership(1, 1, SimGroups.TIMEOUT));
+        sim.await(first.transferLeadership(1, 1, Fleet.MEDIUM));
         for (int i = 0; i < READS; i++) { // so that its host is asked for the member, and not the member itself
-            sim.await(first.read(1, "count", SimGroups.TIMEOUT));
+            sim.await(first.read(1, "count", Fleet.MEDIUM));
         }
-        sim.cluster.setCut("h3", "h1", true);
-        var unused = first.transferLeadership(1, 3, SimGroups.TIMEOUT);
-        assertThat(sim.cluster.runUntil(() -> sim.host(3).info(1).role().equals("leader"), 40))
+        sim.stage.setCut("h3", "h1", true);
+        var unused = first.transferLeadership(1, 3, Fleet.MEDIUM);
+        assertThat(sim.stage.runUntil(() -> sim.host(3).info(1).role().equals("leader"), 40))
                 .isTrue();
         long acknowledged = sim.await(sim.propose(3, 1, "a command")).value();
         assertThat(first.info(1).role()).isEqualTo("leader");
 
-        CompletableFuture<?> read = first.read(1, "count", SimGroups.TIMEOUT);
-        sim.cluster.runFor(200);
-        sim.cluster.heal();
+        CompletableFuture<?> read = first.read(1, "count", Fleet.MEDIUM);
+        sim.stage.runFor(200);
+        sim.stage.heal();
         assertThat(sim.await(read)).isEqualTo(acknowledged);
     }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
-import io.flotilla.fleet.ManyGroups;
+import io.flotilla.fleet.Fleet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,7 +18,7 @@ class WaitingRequestsTest {
     @ParameterizedTest
     @ValueSource(strings = {"h1", "h2"})
     void waitingRequestsNeedOnlyOneElectionTimeout(String noticesFirst) {
-        ManyGroups groups = new ManyGroups(1_200, EngineConfig.DEFAULT.withMaxElections(2), PRODUCTION);
+        Fleet groups = Fleet.manyGroups(1_200, EngineConfig.DEFAULT.withMaxElections(2), PRODUCTION);
         groups.stage.setDelays(5);
 
         groups.stage.runFor(15_000);

@@ -7,6 +7,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.CatchUpFixture;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.testkit.SnapshotDisk;
@@ -249,8 +250,8 @@ class CatchUpFaultsTest {
         long first = third.info(1).firstIndex();
         late.stage.partition(List.of("h1", "h2"), List.of("h3"));
         late.write(44);
-        late.sim.await(late.host(1).snapshot(1, CatchUpFixture.TIMEOUT));
-        late.sim.await(late.host(2).snapshot(1, CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(1).snapshot(1, Fleet.LONG));
+        late.sim.await(late.host(2).snapshot(1, Fleet.LONG));
         late.stage.runFor(40_000);
         late.write(1);
         late.await(() -> late.info(late.leader()).firstIndex() > third.info(1).lastIndex() + 1);
@@ -296,7 +297,7 @@ class CatchUpFaultsTest {
             CompletableFuture.runAsync(() ->
                             third.startReplica(other, HostCounter.fresh(StateMachineKind.IN_MEMORY, (f, s) -> {})))
                     .get(30, TimeUnit.SECONDS);
-            var ready = third.ready(2, CatchUpFixture.TIMEOUT);
+            var ready = third.ready(2, Fleet.LONG);
             answered[0] = late.stage.runUntil(ready::isDone, 5_000) && !ready.isCompletedExceptionally();
         };
         late.await(() -> answered[0]);
@@ -323,7 +324,7 @@ class CatchUpFaultsTest {
     }
 
     private static void assertIsGoneWhenRemoved(CatchUpFixture late, NodeHost third) {
-        late.sim.await(late.host(1).groups().removeMember(1, "h3", CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(1).groups().removeMember(1, "h3", Fleet.LONG));
         late.await(() -> third.info(1).role().equals("removed"));
         late.stage.hang("h3");
         late.stage.runFor(1_000);
@@ -333,7 +334,7 @@ class CatchUpFaultsTest {
         late.stage.runFor(11_000); // what nobody goes on with is looked for now and then
         assertThat(late.stage.snapshots("h3").names()).isEmpty();
         assertThat(late.stage.snapshots("h3").unfinished()).isZero();
-        assertThat(late.sim.failure(third.read(1, "count", CatchUpFixture.TIMEOUT)))
+        assertThat(late.sim.failure(third.read(1, "count", Fleet.LONG)))
                 .isInstanceOf(FlotillaException.UnknownGroup.class);
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.fleet.CatchUpFixture;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.StateMachineKind;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -60,8 +61,8 @@ class CatchUpTest {
         late.await(() -> late.info(1).membership().voters().containsKey(4L)
                 && !late.info(1).membership().isChanging());
         late.propose(1, 1);
-        late.sim.await(late.host(1).snapshot(1, CatchUpFixture.TIMEOUT));
-        late.sim.await(late.host(2).snapshot(1, CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(1).snapshot(1, Fleet.LONG));
+        late.sim.await(late.host(2).snapshot(1, Fleet.LONG));
         late.thirdReturns();
         late.awaitCaughtUp(3);
         assertThat(late.info(3).firstIndex()).isGreaterThan(25);
@@ -84,9 +85,9 @@ class CatchUpTest {
         late.stage.crash("h" + leader);
         late.await(() -> late.info(3 - leader).role().equals("leader"));
         late.propose(3 - leader, 5);
-        assertThat(late.sim.failure(late.host(3 - leader).transferLeadership(1, 3, CatchUpFixture.TIMEOUT)))
+        assertThat(late.sim.failure(late.host(3 - leader).transferLeadership(1, 3, Fleet.LONG)))
                 .isInstanceOf(FlotillaException.class);
-        assertThat(late.sim.failure(third.snapshot(1, CatchUpFixture.TIMEOUT))).isInstanceOf(FlotillaException.class);
+        assertThat(late.sim.failure(third.snapshot(1, Fleet.LONG))).isInstanceOf(FlotillaException.class);
         assertThat(third.info(1).lastIndex()).isEqualTo(late.info(3 - leader).lastIndex());
         late.stage.hang("h3");
         late.awaitCaughtUp(3);
@@ -102,7 +103,7 @@ class CatchUpTest {
         long saver = leader % 3 + 1;
         late.awaitCaughtUp(saver);
         late.stage.hang("h" + saver, "snapshot-0", "snapshot-1");
-        var saved = late.host(saver).snapshot(1, CatchUpFixture.TIMEOUT);
+        var saved = late.host(saver).snapshot(1, Fleet.LONG);
         late.stage.runFor(10);
         late.propose(leader, 5);
         late.stage.runFor(500);
@@ -123,12 +124,12 @@ class CatchUpTest {
         long forgetful = late.leader();
         long other = 3 - forgetful;
         late.write(44);
-        late.sim.await(late.host(forgetful).snapshot(1, CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(forgetful).snapshot(1, Fleet.LONG));
         late.await(() -> late.info(forgetful).firstIndex() > 5);
         NodeHost third = late.thirdReturns();
         late.stage.hang("h3", "transfer-0", "transfer-1", "transfer-2");
         late.await(() -> third.status().contains("fetching a snapshot"));
-        late.sim.await(late.host(forgetful).transferLeadership(1, other, CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(forgetful).transferLeadership(1, other, Fleet.LONG));
         late.awaitCaughtUp(3);
         late.propose(other, 5);
         late.stage.hang("h3");

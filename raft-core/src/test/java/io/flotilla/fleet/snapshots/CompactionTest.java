@@ -8,8 +8,8 @@ import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.LogLines;
-import io.flotilla.fleet.SimGroups;
 import io.flotilla.sim.OneStepWorker;
 import io.flotilla.sim.Stage;
 import io.flotilla.testkit.OnDiskCounter;
@@ -27,46 +27,46 @@ class CompactionTest {
     @Test
     void replicatedAndSyncedEntriesAreCompacted() {
         OnDiskCounter.Disks disks = new OnDiskCounter.Disks();
-        SimGroups sim = started(61, disks);
+        Fleet sim = started(61, disks);
         propose(sim, 1);
-        sim.cluster.runFor(30_000);
+        sim.stage.runFor(30_000);
         for (long replica = 1; replica <= 3; replica++) {
             long last = sim.host(replica).info(1).lastIndex();
             assertThat(sim.host(replica).info(1).firstIndex())
                     .as("of replica " + replica)
                     .isEqualTo(last + 1);
         }
-        sim.cluster.crash("h2");
+        sim.stage.crash("h2");
         sim.startHost(2, disks.factory());
-        sim.await(sim.host(2).ready(1, SimGroups.TIMEOUT));
+        sim.await(sim.host(2).ready(1, Fleet.MEDIUM));
         propose(sim, 2);
-        sim.await(sim.host(2).read(1, "count", SimGroups.TIMEOUT));
-        assertThat(sim.count(2, 1)).isEqualTo(2L * COMMANDS);
+        sim.await(sim.host(2).read(1, "count", Fleet.MEDIUM));
+        assertThat(sim.localCount(2, 1)).isEqualTo(2L * COMMANDS);
     }
 
     @Test
     void logIsKeptForAnAbsentMember() {
         OnDiskCounter.Disks disks = new OnDiskCounter.Disks();
-        SimGroups sim = started(62, disks);
+        Fleet sim = started(62, disks);
         long leader = sim.leaderOf(1, 1);
         long away = leader % 3 + 1;
-        sim.cluster.runFor(30_000);
+        sim.stage.runFor(30_000);
         long before = sim.host(leader).info(1).lastIndex();
-        sim.cluster.crash("h" + away);
+        sim.stage.crash("h" + away);
         propose(sim, leader);
-        sim.cluster.runFor(30_000);
+        sim.stage.runFor(30_000);
         assertThat(sim.host(leader).info(1).firstIndex()).isLessThanOrEqualTo(before + 1);
         sim.startHost(away, disks.factory());
-        sim.await(sim.host(away).ready(1, SimGroups.TIMEOUT));
-        sim.await(sim.host(away).read(1, "count", SimGroups.TIMEOUT));
-        assertThat(sim.count(away, 1)).isEqualTo((long) COMMANDS);
+        sim.await(sim.host(away).ready(1, Fleet.MEDIUM));
+        sim.await(sim.host(away).read(1, "count", Fleet.MEDIUM));
+        assertThat(sim.localCount(away, 1)).isEqualTo((long) COMMANDS);
     }
 
     @Test
     @OneStepWorker
     void fullDiskIsLoggedOnceForAllStateMachines() {
         OnDiskCounter.Disks disks = new OnDiskCounter.Disks();
-        SimGroups sim = new SimGroups(65, 4, EngineConfig.DEFAULT.withWorkers(1, 1));
+        Fleet sim = Fleet.unstarted(65, 4, EngineConfig.DEFAULT.withWorkers(1, 1));
         sim.startHost(1, disks.factory());
         sim.startHost(2, disks.factory());
         sim.startHost(3, disks.factory());
@@ -76,7 +76,7 @@ class CompactionTest {
             for (long group = 1; group <= 4; group++) {
                 sim.await(sim.propose(1, group, "no space to sync this"));
             }
-            sim.cluster.runFor(60_000);
+            sim.stage.runFor(60_000);
             assertThat(log.troubles())
                     .as("one for each host")
                     .hasSize(3)
@@ -89,10 +89,10 @@ class CompactionTest {
     @Test
     void aMachineThatNeverSawACommandStartsAgain() {
         OnDiskCounter.Disks disks = new OnDiskCounter.Disks();
-        SimGroups sim = started(64, disks);
-        sim.cluster.runFor(30_000);
+        Fleet sim = started(64, disks);
+        sim.stage.runFor(30_000);
         for (long replica = 1; replica <= 3; replica++) {
-            sim.cluster.crash("h" + replica);
+            sim.stage.crash("h" + replica);
         }
         for (long replica = 1; replica <= 3; replica++) {
             sim.startHost(replica, disks.factory());
@@ -100,8 +100,8 @@ class CompactionTest {
         sim.awaitReady();
         propose(sim, 1);
         for (long replica = 1; replica <= 3; replica++) {
-            sim.cluster.runFor(30_000);
-            sim.cluster.crash("h" + replica);
+            sim.stage.runFor(30_000);
+            sim.stage.crash("h" + replica);
             sim.startHost(replica, disks.factory());
             sim.awaitReady();
         }
@@ -111,71 +111,71 @@ class CompactionTest {
     @Test
     void unsyncedEntriesAreReplayed() {
         OnDiskCounter.Disks disks = new OnDiskCounter.Disks();
-        SimGroups sim = started(63, disks);
+        Fleet sim = started(63, disks);
         propose(sim, 1);
-        sim.cluster.runFor(30_000);
+        sim.stage.runFor(30_000);
         propose(sim, 1);
-        sim.await(sim.host(1).read(1, "count", SimGroups.TIMEOUT));
+        sim.await(sim.host(1).read(1, "count", Fleet.MEDIUM));
         Object hash = sim.host(1).staleRead(1, "hash");
         for (String host : new String[] {"h1", "h2", "h3"}) {
-            sim.cluster.crash(host);
+            sim.stage.crash(host);
         }
         for (long replica = 1; replica <= 3; replica++) {
             sim.startHost(replica, disks.factory());
         }
         sim.awaitReady();
-        sim.await(sim.host(1).read(1, "count", SimGroups.TIMEOUT));
-        assertThat(sim.count(1, 1)).isEqualTo(2L * COMMANDS);
+        sim.await(sim.host(1).read(1, "count", Fleet.MEDIUM));
+        assertThat(sim.localCount(1, 1)).isEqualTo(2L * COMMANDS);
         assertThat(sim.host(1).staleRead(1, "hash")).isEqualTo(hash);
     }
 
     @Test
     void aMachineWithoutSpaceForASyncGoesOnAndItsLogIsKeptUntilItHasSome() {
         OnDiskCounter.Disks disks = new OnDiskCounter.Disks();
-        SimGroups sim = started(66, disks);
+        Fleet sim = started(66, disks);
         disks.setFull(true);
         propose(sim, 1);
         long full = sim.host(1).info(1).lastIndex();
-        sim.cluster.runFor(30_000);
+        sim.stage.runFor(30_000);
         for (long replica = 1; replica <= 3; replica++) {
             assertThat(sim.host(replica).info(1).status()).isEqualTo("ok");
             assertThat(sim.host(replica).info(1).firstIndex()).isLessThanOrEqualTo(full - COMMANDS + 1);
         }
         propose(sim, 1);
         disks.setFull(false);
-        sim.cluster.runFor(30_000);
+        sim.stage.runFor(30_000);
         for (long replica = 1; replica <= 3; replica++) {
             assertThat(sim.host(replica).info(1).firstIndex())
                     .isEqualTo(sim.host(replica).info(1).lastIndex() + 1);
         }
-        assertThat(sim.count(2, 1)).isEqualTo(2L * COMMANDS);
+        assertThat(sim.localCount(2, 1)).isEqualTo(2L * COMMANDS);
     }
 
     @Test
     void stateBehindTheCompactedLogIsRejected() {
-        SimGroups sim = started(67, new OnDiskCounter.Disks());
+        Fleet sim = started(67, new OnDiskCounter.Disks());
         propose(sim, 1);
-        sim.cluster.runFor(30_000);
+        sim.stage.runFor(30_000);
         long first = sim.host(1).info(1).firstIndex();
         assertThat(first).isGreaterThan(COMMANDS);
-        sim.cluster.crash("h1");
+        sim.stage.crash("h1");
         OnDiskCounter.Disks empty = new OnDiskCounter.Disks();
         assertThatThrownBy(() -> sim.startHost(1, empty.factory()))
                 .isInstanceOf(FlotillaException.Unavailable.class)
                 .hasMessageContaining("applied index 0, but its log begins at " + first);
         assertThat(empty.open()).as("machines left open").isZero();
-        sim.await(sim.host(2).read(1, "count", SimGroups.TIMEOUT));
-        assertThat(sim.count(2, 1)).isEqualTo((long) COMMANDS);
+        sim.await(sim.host(2).read(1, "count", Fleet.MEDIUM));
+        assertThat(sim.localCount(2, 1)).isEqualTo((long) COMMANDS);
     }
 
     @Test
     void aMachineThatIsAheadOfTheLogIsRefused() {
         OnDiskCounter.Disks disks = new OnDiskCounter.Disks();
-        SimGroups ahead = started(68, disks);
+        Fleet ahead = started(68, disks);
         propose(ahead, 1);
-        ahead.cluster.runFor(30_000);
-        SimGroups behind = started(69, new OnDiskCounter.Disks());
-        behind.cluster.crash("h1");
+        ahead.stage.runFor(30_000);
+        Fleet behind = started(69, new OnDiskCounter.Disks());
+        behind.stage.crash("h1");
         assertThatThrownBy(() -> behind.startHost(1, disks.factory()))
                 .isInstanceOf(FlotillaException.Unavailable.class)
                 .hasMessageContaining("but its log ends at");
@@ -185,7 +185,7 @@ class CompactionTest {
     @Test
     void aMachineThatCannotBeOpenedIsClosedAndCanBeTriedAgain() {
         OnDiskCounter.Disks disks = new OnDiskCounter.Disks();
-        SimGroups sim = started(71, disks);
+        Fleet sim = started(71, disks);
         sim.await(sim.host(2).groups().stopReplica(1));
         assertThat(disks.open()).as("of three one was stopped").isEqualTo(2);
         disks.setBroken(true);
@@ -195,18 +195,18 @@ class CompactionTest {
         assertThat(disks.open()).isEqualTo(2);
         disks.setBroken(false);
         sim.host(2).startReplica(1, disks.factory());
-        sim.await(sim.host(2).ready(1, SimGroups.TIMEOUT));
+        sim.await(sim.host(2).ready(1, Fleet.MEDIUM));
         assertThat(disks.open()).isEqualTo(3);
     }
 
     @Test
     void aMachineThatHasNothingNewToSyncLeavesItsDiskAlone() {
         OnDiskCounter.Disks disks = new OnDiskCounter.Disks();
-        SimGroups sim = started(70, disks);
+        Fleet sim = started(70, disks);
         propose(sim, 1);
         List<Long> turnsThatSynced = new ArrayList<>();
-        disks.onSync(() -> turnsThatSynced.add(sim.cluster.turns()));
-        sim.cluster.runFor(30_000);
+        disks.onSync(() -> turnsThatSynced.add(sim.stage.turns()));
+        sim.stage.runFor(30_000);
         assertThat(turnsThatSynced).as("one for each replica").hasSize(3);
     }
 
@@ -216,7 +216,7 @@ class CompactionTest {
     void machinesOfOneHostSyncOneAfterAnother() {
         int groups = 12;
         OnDiskCounter.Disks disks = new OnDiskCounter.Disks();
-        SimGroups sim = new SimGroups(65, groups, true);
+        Fleet sim = Fleet.unstarted(65, groups, true);
         for (long replica = 1; replica <= 3; replica++) {
             sim.startHost(replica, disks.factory());
         }
@@ -225,8 +225,8 @@ class CompactionTest {
             sim.await(sim.propose(1, group, "command"));
         }
         List<Long> turnsThatSynced = new ArrayList<>();
-        disks.onSync(() -> turnsThatSynced.add(sim.cluster.turns()));
-        assertThat(sim.cluster.runUntil(() -> turnsThatSynced.size() == 3 * groups, 30_000))
+        disks.onSync(() -> turnsThatSynced.add(sim.stage.turns()));
+        assertThat(sim.stage.runUntil(() -> turnsThatSynced.size() == 3 * groups, 30_000))
                 .as("every machine is synced")
                 .isTrue();
         assertThat(turnsThatSynced).as("turns in which a machine was synced").doesNotHaveDuplicates();
@@ -236,7 +236,7 @@ class CompactionTest {
     void aSyncThatHangsHoldsUpTheOthersOfItsHostForAWhileOnly() {
         int groups = 4;
         OnDiskCounter.Disks disks = new OnDiskCounter.Disks();
-        SimGroups sim = new SimGroups(72, groups, true);
+        Fleet sim = Fleet.unstarted(72, groups, true);
         for (long replica = 1; replica <= 3; replica++) {
             sim.startHost(replica, disks.factory());
         }
@@ -248,10 +248,10 @@ class CompactionTest {
         List<Boolean> othersSynced = new ArrayList<>();
         disks.onSync(() -> {
             if (begun.incrementAndGet() == 1) { // this one does not return before all others have
-                othersSynced.add(sim.cluster.runUntil(() -> begun.get() == 3 * groups, 20_000));
+                othersSynced.add(sim.stage.runUntil(() -> begun.get() == 3 * groups, 20_000));
             }
         });
-        assertThat(sim.cluster.runUntil(() -> !othersSynced.isEmpty(), 30_000)).isTrue();
+        assertThat(sim.stage.runUntil(() -> !othersSynced.isEmpty(), 30_000)).isTrue();
         assertThat(othersSynced).containsExactly(true);
     }
 
@@ -261,12 +261,12 @@ class CompactionTest {
         NodeHost host = cluster.start("h1");
         OnDiskCounter.Disks disks = new OnDiskCounter.Disks();
         host.startReplica(GroupConfig.founding(1, 1, Map.of(1L, "h1")), disks.factory());
-        CompletableFuture<?> ready = host.ready(1, SimGroups.TIMEOUT);
+        CompletableFuture<?> ready = host.ready(1, Fleet.MEDIUM);
         assertThat(cluster.runUntil(ready::isDone, 1_000)).isTrue();
         byte[] payload = new byte[1_000_000];
         // Twice what a look is for: the first lets the machine sync, the next lets the log forget.
         for (int i = 0; i < 150; i++) {
-            CompletableFuture<ProposalResult> one = host.propose(1, payload, SimGroups.TIMEOUT);
+            CompletableFuture<ProposalResult> one = host.propose(1, payload, Fleet.MEDIUM);
             assertThat(cluster.runUntil(one::isDone, 1_000)).isTrue();
             cluster.runFor(1);
         }
@@ -275,8 +275,8 @@ class CompactionTest {
         assertThat(host.info(1).firstIndex()).isGreaterThan(60);
     }
 
-    private static SimGroups started(long seed, OnDiskCounter.Disks disks) {
-        SimGroups sim = new SimGroups(seed, 1, true);
+    private static Fleet started(long seed, OnDiskCounter.Disks disks) {
+        Fleet sim = Fleet.unstarted(seed, 1, true);
         for (long replica = 1; replica <= 3; replica++) {
             sim.startHost(replica, disks.factory());
         }
@@ -284,7 +284,7 @@ class CompactionTest {
         return sim;
     }
 
-    private static void propose(SimGroups sim, long replica) {
+    private static void propose(Fleet sim, long replica) {
         for (int i = 0; i < COMMANDS; i++) {
             sim.await(sim.propose(replica, 1, "command " + i));
         }

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.FlotillaException;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
-import io.flotilla.fleet.SimGroups;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
@@ -22,7 +22,7 @@ class RestartStateTest {
     private static final GroupConfig ALONE = GroupConfig.founding(1, 1, Map.of(1L, "h1"));
 
     private final Stage stage = new Stage(2, 5, EngineConfig.DEFAULT);
-    private final SimGroups sim = new SimGroups(stage, 1);
+    private final Fleet sim = Fleet.on(stage, 1);
     private final HostCounter onDisk = new HostCounter(StateMachineKind.ON_DISK, 0);
 
     private void restart(StateMachineFactory factory) {
@@ -31,12 +31,12 @@ class RestartStateTest {
     }
 
     private @Nullable Object count() {
-        return sim.await(sim.host(1).read(1, "count", SimGroups.TIMEOUT));
+        return sim.await(sim.host(1).read(1, "count", Fleet.MEDIUM));
     }
 
     private void snapshotAndCompact() {
         stage.runFor(16_000);
-        sim.await(sim.host(1).snapshot(1, SimGroups.TIMEOUT));
+        sim.await(sim.host(1).snapshot(1, Fleet.MEDIUM));
     }
 
     @Test
@@ -97,7 +97,7 @@ class RestartStateTest {
     void wipedHostThatBootstrapsAgainIsDisabledDurably() {
         stage.start("h1").startReplica(ALONE, CounterMachine.factory());
         stage.start("h2").startReplica(GroupConfig.joining(1), CounterMachine.factory());
-        sim.await(sim.host(1).addMember(1, "h2", "", SimGroups.TIMEOUT));
+        sim.await(sim.host(1).addMember(1, "h2", "", Fleet.MEDIUM));
         stage.crash("h1");
         stage.wipe("h1");
 
@@ -109,6 +109,6 @@ class RestartStateTest {
         stage.crash("h1");
         stage.start("h1").startReplica(ALONE, CounterMachine.factory());
         assertThat(sim.failure(sim.propose(1, 1, "write"))).hasMessageContaining("Rejoin with an empty data directory");
-        assertThatThrownBy(() -> sim.count(1, 1)).isInstanceOf(FlotillaException.Unavailable.class);
+        assertThatThrownBy(() -> sim.localCount(1, 1)).isInstanceOf(FlotillaException.Unavailable.class);
     }
 }

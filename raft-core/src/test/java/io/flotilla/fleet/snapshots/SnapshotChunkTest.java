@@ -11,7 +11,7 @@ import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.RequestCodec;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.CatchUpFixture;
-import io.flotilla.fleet.SimGroups;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.snapshot.SnapshotReader;
 import io.flotilla.spi.FrameParts;
 import io.flotilla.spi.Transport;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 /** Tests a host's responses to requests for snapshot chunks. The test acts as the requesting host. */
 class SnapshotChunkTest {
     private static final long UID =
-            GroupUid.of("sim", 1, GroupConfig.founding(1, 1, SimGroups.FOUNDERS).foundingMembership());
+            GroupUid.of("sim", 1, GroupConfig.founding(1, 1, Fleet.MEMBERS).foundingMembership());
 
     private final CatchUpFixture late = new CatchUpFixture(StateMachineKind.IN_MEMORY, 100).started();
     private final RecordingListener ears = new RecordingListener("sim", "h4", Handshake.MEMBERSHIP_CHANGES);
@@ -66,7 +66,7 @@ class SnapshotChunkTest {
     void onlyMembersCanFetchChunks() throws Exception {
         fourth.start(ears);
         late.stage.runFor(500);
-        late.sim.await(late.host(1).snapshot(1, CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(1).snapshot(1, Fleet.LONG));
         String name = late.stage.snapshots("h1").names().get(0);
         try (var file = late.stage.snapshots("h1").file(name)) {
             SnapshotReader reader = new SnapshotReader(file);
@@ -76,7 +76,7 @@ class SnapshotChunkTest {
             length = file.length();
         }
         assertRefused(ask(1, index, checksum, 0), "is not currently offering this snapshot");
-        var unused = late.host(1).addMember(1, "h4", "h4:1", CatchUpFixture.TIMEOUT);
+        var unused = late.host(1).addMember(1, "h4", "h4:1", Fleet.LONG);
         late.await(() -> late.info(1).membership().learners().containsKey(4L));
         assertThat(ask(1, index, checksum, 0))
                 .isInstanceOfSatisfying(

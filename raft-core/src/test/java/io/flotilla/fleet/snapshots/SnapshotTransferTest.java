@@ -6,6 +6,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.SnapshotLimits;
 import io.flotilla.fleet.CatchUpFixture;
+import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.testkit.SnapshotDisk;
@@ -56,7 +57,7 @@ class SnapshotTransferTest {
         disks.stage.hang(leader, "snapshot-0", "snapshot-1");
         disks.fourthJoins();
         disks.stage.runFor(5_000);
-        var written = disks.host(1).propose(1, new byte[10], CatchUpFixture.TIMEOUT);
+        var written = disks.host(1).propose(1, new byte[10], Fleet.LONG);
         disks.proposed++;
         disks.stage.runFor(5_000);
         disks.stage.hang(leader);
@@ -90,14 +91,14 @@ class SnapshotTransferTest {
         late.forget();
         late.leaveThirdBehind();
         late.stage.runFor(1_000);
-        late.sim.await(late.host(1).snapshot(1, CatchUpFixture.TIMEOUT));
-        late.sim.await(late.host(2).snapshot(1, CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(1).snapshot(1, Fleet.LONG));
+        late.sim.await(late.host(2).snapshot(1, Fleet.LONG));
         FOUNDERS.forEach(host -> late.stage.setDelay(host, "h3", 150));
         long before = disk.written();
         late.thirdReturns();
         late.await(() -> disk.unfinished() == 1);
         late.stage.runFor(300);
-        late.sim.await(late.host(1).transferLeadership(1, 3 - late.leader(), CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(1).transferLeadership(1, 3 - late.leader(), Fleet.LONG));
         late.stage.crash("h" + (3 - late.leader()));
         late.awaitCaughtUp(3);
         assertThat(disk.written() - before).isEqualTo(length());
@@ -120,7 +121,7 @@ class SnapshotTransferTest {
         NodeHost third = fetching();
         int before = late.machine(3).recoveries();
         late.write(40);
-        FOUNDERS.forEach(host -> late.sim.await(late.stage.host(host).snapshot(1, CatchUpFixture.TIMEOUT)));
+        FOUNDERS.forEach(host -> late.sim.await(late.stage.host(host).snapshot(1, Fleet.LONG)));
         late.write(1);
         late.awaitCaughtUp(3);
         assertThat(late.machine(3).recoveries()).isEqualTo(before + 1);
@@ -159,7 +160,7 @@ class SnapshotTransferTest {
         fetching();
         long leader = late.leader();
         late.write(40);
-        late.sim.await(late.host(leader).snapshot(1, CatchUpFixture.TIMEOUT));
+        late.sim.await(late.host(leader).snapshot(1, Fleet.LONG));
         late.stage.partition(FOUNDERS, List.of("h3"));
         long held = late.info(leader).firstIndex();
         late.stage.runFor(20_000);
@@ -204,9 +205,9 @@ class SnapshotTransferTest {
         NodeHost first = late.stage.start("h1");
         for (long group = 2; group < 2 + groups; group++) {
             first.startReplica(GroupConfig.founding(group, 1, java.util.Map.of(1L, "h1")), machines.factory());
-            late.sim.await(first.ready(group, CatchUpFixture.TIMEOUT));
-            late.sim.await(first.propose(group, new byte[10], CatchUpFixture.TIMEOUT));
-            late.sim.await(first.snapshot(group, CatchUpFixture.TIMEOUT));
+            late.sim.await(first.ready(group, Fleet.LONG));
+            late.sim.await(first.propose(group, new byte[10], Fleet.LONG));
+            late.sim.await(first.snapshot(group, Fleet.LONG));
         }
         late.stage.runFor(1_000);
         NodeHost fourth = late.stage.start("h4");
@@ -214,7 +215,7 @@ class SnapshotTransferTest {
         long begun = late.stage.nowMs();
         for (long group = 2; group < 2 + groups; group++) {
             fourth.startReplica(GroupConfig.joining(group), copies.factory());
-            var unused = first.addMember(group, "h4", "h4:1", CatchUpFixture.TIMEOUT);
+            var unused = first.addMember(group, "h4", "h4:1", Fleet.LONG);
         }
         return begun;
     }
