@@ -64,6 +64,7 @@ class ChainMachine implements StateMachine, ConcurrentStateMachine<ChainState>, 
     public Result update(Command command) {
         long commandId = command.buffer().getLong(command.offset(), ByteOrder.BIG_ENDIAN);
         cluster.commands.requireWhole(command.copyBytes(), "state machine");
+        cluster.commands.onApplied(group.id, commandId, command);
         apply(commandId, command);
         return new Result(state.count(), ResultData.of(cluster.settings, commandId));
     }

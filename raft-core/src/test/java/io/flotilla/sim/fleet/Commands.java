@@ -1,16 +1,25 @@
 package io.flotilla.sim.fleet;
 
 import io.flotilla.config.Limits;
+import io.flotilla.model.EntryBlock;
 import io.flotilla.sim.check.Invariant;
+import io.flotilla.statemachine.Command;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 
-/** Makes the clients' commands, and checks that each arrives with exactly its bytes. */
+/** Makes the clients' commands, checks that each arrives with exactly its bytes, and counts those that were cut. */
 final class Commands {
+    private record Position(long groupId, long index, long term) {}
+
     private final Cluster cluster;
     private final Map<Long, Integer> lengths = new HashMap<>();
+    private final Set<Position> tails = new HashSet<>();
+    private final Set<Long> committed = new HashSet<>();
+    private long cut;
 
     Commands(Cluster cluster) {
         this.cluster = cluster;
@@ -19,6 +28,21 @@ final class Commands {
     byte[] create(long commandId, int length) {
         lengths.put(commandId, length);
         return bytesOf(commandId, length);
+    }
+
+    void onTailStored(long groupId, EntryBlock tail) {
+        tails.add(new Position(groupId, tail.firstIndex(), tail.term()));
+    }
+
+    /** Counts a command once, however many replicas apply it. */
+    void onApplied(long groupId, long commandId, Command command) {
+        if (committed.add(commandId) && tails.contains(new Position(groupId, command.index(), command.term()))) {
+            cut++;
+        }
+    }
+
+    CutShare cutShare() {
+        return new CutShare(1, committed.size(), cut);
     }
 
     void requireWhole(byte[] command, String receiver) {

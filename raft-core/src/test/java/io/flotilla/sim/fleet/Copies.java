@@ -18,6 +18,7 @@ final class Copies {
         final String hostId;
         final long replicaId;
         final boolean witness;
+        final StoredParts parts = new StoredParts();
         List<MembershipEntry> memberships = List.of();
         long firstTerm;
         long lastTerm;

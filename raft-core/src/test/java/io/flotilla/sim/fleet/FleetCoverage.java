@@ -14,6 +14,10 @@ public final class FleetCoverage {
             "checkConsistency succeeded",
             "command with a version",
             "command stored in parts",
+            "leader changed inside a command",
+            "host crashed inside a command",
+            "log compacted inside a command",
+            "snapshot installed inside a command",
             "failed replica rebuilt",
             "working replica rebuilt",
             "quarantine resumed",
@@ -75,6 +79,8 @@ public final class FleetCoverage {
             "episode with forgotten peers",
             "writes lost in a repair"));
 
+    private CutShare cutShare = new CutShare(0, 0, 0);
+
     public FleetCoverage() {
         List.of(Neighbours.Kind.values()).forEach(kind -> missing.add("episode " + kind));
         List.of(SnapshotFaults.Kind.values()).forEach(kind -> missing.add("episode " + kind));
@@ -83,9 +89,15 @@ public final class FleetCoverage {
         List.of(Histories.Kind.values()).forEach(kind -> missing.add("episode " + kind));
     }
 
-    /** Counts the situations of a finished run as reached. */
-    public void add(FleetSimulation finished) {
+    /** Counts the situations of a finished run as reached, and adds its commands to the share. */
+    public synchronized void add(FleetSimulation finished) {
         missing.removeAll(finished.reached().keySet());
+        cutShare = cutShare.plus(finished.cutShare());
+    }
+
+    /** The sum over the finished runs. */
+    public synchronized CutShare cutShare() {
+        return cutShare;
     }
 
     /** The situations that no run has reached so far. */

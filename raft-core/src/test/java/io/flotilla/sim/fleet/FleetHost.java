@@ -185,6 +185,10 @@ final class FleetHost {
         if (isUp()) {
             cluster.log("crash " + id);
             requireNoFailure();
+            cluster.groups.values().stream()
+                    .map(group -> group.copies.on(id))
+                    .filter(Objects::nonNull)
+                    .forEach(copy -> copy.parts.onCrash(cluster));
             endProcess();
         }
     }

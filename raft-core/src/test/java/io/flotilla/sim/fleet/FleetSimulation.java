@@ -174,9 +174,15 @@ public final class FleetSimulation {
         return Collections.unmodifiableSortedMap(cluster.reached);
     }
 
+    /** Returns how many of the clients' commands were committed, and how many of those in parts. Episodes do not count. */
+    public CutShare cutShare() {
+        return cluster.commands.cutShare();
+    }
+
     /** Returns the settings, the latest operations and faults, and the state of every host. */
     public String describe() {
         List<String> lines = new ArrayList<>(List.of("fleet seed " + seed + ": " + cluster.settings));
+        lines.add(cutShare().toString());
         lines.addAll(cluster.trace.subList(Math.max(0, cluster.trace.size() - TRACE_LINES), cluster.trace.size()));
         for (FleetHost host : cluster.hosts) {
             NodeHost node = host.node();

@@ -118,6 +118,7 @@ final class ObservedStore implements LogDb {
 
     private void onWrite(LogWrite write) {
         Copies.Copy copy = copy(write.key().groupId());
+        copy.parts.onWrite(cluster, write);
         LogStart start = write.start();
         if (start != null) {
             copy.lastIndex = start.index();
@@ -129,6 +130,7 @@ final class ObservedStore implements LogDb {
             }
             if (EntryKind.isTail(block.kind())) {
                 cluster.reach("command stored in parts");
+                cluster.commands.onTailStored(write.key().groupId(), block);
             }
             copy.lastIndex = block.lastIndex();
             copy.lastTerm = block.term();
