@@ -21,8 +21,6 @@ import org.jspecify.annotations.Nullable;
 final class Clients {
     static final byte[] QUERY = {};
 
-    private static final int LARGE_COMMAND_BYTES = 8_000;
-
     /** A session, which is valid as long as the process that opened it. */
     private record OpenSession(FleetHost host, long process, Session session, long openedMs) {}
 
@@ -145,11 +143,18 @@ final class Clients {
 
     private byte[] command(long commandId) {
         cluster.proposedMs.put(commandId, cluster.nowMs());
-        boolean large =
-                cluster.settings.isFinite() && !cluster.settings.lowersLogMemory() && cluster.numbers.chance(10);
-        long shortest = cluster.settings.cutsCommands() ? 100 : 8;
-        return cluster.commands.create(
-                commandId, large ? LARGE_COMMAND_BYTES : (int) cluster.numbers.pick(8, shortest, 100, 300));
+        boolean large = cluster.settings.hasLargeCommands() && cluster.numbers.chance(10);
+        return cluster.commands.create(commandId, large ? FleetSettings.LARGE_COMMAND_BYTES : drawCommandBytes());
+    }
+
+    /** With tiny parts, a few commands stay whole, so that both kinds share a log. */
+    private int drawCommandBytes() {
+        int typical = FleetSettings.TYPICAL_COMMAND_BYTES;
+        if (!cluster.settings.hasTinyParts()) {
+            return (int) cluster.numbers.pick(Long.BYTES, Long.BYTES, typical, FleetSettings.LONG_COMMAND_BYTES);
+        }
+        long dice = cluster.numbers.below(100);
+        return dice < 5 ? Long.BYTES : dice < 15 ? FleetSettings.LONG_COMMAND_BYTES : typical;
     }
 
     /** Some runs with parts of the real size have commands that travel in pieces. */

@@ -4,6 +4,7 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.runtime.InternalLimits;
+import io.flotilla.model.EntryBlock;
 import io.flotilla.sim.FiniteResources;
 import io.flotilla.sim.SeededNumbers;
 import io.flotilla.sim.Setting;
@@ -37,6 +38,17 @@ record FleetSettings(
         int olderPercent,
         boolean largeResults,
         boolean timers) {
+
+    static final int TYPICAL_COMMAND_BYTES = 100;
+    static final int LONG_COMMAND_BYTES = 300;
+    static final int LARGE_COMMAND_BYTES = 8_000;
+
+    /** Cuts only the large commands of a run with finite links. */
+    private static final int LARGE_PART_BYTES = 3_000;
+
+    /** The headers of a part's block, of its entry and of the part itself. */
+    private static final int PART_HEADER_BYTES =
+            EntryBlock.HEADER_LENGTH + EntryBlock.ENTRY_HEADER_LENGTH + 2 * Integer.BYTES;
 
     private static final int FINITE_PERCENT = 30;
 
@@ -93,7 +105,14 @@ record FleetSettings(
         int pacedRounds = (int) numbers.pick(16, 256);
         int groupsInProgress = (int) numbers.pick(2, 1024);
         int manyAwake = (int) numbers.pick(1, 1024, 1024);
-        long logBlocks = numbers.pick(LogBound.SMALL_BLOCKS, Long.MAX_VALUE);
+        boolean fewBlocks = numbers.below(2) == 0;
+        long maxLogBytes = numbers.pick(1000, Long.MAX_VALUE, Long.MAX_VALUE);
+        long laggingLogBytes = numbers.pick(4_000, InternalLimits.PRODUCTION.laggingLogBytes());
+        long maxResultBytes = numbers.pick(0, Long.MAX_VALUE, Long.MAX_VALUE);
+        int partBytes = drawPartBytes(numbers, shape);
+        // The lowered limit leaves room for the same number of commands, whether they are cut or not.
+        long logBlocks =
+                fewBlocks ? LogBound.SMALL_BLOCKS * blocksOf(TYPICAL_COMMAND_BYTES, partBytes) : Long.MAX_VALUE;
         return new InternalLimits(
                 messageBytes,
                 sessions,
@@ -101,26 +120,60 @@ record FleetSettings(
                 groupsInProgress,
                 manyAwake,
                 logBlocks,
-                numbers.pick(1000, Long.MAX_VALUE, Long.MAX_VALUE),
-                numbers.pick(4_000, InternalLimits.PRODUCTION.laggingLogBytes()),
+                maxLogBytes,
+                laggingLogBytes,
                 true,
-                numbers.pick(0, Long.MAX_VALUE, Long.MAX_VALUE),
-                drawPartBytes(numbers, shape, logBlocks));
+                maxResultBytes,
+                partBytes);
     }
 
-    /**
-     * A quarter of the runs cut commands into parts. Each part is a block, and may take a round trip. The checks of progress allow
-     * for that only with few parts on finite links, and without a lowered limit on blocks.
-     */
-    private static int drawPartBytes(SeededNumbers numbers, Shape shape, long logBlocks) {
-        int tiny = shape.is(Setting.LINK_KBIT) ? 3_000 : 40;
-        int bytes = (int) numbers.pick(tiny, 2L * tiny, Integer.MAX_VALUE, Integer.MAX_VALUE);
-        return logBlocks == LogBound.SMALL_BLOCKS ? Integer.MAX_VALUE : bytes;
+    /** Five of six runs cut commands. A typical command then has two or three parts, which keeps the runs cheap. */
+    private static int drawPartBytes(SeededNumbers numbers, Shape shape) {
+        int whole = Integer.MAX_VALUE;
+        return (int) numbers.pick(40, shape.is(Setting.LINK_KBIT) ? LARGE_PART_BYTES : 40, 50, 60, 80, whole);
+    }
+
+    /** The log blocks of a command: its parts and its tail, or one if it is not cut. */
+    private static int blocksOf(int commandBytes, int partBytes) {
+        return commandBytes <= partBytes ? 1 : (commandBytes - 1) / partBytes + 2;
     }
 
     /** Whether commands far below the frame size are cut into parts. */
     boolean cutsCommands() {
         return limits.maxPartBytes() != Integer.MAX_VALUE;
+    }
+
+    /** Whether the parts are smaller than a typical command. */
+    boolean hasTinyParts() {
+        return limits.maxPartBytes() < TYPICAL_COMMAND_BYTES;
+    }
+
+    /** Whether some commands fill a finite link. With tiny parts, each of them would have hundreds. */
+    boolean hasLargeCommands() {
+        return isFinite() && !lowersLogMemory() && !hasTinyParts();
+    }
+
+    /** The bytes that the headers of their parts add to commands of this total size. */
+    long partHeaderBytes(long commandBytes) {
+        return commandBytes * PART_HEADER_BYTES / limits.maxPartBytes();
+    }
+
+    /**
+     * The round trips that a long command needs to reach a member, beyond the first. Each part is a block, and a round trip carries
+     * one window of messages. Zero if the command is not cut, or fits the window.
+     */
+    int extraRoundTrips() {
+        long blocksPerMessage =
+                Math.max(1, limits.maxMessageBytes() / ((long) limits.maxPartBytes() + PART_HEADER_BYTES));
+        long blocksPerWindow = blocksPerMessage * engine.maxInflightMessages();
+        return (int) ((blocksOf(LONG_COMMAND_BYTES, limits.maxPartBytes()) - 1) / blocksPerWindow);
+    }
+
+    /** The time for one message and its answer between healthy hosts, with one access to the disk. */
+    long roundTripMs() {
+        long networkUs = shape.get(Setting.ROUND_TRIP_US) + 2 * shape.get(Setting.NET_US);
+        long diskUs = shape.get(Setting.FLUSH_US) + shape.get(Setting.DISK_US);
+        return 1 + (networkUs + diskUs + 2 * shape.get(Setting.CPU_US)) / 1000;
     }
 
     private static EngineConfig drawEngine(SeededNumbers numbers, int electionMs) {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks the log budget against the contents of the log stores, once faults have ended. */
 final class LogBound {
-    /** The lowered limit on the log blocks of a host. */
+    /** The lowered limit on the log blocks of a host, if each command takes one block. */
     static final long SMALL_BLOCKS = 300;
 
     /** Covers the longest backoff after failed snapshots. */

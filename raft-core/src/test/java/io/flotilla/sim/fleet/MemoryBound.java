@@ -10,7 +10,8 @@ import java.util.Map;
  * Checks one host's log entries in memory against the bound in the manual, in runs that lower the limit.
  *
  * <p>Each step worker may hold its limit and a quarter more for small appends. One append and one read may cross the
- * limit, and one more of each may pass above it. The entries of a former leader's proposals come on top.
+ * limit, and one more of each may pass above it. The entries of a former leader's proposals come on top, with the
+ * headers of their parts.
  */
 final class MemoryBound {
     /** The gauge is refreshed every second, so after this time it includes a read. */
@@ -55,7 +56,8 @@ final class MemoryBound {
         long held = gauges.getOrDefault("log_memory_bytes", 0L);
         long limit = cluster.settings.limits().maxLogBytes();
         int workers = cluster.settings.engine().stepWorkers();
-        long bound = workers * (limit + limit / 4 + 2 * (largestAppendBytes + largestReadBytes)) + mostProposalBytes;
+        long proposals = mostProposalBytes + cluster.settings.partHeaderBytes(mostProposalBytes);
+        long bound = workers * (limit + limit / 4 + 2 * (largestAppendBytes + largestReadBytes)) + proposals;
         cluster.require(
                 held <= bound,
                 Invariant.BOUNDED,

@@ -87,8 +87,6 @@ final class SingleFault {
             case DISTANT ->
                 settings.olderPercent() == 0
                         && !settings.isFinite()
-                        // With one message in flight, each part of a command would take a round trip of its own.
-                        && !(settings.cutsCommands() && settings.engine().maxInflightMessages() == 1)
                         && settings.electionMs() >= 8 * DISTANT_ROUND_TRIP_MS;
             default -> true;
         };
@@ -240,6 +238,12 @@ final class SingleFault {
         }
     }
 
+    /** The time that a write may take longer because its parts do not fit the replication window. */
+    private long partsMs() {
+        long roundTripMs = cluster.settings.roundTripMs() + (kind == Kind.DISTANT ? DISTANT_ROUND_TRIP_MS : 0);
+        return cluster.settings.extraRoundTrips() * roundTripMs;
+    }
+
     /** Writes to one group, one request at a time, and adds up the long waits. */
     private final class Probe {
         final GroupModel group;
@@ -252,7 +256,7 @@ final class SingleFault {
 
         void write() {
             if (!over) {
-                clients.write(group, gateway, cluster.settings.electionMs(), failure -> {
+                clients.write(group, gateway, cluster.settings.electionMs() + partsMs(), failure -> {
                     if (failure == null) {
                         onProgress();
                     }
@@ -263,7 +267,7 @@ final class SingleFault {
 
         void onProgress() {
             long waitMs = cluster.nowMs() - Math.max(progressMs, measureFromMs) - THINK_MS;
-            blockedMs += waitMs > cluster.settings.electionMs() / 2 ? waitMs : 0;
+            blockedMs += waitMs > cluster.settings.electionMs() / 2 + partsMs() ? waitMs : 0;
             progressMs = cluster.nowMs();
         }
     }

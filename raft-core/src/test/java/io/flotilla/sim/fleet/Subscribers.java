@@ -75,18 +75,20 @@ final class Subscribers {
         while (!open.isEmpty()) {
             CheckedSubscriber subscriber = open.remove(0);
             subscriber.request(Integer.MAX_VALUE);
-            for (long before = subscriber.nextIndex;
-                    !cluster.stage.runUntil(subscriber::isSettled, CATCH_UP_MS);
-                    before = subscriber.nextIndex) {
-                // Each command in parts is fetched by itself, so thousands of them take longer.
-                subscriber.require(
-                        cluster.settings.cutsCommands() && subscriber.nextIndex > before, "makes no progress");
-            }
+            long limitMs = catchUpMs(subscriber);
+            subscriber.require(
+                    cluster.stage.runUntil(subscriber::isSettled, limitMs), "has not caught up in " + limitMs + " ms");
             if (!subscriber.hasEnded()) {
                 cluster.reach("subscriber caught up");
             }
             subscriber.cancel();
         }
+    }
+
+    /** A command in parts is fetched by itself, and each of its blocks is read by itself. So each entry may take a round trip. */
+    private long catchUpMs(CheckedSubscriber subscriber) {
+        long entries = Math.max(0, subscriber.group.history.latest().index() - subscriber.nextIndex + 1);
+        return CATCH_UP_MS + (cluster.settings.cutsCommands() ? entries * cluster.settings.roundTripMs() : 0);
     }
 
     void cancelAll() {

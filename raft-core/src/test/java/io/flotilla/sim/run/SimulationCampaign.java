@@ -8,6 +8,7 @@ import io.flotilla.sim.RunReport;
 import io.flotilla.sim.Scenario;
 import io.flotilla.sim.Setup;
 import io.flotilla.sim.Simulation;
+import io.flotilla.sim.fleet.CutShare;
 import io.flotilla.sim.fleet.FleetCoverage;
 import io.flotilla.sim.fleet.FleetSimulation;
 import java.nio.file.Path;
@@ -19,12 +20,15 @@ import org.junit.jupiter.api.Test;
  * The long campaign, run only by {@code -Psim}. It runs the requested number of seeds or minutes, from {@code
  * -Dsim.first} on. The default first seed comes from the clock, so that campaigns differ. It prints its totals even if
  * seeds fail. Half of the seeds run the fleet simulation. With {@code -Dsim.coverage}, further fleet seeds run until
- * every situation of {@link FleetCoverage} was reached.
+ * every situation of {@link FleetCoverage} was reached. The fleet runs together must cut most of their commands into parts.
  */
 class SimulationCampaign {
     private static final long EVENTS = Long.getLong("sim.events", 20_000);
     /** Coverage must be complete within this many seeds, half of them fleet seeds. */
     private static final long COVERAGE_SEEDS = 600;
+
+    /** With fewer fleet runs, a few long ones without parts could decide the share of cut commands. */
+    private static final long CUT_SHARE_RUNS = 60;
 
     private final FleetCoverage coverage = new FleetCoverage();
 
@@ -37,12 +41,23 @@ class SimulationCampaign {
             Campaign.Result result = campaign.seeds(first, Long.getLong("sim.seeds", Long.MAX_VALUE / 2), maxNs);
             System.out.println("simulation from seed " + first + ", " + EVENTS + " events a seed, "
                     + Replay.versionAndCommit() + ": " + result);
+            CutShare share = coverage.cutShare();
+            System.out.println("fleet, " + share.runs() + " runs: " + share);
             report(result.failures());
             assertThat(result.seeds()).as("seeds that were run").isPositive();
             assertThat(result.failures()).as("failed seeds").isEmpty();
             if (Boolean.getBoolean("sim.coverage")) {
                 completeCoverage(first + result.seeds(), COVERAGE_SEEDS - result.seeds());
             }
+            requireMostCommandsCut(coverage.cutShare());
+        }
+    }
+
+    private static void requireMostCommandsCut(CutShare share) {
+        if (share.runs() >= CUT_SHARE_RUNS) {
+            assertThat(share.cut())
+                    .as("commands cut into parts, of %d committed in %d fleet runs", share.committed(), share.runs())
+                    .isGreaterThan(share.committed() / 2);
         }
     }
 
