@@ -169,6 +169,11 @@ record FleetSettings(
         return (int) ((blocksOf(LONG_COMMAND_BYTES, limits.maxPartBytes()) - 1) / blocksPerWindow);
     }
 
+    /** The time of the {@link #extraRoundTrips} between healthy hosts. */
+    long partsMs() {
+        return extraRoundTrips() * roundTripMs();
+    }
+
     /** The time for one message and its answer between healthy hosts, with one access to the disk. */
     long roundTripMs() {
         long networkUs = shape.get(Setting.ROUND_TRIP_US) + 2 * shape.get(Setting.NET_US);

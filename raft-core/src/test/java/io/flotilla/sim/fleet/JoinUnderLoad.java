@@ -74,11 +74,13 @@ final class JoinUnderLoad {
         }
     }
 
-    /** A sole voter commits without a round trip, and could outpace a window of one message. */
+    /** A sole voter commits without a round trip, and could outpace a window of one message. Parts take further trips. */
     private long pauseMs(GroupModel group) {
         GroupInfo leader = cluster.leaderInfo(group);
         boolean soleVoter = leader != null && leader.membership().voters().size() == 1;
-        return WRITE_MS + (soleVoter ? cluster.settings.shape().get(Setting.ROUND_TRIP_US) / 1000 : 0);
+        return WRITE_MS
+                + cluster.settings.partsMs()
+                + (soleVoter ? cluster.settings.shape().get(Setting.ROUND_TRIP_US) / 1000 : 0);
     }
 
     private boolean isVoter(GroupModel group, FleetHost host) {

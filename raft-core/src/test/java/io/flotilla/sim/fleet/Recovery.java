@@ -85,7 +85,7 @@ final class Recovery {
     }
 
     private void awaitConvergence() {
-        long deadlineMs = cluster.nowMs() + CONVERGE_MS;
+        long deadlineMs = cluster.nowMs() + CONVERGE_MS + backlogMs();
         while (true) {
             cluster.stage.runFor(POLL_MS);
             cluster.hosts.forEach(FleetHost::requireNoFailure);
@@ -96,6 +96,23 @@ final class Recovery {
             }
             cluster.require(cluster.nowMs() < deadlineMs, problem.invariant(), problem::message);
         }
+    }
+
+    /** If a command's parts do not fit the replication window, each entry that a replica lacks may take a round trip. */
+    private long backlogMs() {
+        if (cluster.settings.extraRoundTrips() == 0) {
+            return 0;
+        }
+        long entries = 0;
+        for (GroupModel group : cluster.liveGroups()) {
+            for (FleetHost host : cluster.hosts) {
+                Copies.Copy copy = group.copies.on(host.id);
+                if (copy != null) {
+                    entries = Math.max(entries, group.history.latest().index() - copy.lastIndex);
+                }
+            }
+        }
+        return entries * cluster.settings.roundTripMs();
     }
 
     /** Does what the manual asks of an operator for groups outside placement: replaces wiped members and removes deleted ones. */

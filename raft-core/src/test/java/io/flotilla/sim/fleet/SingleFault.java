@@ -240,8 +240,8 @@ final class SingleFault {
 
     /** The time that a write may take longer because its parts do not fit the replication window. */
     private long partsMs() {
-        long roundTripMs = cluster.settings.roundTripMs() + (kind == Kind.DISTANT ? DISTANT_ROUND_TRIP_MS : 0);
-        return cluster.settings.extraRoundTrips() * roundTripMs;
+        FleetSettings settings = cluster.settings;
+        return settings.partsMs() + (kind == Kind.DISTANT ? settings.extraRoundTrips() * DISTANT_ROUND_TRIP_MS : 0);
     }
 
     /** Writes to one group, one request at a time, and adds up the long waits. */

@@ -69,7 +69,7 @@ final class StalledChange {
                     Invariant.FAULT_CONTAINED,
                     () -> group + " has stopped: its change to " + target.keySet() + " needs the stalled disk of "
                             + victim);
-            clients.write(group, added, 1000, failure -> served |= failure == null);
+            clients.write(group, added, 1000 + cluster.settings.partsMs(), failure -> served |= failure == null);
             cluster.stage.runFor(1000);
         }
     }
