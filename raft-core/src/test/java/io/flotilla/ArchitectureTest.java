@@ -48,7 +48,7 @@ final class ArchitectureTest {
     /** Not a package: the records, enums, interfaces and exceptions directly in {@code io.flotilla}. */
     private static final String WORDS = "words";
 
-    /** What each package may see, besides itself and what is not Flotilla's. A new package needs a row. */
+    /** The packages of Flotilla that each package may use, besides itself. A new package needs a row. */
     private static final Map<String, List<String>> MAY_SEE = new TreeMap<>(Map.ofEntries(
             Map.entry("model", List.of()),
             Map.entry("spi", List.of("model")),

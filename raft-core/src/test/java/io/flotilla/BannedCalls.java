@@ -23,9 +23,9 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
- * Calls that would make a run depend on anything but its inputs, so that a simulation could not replay it. Each has one home:
- * time in a {@link Clock}, randomness in a {@link RandomSource}, threads in an {@link AgentRunner}. And Java serialization, which lets bytes
- * choose what code runs; it has no home.
+ * Calls that would make a run depend on anything but its inputs, so that a simulation could not replay it. Time belongs
+ * in a {@link Clock}, randomness in a {@link RandomSource}, and threads in an {@link AgentRunner}. Java serialization
+ * is banned everywhere, because it lets input choose the code that runs.
  */
 final class BannedCalls {
     private static final Set<String> RANDOM = Set.of(
@@ -128,7 +128,7 @@ final class BannedCalls {
         return call.getOwner().getName();
     }
 
-    /** No class calls what {@code banned} says, but implementations of {@code home} and what is nested in them. */
+    /** Only implementations of {@code home} and their nested classes may make the {@code banned} calls. */
     private static ArchRule rule(
             String description, @org.jspecify.annotations.Nullable Class<?> home, Predicate<AccessTarget> banned) {
         DescribedPredicate<JavaClass> bound = DescribedPredicate.describe(

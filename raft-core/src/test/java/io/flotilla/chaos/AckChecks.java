@@ -10,7 +10,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What a follower took from its leader, it acknowledges as soon as it is durable: of all that came in one round, the highest. */
+/**
+ * A follower acknowledges its leader's entries as soon as they are durable, with the highest index of each iteration.
+ */
 final class AckChecks implements Checks {
     private final SafetyChecks logs;
     private final Map<Long, View> views = new HashMap<>();
@@ -74,7 +76,7 @@ final class AckChecks implements Checks {
 
     /** One follower in one term. */
     private static final class View {
-        /** What came in this round. */
+        /** The inputs of this iteration. */
         final List<Replicate> round = new ArrayList<>();
 
         long term;

@@ -6,8 +6,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Who belongs to a group under chaos, and stays: 1 to 5 voters, at times a learner; at times a voter that does not know yet that it is no learner any more
- * (thesis §4.2.1). Changes of members are the simulator's.
+ * The fixed members of a group under chaos: 1 to 5 voters, sometimes a learner, and sometimes a voter that has not yet
+ * learned of its promotion (thesis §4.2.1). The simulator tests membership changes.
  */
 record ChaosGroup(int size, Membership membership, Membership oldMembership, long behind) {
     private static final int[] SIZES = {3, 5, 3, 4, 2, 3, 5, 1};

@@ -14,9 +14,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group under everything at once, from one seed: messages lost, doubled, late and out of order, partitions, writes that take,
- * messages of long ago, forged ones, crashes that lose what was not synced, stores that answer wrongly, hosts that sleep for a month, slow state
- * machines, compaction, elections, transfers, reads. Then peace, in which the group must come together.
+ * Runs one group under all faults at once, from one seed: lost, duplicated, delayed, reordered, stale and forged
+ * messages, partitions, slow writes, crashes that lose unsynced data, wrong answers from stores, pauses of a month and
+ * slow state machines. Compactions, elections, transfers and reads run meanwhile. The group must converge in the
+ * recovery phase that follows.
  */
 public final class ChaosRun {
     private static final int MAX_NETWORK = 120;
@@ -28,7 +29,7 @@ public final class ChaosRun {
     private final SafetyChecks checks;
     private final TimerChecks timers = new TimerChecks();
     private final ProtocolNode[] nodes;
-    /** What the state machine of each node has synced: it survives a crash. */
+    /** The index that each node's state machine has synced, which survives a crash. */
     private final long[] synced;
 
     private final List<Message> network = new ArrayList<>();
@@ -308,7 +309,7 @@ public final class ChaosRun {
         boolean ended = !node.transfers().isEmpty();
         node.transfers().clear();
         if (ended && random.chance(50)) {
-            // Whoever wanted it wants it still.
+            // The caller repeats its request.
             node.step(new LocalInput.Transfer(1 + random.nextInt(nodes.length)));
         }
     }
@@ -324,7 +325,9 @@ public final class ChaosRun {
         }
     }
 
-    /** A log forgets what all have, as far as it was told; what the own state machine lacks must stay. */
+    /**
+     * A log compacts the entries that it knows every member to have, but keeps those that its own state machine lacks.
+     */
     private void compact(ProtocolNode node) {
         if (node.raft().matchedByAll() > 0) {
             synced[(int) node.id() - 1] = node.appliedIndex();

@@ -6,7 +6,7 @@ import io.flotilla.model.Message;
 import io.flotilla.model.Update;
 import java.util.List;
 
-/** Sees everything that a {@link ProtocolNode} does, when it does it. Throws {@link AssertionError} at what must not be. */
+/** Observes each action of a {@link ProtocolNode} as it happens. Throws {@link AssertionError} on a violation. */
 public interface Checks {
     /** Checks nothing. */
     Checks NONE = new Checks() {};
@@ -14,7 +14,10 @@ public interface Checks {
     /** A {@link Message} or a {@link io.flotilla.model.LocalInput} is about to be taken. */
     default void onInput(ProtocolNode node, Object input) {}
 
-    /** An input was taken, and what came of it was seen; while a round goes on ({@link ProtocolNode#isGathering}) that is nothing yet. */
+    /**
+     * Called after an input and its outputs. During an iteration ({@link ProtocolNode#isGathering}) there are no
+     * outputs yet.
+     */
     default void onTaken(ProtocolNode node, Object input) {}
 
     /** A message leaves. */
@@ -41,7 +44,7 @@ public interface Checks {
     /** Everything that was not durable is lost; the state machine holds up to {@code applied}. */
     default void onRestart(ProtocolNode node, long applied) {}
 
-    /** Fails with the replica and what it did, unless {@code holds}. */
+    /** Fails with the replica's id and its action, unless {@code holds}. */
     static void expect(boolean holds, ProtocolNode node, String what, Object detail) {
         if (!holds) {
             throw new AssertionError("replica " + node.id() + " (" + node.raft().role() + ", term "

@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a disk holds of one replica after the writes that reached it: the model of a log store. */
+/** A model of a log store: one replica's data after the writes that have reached the disk. */
 public final class DurableImage {
     private final long groupUid;
     private final List<EntryBlock> blocks = new ArrayList<>();

@@ -33,14 +33,17 @@ final class FatalProtocolErrors {
         uid = leader.config().groupUid();
     }
 
-    /** The leader knows that entries were durable there, and they are not: it says so, and takes nothing. */
+    /**
+     * The leader knows that the replica had durable entries which it now lacks. The replica reports that, and accepts
+     * nothing.
+     */
     void entriesWereLost() {
         HardState hardState = follower.disk().hardState();
         ProtocolNode copy = copy(DurableImage.of(uid, new HardState(hardState.term(), hardState.vote(), 0)));
         stops(copy, heartbeat(leader.id()), "entries were lost");
     }
 
-    /** Who follows one leader hears another in the same term. */
+    /** A follower receives a message from a second leader of the same term. */
     void twoLead(long other) {
         ProtocolNode copy = copy(follower.disk());
         copy.step(heartbeat(leader.id()));

@@ -16,22 +16,23 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What a leader sends to one member (thesis §3.5, §10.2.1): only what its own log has, within the window, nothing that was acknowledged,
- * nothing twice without a reason; and it looks for agreement no higher than the last refusal said.
+ * Checks a leader's appends to one member (thesis §3.5, §10.2.1). They come from its own log and stay within the
+ * window. Acknowledged entries are not sent, and none is repeated without a reason. A probe is no higher than the hint
+ * of the last rejection.
  */
 final class FlowChecks implements Checks {
 
     private final SafetyChecks logs;
     /** By leader and member. */
     private final Map<Long, Map<Long, Flow>> flows = new HashMap<>();
-    /** Nodes of whose round several inputs are part: what left may be older than what came. */
+    /** The nodes with several inputs in this iteration, whose outputs may be older than their last input. */
     private final Set<Long> gathered = new HashSet<>();
 
     FlowChecks(SafetyChecks logs) {
         this.logs = logs;
     }
 
-    /** How far a leader knows a member's log to agree, from what it was told in its term. */
+    /** The match index that a leader can know from the responses in its term. */
     long match(ProtocolNode leader, long member) {
         return flow(leader, member).match;
     }
@@ -85,7 +86,7 @@ final class FlowChecks implements Checks {
 
     @Override
     public void onSend(ProtocolNode node, Message message) {
-        // What is sent at the end of a round is a leader's; what it said before it went is of no use any more.
+        // Only a leader sends appends at the end of an iteration. Those from before it stepped down are obsolete.
         if (message instanceof Replicate replicate && node.raft().role() == RoleKind.LEADER) {
             hasIt(node, replicate);
             sent(node, flow(node, replicate.to()), replicate);
@@ -121,7 +122,7 @@ final class FlowChecks implements Checks {
                 node,
                 "sends a message too large",
                 bytes);
-        // What a member needs was compacted: it is asked about the beginning of the log again and again.
+        // The entries that the member needs are compacted, so the leader keeps probing at the start of its log.
         boolean asksForSnapshot = blocks.isEmpty() && previous == node.raft().firstIndex() - 1;
         boolean inOrder = !gathered.contains(node.id());
         if (!asksForSnapshot && inOrder) {
@@ -164,7 +165,7 @@ final class FlowChecks implements Checks {
         return flow;
     }
 
-    /** What goes from one leader to one member in one term. */
+    /** The appends from one leader to one member in one term. */
     private static final class Flow {
         final long term;
         /** Ends and lengths of messages that are sent and not acknowledged. */
@@ -178,7 +179,7 @@ final class FlowChecks implements Checks {
         long previous = -1;
         /** Looks for agreement: may repeat itself. */
         boolean probing = true;
-        /** Where a refusal said to look; -1 for none. */
+        /** The hint of the last rejection; -1 for none. */
         long hint = -1;
 
         Flow(long term) {
@@ -191,7 +192,10 @@ final class FlowChecks implements Checks {
             bytes = 0;
         }
 
-        /** What a member needs may have been compacted: until it is heard again it counts as one that needs a snapshot. */
+        /**
+         * The entries that a member needs may have been compacted. It counts as needing a snapshot until its next
+         * response.
+         */
         void lookAt(ProtocolNode leader) {
             if (match + 1 < leader.raft().firstIndex()) {
                 probe();

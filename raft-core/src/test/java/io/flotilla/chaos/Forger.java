@@ -10,7 +10,7 @@ import java.lang.reflect.RecordComponent;
 /** Makes messages that no replica of the group sent, out of those that one did: nothing must come of them. */
 final class Forger {
     private final SeededRandom random;
-    /** Ids from here on belong to nobody. */
+    /** No replica has an id from here on. */
     private final long firstStranger;
 
     Forger(SeededRandom random, int members) {
@@ -28,7 +28,8 @@ final class Forger {
             case 1 ->
                 receiver.ignore(copy(message, message.groupId() + 1, message.groupUid(), message.from(), message.to()));
             case 2 -> {
-                // Strangers are heard where nobody leads: they may have come while that replica was away.
+                // A replica without a leader accepts messages from non-members, which may have joined while it was
+                // down.
                 if (receiver.raft().role() == RoleKind.LEADER
                         && receiver.config().checkQuorum()) {
                     long stranger = random.chance(50) ? 0 : firstStranger + random.nextInt(3);
@@ -44,14 +45,14 @@ final class Forger {
         }
     }
 
-    /** Gives a node a member's message that is wrong in itself: what follows is for the other checks to judge. */
+    /** Gives a node an invalid message from a member. The other checks judge the consequences. */
     void mislead(ProtocolNode node, ProtocolNode from) {
         if (node == from) {
             return;
         }
         long term = node.raft().term();
         if (node.raft().role() == RoleKind.LEADER) {
-            // What was never sent; or what was acknowledged to a leader of an earlier term, and may have been replaced
+            // An index that was never sent, or one that was acknowledged in an earlier term and may have been replaced
             // since.
             boolean earlier = random.chance(50);
             long index = node.raft().lastIndex() + (earlier ? 0 : 1 + random.nextInt(3));

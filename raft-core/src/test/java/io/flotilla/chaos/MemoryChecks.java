@@ -4,7 +4,7 @@ import io.flotilla.model.Update;
 import java.util.HashMap;
 import java.util.Map;
 
-/** What is not applied stays in memory, unless there is a lot of it: a state machine that keeps up reads no store. */
+/** Unapplied entries stay in memory up to a limit, so a state machine that keeps up causes no reads of the store. */
 final class MemoryChecks implements Checks {
     /** Less than the protocol keeps at the least, by more than one block. */
     private static final long FEW_BYTES = 2048;

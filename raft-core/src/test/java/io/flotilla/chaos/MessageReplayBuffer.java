@@ -14,7 +14,7 @@ final class MessageReplayBuffer {
     private static final int SIZE = 64;
 
     private final SeededRandom random;
-    /** How often a message is kept, in percent: the more, the younger what comes again. */
+    /** The percentage of messages that are kept. With a higher one, the replayed messages are more recent. */
     private final int keepPercent;
 
     private final List<Message> kept = new ArrayList<>();

@@ -21,7 +21,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Several nodes of one group, a network in order and without loss unless told otherwise, and a clock that is turned by hand. */
+/** Several nodes of one group, with a manual clock. By default the network delivers every message, in order. */
 public final class ProtocolCluster {
     public static final long GROUP_ID = 1;
     public static final long GROUP_UID = 0x5EED;
@@ -33,7 +33,7 @@ public final class ProtocolCluster {
     private Predicate<Message> lost = message -> false;
     private long nowNs;
     private long nextHeartbeatNs = HEARTBEAT_NS;
-    /** Whose disk writes only when nothing else moves; 0 for nobody's. */
+    /** The node whose writes finish only when nothing else happens; 0 for none. */
     private long slowDisk;
     /** Messages and writes that arrive before {@link #fault} happens. */
     private int movesLeft;
@@ -134,7 +134,7 @@ public final class ProtocolCluster {
                 node.config().groupUid());
     }
 
-    /** Adds a host that was told to join: it knows its id and replica 1, and nobody else. */
+    /** Adds a joining host, which knows only its own id and replica 1. */
     public ProtocolNode join(long id) {
         TreeMap<Long, String> voters = new TreeMap<>();
         voters.put(1L, "host-1");
@@ -150,7 +150,7 @@ public final class ProtocolCluster {
         return node;
     }
 
-    /** What makes these hosts the voters of a group. */
+    /** The change that makes these hosts the voters of the group. */
     public static SortedMap<String, MemberSpec> voters(long... hosts) {
         TreeMap<String, MemberSpec> target = new TreeMap<>();
         for (long host : hosts) {
@@ -187,7 +187,7 @@ public final class ProtocolCluster {
         }
     }
 
-    /** Gathers what was sent; what is lost is lost now. */
+    /** Collects the sent messages, and drops those that the network loses. */
     public void collect() {
         for (ProtocolNode node : nodes.values()) {
             for (Message message : node.takeSent()) {

@@ -24,7 +24,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** One {@link RaftNode} with a disk whose writes take until someone says so, and a state machine that is a list of what was applied. */
+/**
+ * One {@link RaftNode}, with a disk whose writes finish when the test decides, and a state machine that lists the
+ * applied entries.
+ */
 public final class ProtocolNode {
     private final RaftConfig config;
     private final Membership membership;
@@ -169,7 +172,10 @@ public final class ProtocolNode {
         settle();
     }
 
-    /** Stops in order, when all that it wrote is durable, and begins again from what it knew itself: its process and its state machine go on. */
+    /**
+     * Stops cleanly once all writes are durable, and restarts from its own last state. The process and the state
+     * machine continue.
+     */
     public void stopAndStart() {
         gather(false);
         for (LogWrite write : writes) {
@@ -207,7 +213,7 @@ public final class ProtocolNode {
         return new RaftNode(config, start, random, observer, nowNs);
     }
 
-    /** True once the protocol has said that the group has removed this replica. */
+    /** True once the protocol has reported that the group has removed this replica. */
     public boolean isRemoved() {
         return removed;
     }
@@ -218,7 +224,7 @@ public final class ProtocolNode {
         settle();
     }
 
-    /** True while what comes of inputs is held back. */
+    /** True while the outputs of the inputs are held back. */
     public boolean isGathering() {
         return gathering;
     }
@@ -273,14 +279,14 @@ public final class ProtocolNode {
         return applied;
     }
 
-    /** Takes what the protocol sent since the last call. */
+    /** Takes the messages that the protocol has sent since the last call. */
     public List<Message> takeSent() {
         List<Message> taken = List.copyOf(sent);
         sent.clear();
         return taken;
     }
 
-    /** What the protocol sent and nobody took. */
+    /** The sent messages that have not been taken. */
     public List<Message> sent() {
         return sent;
     }

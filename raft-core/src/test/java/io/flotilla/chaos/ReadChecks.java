@@ -12,8 +12,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * A leader serves a read when a quorum was in its term after the read came (thesis §6.4). A member says so by answering a round of heartbeats that began after
- * the read was asked for, or by asking for that very read in that term; older answers say nothing.
+ * A leader serves a read only if a quorum was in its term after the read arrived (thesis §6.4). A member confirms that
+ * by answering a heartbeat round that began after the read, or by requesting that read in that term. Older responses do
+ * not count.
  */
 final class ReadChecks implements Checks {
     private final Majorities majorities;

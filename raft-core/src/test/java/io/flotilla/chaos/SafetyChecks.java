@@ -20,9 +20,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What must hold of a group at every moment (thesis Figure 3.2, and what an asynchronous store adds): election safety, one
- * vote a term, terms that never fall, persist before promise, leader append-only, log matching, leader completeness, commit
- * only by quorum, state machine safety, durable by writeId, read index. One membership, which may be joint.
+ * The invariants of a group (thesis Figure 3.2, plus those of an asynchronous store): election safety, one vote per
+ * term, monotonic terms, persist before send, leader append-only, log matching, leader completeness, commit only by
+ * quorum, state machine safety, durability by writeId, and read index. The group has one membership, which may be
+ * joint.
  */
 public final class SafetyChecks implements Checks {
     private final Majorities majorities;
@@ -32,7 +33,7 @@ public final class SafetyChecks implements Checks {
     private final Map<Long, Long> votes = new HashMap<>();
     /** By index and term, as {@link #key}: the hash of everything up to there. */
     private final Map<Long, Long> entries = new HashMap<>();
-    /** What is committed. */
+    /** The committed entries. */
     private final EntryChain committed = new EntryChain();
 
     private long leadersSeen;
@@ -49,7 +50,7 @@ public final class SafetyChecks implements Checks {
         majorities = new Majorities(membership);
     }
 
-    /** Who led {@code term}; 0 for nobody. */
+    /** The leader of {@code term}; 0 for none. */
     public long leaderOf(long term) {
         return leaders.getOrDefault(term, 0L);
     }
@@ -91,12 +92,12 @@ public final class SafetyChecks implements Checks {
         return readsServed;
     }
 
-    /** Highest index known to be committed by anybody. */
+    /** The highest index that any replica knows to be committed. */
     public long committedIndex() {
         return committed.last();
     }
 
-    /** A read was asked for: what is committed now must be seen by it. */
+    /** Records a new read, which must see every entry that is committed now. */
     public void onReadAsked(ProtocolNode node, long readId) {
         view(node).reads.put(readId, committed.last());
     }
@@ -288,7 +289,9 @@ public final class SafetyChecks implements Checks {
                 node.raft().durableIndex());
     }
 
-    /** What every member is said to have is on every disk: logs forget it. */
+    /**
+     * An index that is announced as stored by all members must be on every disk, because logs are compacted up to it.
+     */
     private void matches(ProtocolNode node, NodeView view) {
         long matched = node.raft().matchedByAll();
         if (matched == view.matched) {

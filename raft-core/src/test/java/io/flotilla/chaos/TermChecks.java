@@ -5,7 +5,10 @@ import io.flotilla.model.Message.Heartbeat;
 import io.flotilla.model.Message.HeartbeatResponse;
 import io.flotilla.model.Message.Replicate;
 
-/** A leader of an earlier term is told the later one as soon as that may be told: else who is stuck between the two stays so. */
+/**
+ * A leader of an earlier term is sent the later term as soon as that term is durable. Otherwise a member between the
+ * two terms would stay stuck.
+ */
 final class TermChecks implements Checks {
     private boolean told;
 

@@ -11,8 +11,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * How long a node waits (thesis §3.4): a whole timeout after it heard its leader or voted, not because it was asked; timeouts are drawn from
- * [T, 2T), and what a deadline was for is done when it has passed.
+ * Checks election timers (thesis §3.4). A node waits a whole timeout after it has heard from its leader or has voted; a
+ * vote request alone does not restart the timer. Timeouts are drawn from [T, 2T), and an expired deadline is acted on.
  */
 final class TimerChecks implements Checks {
     private static final int ENOUGH = 40;

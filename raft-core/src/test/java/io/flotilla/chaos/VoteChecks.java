@@ -15,8 +15,8 @@ import java.util.Iterator;
 import java.util.Map;
 
 /**
- * Who must be granted a vote and who must not: logs that could win (thesis §3.6.1), leaders that are in office (§4.2.3), questions that
- * change nothing (§9.6); and that whoever stands knows no leader, and stops when it cannot win any more.
+ * Checks which votes are granted: the log must be up to date (thesis §3.6.1), no leader may be active (§4.2.3), and a
+ * pre-vote changes no state (§9.6). A candidate knows no leader, and gives up once it cannot win.
  */
 final class VoteChecks implements Checks {
     private final SafetyChecks logs;
@@ -185,7 +185,7 @@ final class VoteChecks implements Checks {
         return views.computeIfAbsent(node.id(), id -> new View(node));
     }
 
-    /** One node before an input, and what it waits for. */
+    /** One node's state before an input, and its pending responses. */
     private static final class View {
         final Majorities majorities;
         /** By asker and term: questions that may be granted, and were not. */

@@ -23,9 +23,10 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 
 /**
- * Whatever the bytes, a decoder answers with a value that encodes to them again, or with its one exception, and allocates no more than its input is worth. Checksums are made right
- * first: they are no protection against somebody who can compute them. In the build the stored inputs are tried; {@code JAZZER_FUZZ=1 mvn … -Dtest=DecoderFuzzTest#messages
- * verify} searches for new ones.
+ * For any bytes, a decoder returns a value that encodes to the same bytes, or throws its one exception. It allocates in
+ * proportion to its input. The test first corrects the checksums, because a malicious sender can compute them too. The
+ * build runs the stored inputs; {@code JAZZER_FUZZ=1 mvn … -Dtest=DecoderFuzzTest#messages verify} searches for new
+ * ones.
  */
 @Tag("long")
 class DecoderFuzzTest {
@@ -126,9 +127,9 @@ class DecoderFuzzTest {
     }
 
     /**
-     * Decodes, and encodes what was understood: the same bytes come out, for there is one way to write a record. Only how messages
-     * of one kind are put together into records is open, and kinds that are not known are left out; so bodies and kinds are compared, without
-     * lengths of records. Of a frame that is bad somewhere, what came before is compared.
+     * Decodes and encodes again, which must give the same bytes, because a record has one encoding. Only the grouping
+     * of messages into records may vary, and unknown kinds are skipped, so this compares bodies and kinds without the
+     * records' lengths. For an invalid frame, it compares the part before the error.
      */
     private static <T> void sameAgain(
             FrameType type,

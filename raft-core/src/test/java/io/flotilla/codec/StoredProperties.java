@@ -96,7 +96,7 @@ class StoredProperties {
                 .isInstanceOf(CorruptRecordException.class);
     }
 
-    /** It is what user code threw: whatever that says, the quarantine must be stored. */
+    /** The reason comes from an exception in user code. The quarantine must be stored whatever that text is. */
     @Example
     void aReasonThatIsTooLongIsStoredWithoutItsEnd() {
         byte[] bytes = RecordCodec.encode(new QuarantineRecord(1, 2, "r".repeat(3_000)));

@@ -113,7 +113,9 @@ class StepWorkerEndTest {
         });
     }
 
-    /** The narrowest of the gaps, without luck: the last thing that the end does lets somebody offer. */
+    /**
+     * Reproduces the narrowest race deterministically: a caller offers a request during the last step of the shutdown.
+     */
     @Test
     void requestOfferedFromAShutdownCallbackFails() throws Exception {
         StepWorker worker = StillWorker.make();

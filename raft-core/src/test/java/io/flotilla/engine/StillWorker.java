@@ -33,7 +33,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A step worker that nobody runs yet. */
+/** A step worker that has no thread yet. */
 final class StillWorker {
     private StillWorker() {}
 

@@ -12,14 +12,14 @@ import java.util.concurrent.locks.LockSupport;
 import org.agrona.concurrent.ManyToOneConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
 
-/** What is handed over to a parked agent is taken, however closely hand-overs and parking fall together (real threads). */
+/** A parked agent takes the work that it is given, even if the hand-over races with parking. Uses real threads. */
 class WakeTest {
     private static final int ROUNDS = 10_000;
     private static final long PAUSE_NS = 1_000;
     /** Nothing is taken for so long only when nothing will be. */
     private static final long DEADLINE_NS = TimeUnit.SECONDS.toNanos(30);
 
-    /** Takes what is in its inbox; has no deadline of its own, so a wake-up that is lost is lost for good. */
+    /** Drains its inbox. It has no deadline, so nothing makes up for a lost wake-up. */
     private static final class Taker implements EngineAgent {
         final ManyToOneConcurrentLinkedQueue<Long> inbox = new ManyToOneConcurrentLinkedQueue<>();
         final AtomicLong taken = new AtomicLong();

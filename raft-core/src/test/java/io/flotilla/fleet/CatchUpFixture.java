@@ -55,7 +55,7 @@ public final class CatchUpFixture {
         return this;
     }
 
-    /** Saves only what a test asks for. */
+    /** Takes only the snapshots that a test requests. */
     private NodeHost startFounder(long host) {
         NodeHost founder = stage.start("h" + host);
         founder.startReplica(
@@ -81,7 +81,7 @@ public final class CatchUpFixture {
         return 0;
     }
 
-    /** Everyone saves, and forgets what everyone has. */
+    /** Every host takes a snapshot, and compacts the entries that all have. */
     public void forget() {
         stage.hosts().keySet().forEach(host -> sim.await(stage.host(host).snapshot(1, Fleet.LONG)));
         await(() ->

@@ -14,12 +14,12 @@ import java.util.concurrent.CountDownLatch;
 
 /** A store in which something goes wrong that no store may do. */
 public final class FaultyLogDb implements LogDb {
-    /** What goes wrong. */
+    /** The fault to inject. */
     public enum Fault {
         NONE,
-        /** Reading throws what it may not throw. */
+        /** A read throws an exception that the contract does not allow. */
         READ_THROWS,
-        /** Reading throws what nobody is asked to catch. */
+        /** A read throws an {@link Error}. */
         READ_ERROR,
         /** Saving does so. */
         SAVE_ERROR,

@@ -35,7 +35,7 @@ public final class HangingMachine implements NoSnapshots.InMemory, NoSnapshots.C
         gate.countDown();
     }
 
-    /** What its close does, before it is closed. */
+    /** Runs at the start of its close. */
     public void whenClosed(Runnable action) {
         whenClosed = action;
     }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The state machines of one host, which count commands: of any kind, on a disk that outlives them, with a snapshot as large as a test wants, and with the trouble that it makes. */
 public final class HostCounter {
-    /** What a machine does first. */
+    /** A hook that the state machine runs first. */
     @FunctionalInterface
     public interface First {
         void run() throws Exception;
@@ -55,7 +55,7 @@ public final class HostCounter {
     public volatile First beforeSync = NOTHING;
     public volatile First beforeLookup = NOTHING;
     private volatile Runnable beforeUpdate = () -> {};
-    /** What is on disk: count, index of the last command. */
+    /** The state on disk: the count, and the index of the last command. */
     private volatile long[] synced = {0, 0};
 
     private final AtomicInteger open = new AtomicInteger();
@@ -102,7 +102,7 @@ public final class HostCounter {
         open.set(0);
     }
 
-    /** What a crash may leave on disk of a recovery that it has ended. */
+    /** The data that a crash during a restore may leave on disk. */
     public void tear() {
         synced = new long[] {-5, 1_000_000};
     }

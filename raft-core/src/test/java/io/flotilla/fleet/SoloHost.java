@@ -18,7 +18,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** One host with threads of its own and groups of one voter each, which need no network: for what user code does to threads. */
+/**
+ * One host with real threads, whose groups have one voter and need no network. It tests the effects of user code on
+ * threads.
+ */
 public final class SoloHost implements AutoCloseable {
     public static final Duration TIMEOUT = Duration.ofSeconds(20);
 

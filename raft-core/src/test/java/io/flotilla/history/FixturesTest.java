@@ -14,7 +14,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** Histories whose verdict is known; the field "why" of their first line says why. */
+/** Histories with known verdicts. The field "why" in the first line gives the reason. */
 class FixturesTest {
     @TestFactory
     Stream<DynamicTest> goodHistoryIsLinearizable() throws IOException {

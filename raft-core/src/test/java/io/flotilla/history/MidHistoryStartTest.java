@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** What a relaxation that starts in the middle of a history can and cannot decide. */
+/** The verdicts that a relaxation can and cannot reach if it starts in the middle of a history. */
 class MidHistoryStartTest {
     private final List<Event> events = new ArrayList<>();
 

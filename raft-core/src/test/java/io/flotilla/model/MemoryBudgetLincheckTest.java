@@ -8,7 +8,10 @@ import org.jetbrains.kotlinx.lincheck.strategy.managed.modelchecking.ModelChecki
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Whatever threads do to a budget at once looks as if they had done it one after another: above all, who is refused would have been refused alone too. */
+/**
+ * Concurrent operations on a budget are linearizable. In particular, a refused reservation would also be refused in
+ * some sequential order.
+ */
 @Param(name = "bytes", gen = IntGen.class, conf = "1:6")
 @Tag("long")
 @Tag("release")
@@ -21,13 +24,13 @@ public class MemoryBudgetLincheckTest {
         return budget.tryReserve(bytes);
     }
 
-    /** Gives some back, as often as not what was never taken: the arithmetic must hold all the same. */
+    /** Releases bytes, often more than were reserved. The arithmetic must still hold. */
     @Operation
     public void give(@Param(name = "bytes") int bytes) {
         budget.release(bytes);
     }
 
-    /** What is lent now. */
+    /** The reserved bytes. */
     @Operation
     public long lent() {
         return budget.reservedBytes();

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** Loss detection and retransmission by a leader, driven by one member's responses. */
 class FlowControlTest {
-    /** One heartbeat round that replica 2 answers; what is sent meanwhile is kept. */
+    /** One heartbeat round that replica 2 answers. The messages sent meanwhile are kept. */
     private static void round(ProtocolNode leader) {
         leader.step(new LocalInput.HeartbeatDue());
         leader.step(Solo.answer(2, leader.raft().term(), 0));

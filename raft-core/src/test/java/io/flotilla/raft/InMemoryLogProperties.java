@@ -113,7 +113,7 @@ class InMemoryLogProperties {
         released = Math.max(released, bounded ? committed : applied);
         assertThat(log.firstIndex()).isLessThanOrEqualTo(Math.max(released + 1, before));
         if (bounded) {
-            // What may go stays while it fits into what is kept for members that are behind.
+            // Entries that could be evicted stay while they fit into the cache for lagging members.
             assertThat(bytes(Math.max(log.firstIndex(), applied + 1), committed))
                     .isLessThanOrEqualTo(waiting + keep);
         }

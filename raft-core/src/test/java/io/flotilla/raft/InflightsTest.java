@@ -6,7 +6,9 @@ import java.util.ArrayDeque;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** A window is like a queue of what was sent, whatever comes in which order, and full exactly at its limits. */
+/**
+ * A window behaves like a queue of the sent messages for any order of operations, and is full exactly at its limits.
+ */
 class InflightsTest {
     private static final int MAX_MESSAGES = 40;
     private static final long MAX_BYTES = 1_000;

@@ -22,12 +22,12 @@ class InterruptedChangeTest {
     private static final long PATIENCE = 30 * SECOND;
     private static final int MOST_BETWEEN = 6;
 
-    /** Who founds a group, who shall vote instead, who is dead all the time, and who loses power. */
+    /** The initial voters, the new voters, the members that are down throughout, and those that lose power. */
     private enum Change {
         /** The learner may have more log than the only voter, and must not take itself for a learner for ever. */
         ONE_GROWS_AND_LOSES_POWER(1, ids(1, 2), 0, ids(1)),
         ONE_GROWS_AND_THE_NEW_ONE_LOSES_POWER(1, ids(1, 2), 0, ids(2)),
-        /** The learner may have lost what made it a voter, and its vote is needed. */
+        /** The learner may have lost the entry that promoted it, and its vote is needed. */
         ONE_GROWS_AND_BOTH_LOSE_POWER(1, ids(1, 2), 0, ids(1, 2)),
         TWO_BECOME_ONE(2, ids(1), 0, ids(1)),
         ONE_OF_THREE_STAYS(3, ids(1), 0, ids(1, 2, 3)),
@@ -152,7 +152,10 @@ class InterruptedChangeTest {
             }
         }
 
-        /** Somebody leads, has committed all it has, and every member agrees; the change is done, or never began. */
+        /**
+         * There is a leader with a fully committed log, and every member agrees with it. The change has finished, or
+         * never began.
+         */
         private boolean isSettled() {
             ProtocolNode leader = null;
             for (ProtocolNode node : cluster.nodes()) {

@@ -195,7 +195,10 @@ class LeaderQueriesTest {
                 .isEqualTo(4);
     }
 
-    /** A replica that is stopped and started in one run begins with this, and not with what its store recovered. */
+    /**
+     * A replica that is stopped and started within one process begins with this state, not with the store's recovered
+     * state.
+     */
     @Test
     void aPeerThatRestartsRemembersItsVote() {
         ProtocolNode node = Solo.follower(3, 4);

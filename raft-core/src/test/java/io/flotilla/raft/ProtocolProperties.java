@@ -12,8 +12,8 @@ import net.jqwik.api.Tag;
 import net.jqwik.api.statistics.Statistics;
 
 /**
- * The protocol under an adversary: every seed is one group's life of thousands of steps, five million in all (14 s on one core). A seed that fails is told with the
- * command that runs it again.
+ * Runs the protocol under random faults. Each seed runs one group for thousands of steps, five million in all (14 s on
+ * one core). A failure prints the command that repeats its seed.
  */
 @Tag("long")
 class ProtocolProperties {

@@ -100,7 +100,7 @@ class QuorumProperties {
         return members.length == 0 || count * 2 > members.length;
     }
 
-    /** True if it would be won if all who are silent granted. */
+    /** True if the election would be won if all remaining voters granted their votes. */
     private static boolean couldWin(Vote[] votes, int[] members) {
         int count = 0;
         for (int member : members) {

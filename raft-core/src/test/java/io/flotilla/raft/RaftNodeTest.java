@@ -8,7 +8,7 @@ import io.flotilla.chaos.ProtocolNode;
 import io.flotilla.model.LocalInput;
 import org.junit.jupiter.api.Test;
 
-/** Three nodes on a friendly network: the ordinary life of a group. */
+/** The normal operation of three nodes on a network without faults. */
 class RaftNodeTest {
     private static final long SECOND = 1_000_000_000L;
 

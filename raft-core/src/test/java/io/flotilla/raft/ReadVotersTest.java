@@ -20,7 +20,7 @@ class ReadVotersTest {
         for (long id = 2; id <= voters; id++) {
             leader.step(Solo.ack(id, 1, 1));
         }
-        leader.step(new LocalInput.CommitDue()); // everybody knows what is committed
+        leader.step(new LocalInput.CommitDue()); // every member knows the commit index
         leader.takeSent();
         return leader;
     }

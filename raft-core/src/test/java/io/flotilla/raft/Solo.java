@@ -101,7 +101,7 @@ final class Solo {
         leader.step(new LocalInput.Propose(ProtocolCluster.block(leader, "x")));
     }
 
-    /** What was sent of one kind since the last look; everything else sent is forgotten. */
+    /** The messages of one kind that were sent since the last call. All others are discarded. */
     static <M extends Message> List<M> sent(ProtocolNode node, Class<M> kind) {
         List<M> found = new ArrayList<>();
         for (Message message : node.takeSent()) {
@@ -112,7 +112,7 @@ final class Solo {
         return found;
     }
 
-    /** What was sent of one kind to one replica. */
+    /** The messages of one kind that were sent to one replica. */
     static <M extends Message> List<M> sentTo(long to, ProtocolNode node, Class<M> kind) {
         List<M> found = sent(node, kind);
         found.removeIf(message -> message.to() != to);

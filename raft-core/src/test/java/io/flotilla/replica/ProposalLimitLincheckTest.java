@@ -10,7 +10,9 @@ import org.jetbrains.kotlinx.lincheck.strategy.stress.StressOptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Whatever threads do to a limit at once looks as if they had done it one after another: who is refused would have been refused alone too. */
+/**
+ * Concurrent operations on a limit are linearizable: a refused proposal would also be refused in some sequential order.
+ */
 @Param(name = "bytes", gen = IntGen.class, conf = "1:6")
 @Param(name = "thread", gen = ThreadIdGen.class)
 @Tag("long")
@@ -19,7 +21,7 @@ public class ProposalLimitLincheckTest {
     private static final int MOST_THREADS = 16;
 
     private final ProposalLimit limit = new ProposalLimit(8, new MemoryBudget(ProposalLimit.PORTION_BYTES));
-    /** By thread: what it admitted and did not give back. */
+    /** The bytes that each thread has acquired and not released. */
     private final long[] held = new long[MOST_THREADS];
 
     /** Asks for some. */
@@ -30,14 +32,14 @@ public class ProposalLimitLincheckTest {
         return admitted;
     }
 
-    /** Gives back what the thread has. */
+    /** Releases the thread's bytes. */
     @Operation
     public void release(@Param(name = "thread") int thread) {
         limit.release(held[thread]);
         held[thread] = 0;
     }
 
-    /** What is under way. */
+    /** The bytes in flight. */
     @Operation
     public long bytes() {
         return limit.bytes();

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 
-/** What callers hold is answered once. */
+/** A caller's future is completed only once. */
 class CallerFutureTest {
     private final CallerFuture<String> future = new CallerFuture<>();
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A checkpoint is sent as an ordinary snapshot file, which neither side stores. */
 class DirectorySnapshotTest {
     private static final SnapshotHeader HEADER = SnapshotFileTest.HEADER;
-    /** What the archive adds to one file with a name of one letter. */
+    /** The archive's overhead for one file with a name of one letter. */
     private static final int ARCHIVE_BYTES = 21;
 
     private final Random random = new Random(1);

@@ -1,11 +1,11 @@
 package io.flotilla.tidy;
 
 /**
- * One place that is not tidy.
+ * One violation of a rule.
  *
- * @param rule name of the rule
- * @param place what an exception names: a path, or {@code path#method}
- * @param detail for people
+ * @param rule the rule's name
+ * @param place the form that an exception uses: a path, or {@code path#method}
+ * @param detail a description for the reader
  */
 record Finding(String rule, String place, String detail) {
     /** The line of the list of exceptions that would allow this. */

@@ -12,11 +12,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** What the pages point to is there: files, headings and classes. */
+/** The files, headings and classes that the pages refer to exist. */
 class PagesTest {
     private static final Pattern LINK = Pattern.compile("\\]\\(([^)\\s#]*)(?:#([^)\\s]+))?\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
-    /** A class alone or with a member, as {@code Journal} or {@code Journal.read}. What has one hump only may be a word. */
+    /**
+     * A class alone or with a member, such as {@code Journal} or {@code Journal.read}. A name with one capital letter
+     * may be an ordinary word.
+     */
     private static final Pattern CLASS = Pattern.compile("`([A-Z][a-z]+(?:[A-Z][a-z]+)+)(?:\\.(\\w+))?`");
 
     private static final Path ROOT = Path.of(System.getProperty("project.basedir", "."))

@@ -11,12 +11,12 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The rules, each a function from a file to what it finds there. */
+/** The rules. Each is a function from a file to its violations. */
 final class TidyRules {
     static final int MAX_FILE_LINES = 600;
     static final int MAX_METHOD_LINES = 70;
 
-    /** What may stand at the top of the repository, besides names that begin with a dot and what is built. */
+    /** The names that are allowed at the top of the repository, besides dot-files and build output. */
     static final Set<String> TOP_LEVEL = new TreeSet<>(Set.of(
             "pom.xml", "README.md", "raft-core", "raft-transport", "raft-logdb", "statemachine", "examples", "target"));
 

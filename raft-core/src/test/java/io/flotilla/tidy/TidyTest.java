@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Reads the sources of every module. What breaks a rule today stands in {@code tidy-exceptions.txt}, which only shrinks: a line that is no
- * longer needed fails the test as well.
+ * Reads the sources of every module. Known violations are listed in {@code tidy-exceptions.txt}, which only shrinks: a
+ * line that is no longer needed also fails the test.
  */
 final class TidyTest {
     private static final String EXCEPTIONS = "/io/flotilla/tidy/tidy-exceptions.txt";

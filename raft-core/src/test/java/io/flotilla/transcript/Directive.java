@@ -12,8 +12,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One line of a scenario: a command, numbers or words after it, and {@code key=value} pairs, of which a value may be a list
- * in brackets. What it cannot make sense of is an {@link IllegalArgumentException} that says column and what was expected.
+ * One line of a scenario: a command, then numbers or words, and {@code key=value} pairs, whose values may be lists in
+ * brackets. Invalid input causes an {@link IllegalArgumentException} with the column and the expected text.
  */
 record Directive(String line, String command, List<String> words, Map<String, String> options) {
     private static final Set<String> NONE = Set.of();
@@ -86,7 +86,7 @@ record Directive(String line, String command, List<String> words, Map<String, St
         return directive;
     }
 
-    /** What is wrong with this line, at the column where {@code part} begins, or behind its end if it has no such part. */
+    /** An error in this line, at the column where {@code part} begins, or after its end if it has no such part. */
     IllegalArgumentException bad(String part, String message) {
         // Not within another word: "ms=" is no part of "terms=".
         Matcher found = Pattern.compile("(?<![\\w-])" + Pattern.quote(part)).matcher(line);

@@ -58,7 +58,11 @@ final class Scenario {
     private final Map<Message.SnapshotOffer, MembershipEntry> snapshots = new HashMap<>();
     private long nowNs;
 
-    /** Does what the line says. @return everything that happened, a line each */
+    /**
+     * Runs the line.
+     *
+     * @return the resulting events, one per line
+     */
     String run(String line) {
         Directive directive = Directive.parse(line);
         try {
@@ -297,7 +301,7 @@ final class Scenario {
                 + raft.lastIndex() + ": " + raft.status(nowNs));
     }
 
-    /** What is durable at the node, as runs of one term. */
+    /** The node's durable entries, as runs of one term. */
     private void log(ProtocolNode node) {
         StringBuilder text = new StringBuilder(node.id() + " log");
         long first = node.disk().terms().firstIndex();

@@ -7,20 +7,28 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A scenario as it stands in a file: lines that begin with {@code #}, which say why; directives, each followed by {@code ----}
- * and what it answers, up to an empty line.
+ * A scenario file. Lines that begin with {@code #} are comments. Each directive is followed by {@code ----} and its
+ * expected output, up to an empty line.
  */
 final class ScenarioFile {
     private static final String SEPARATOR = "----";
 
     private ScenarioFile() {}
 
-    /** Runs the file. @return what the file should say */
+    /**
+     * Runs the file.
+     *
+     * @return the file's text with the actual output
+     */
     static String run(Path file) {
         return run(read(file));
     }
 
-    /** Runs these lines. @throws IllegalArgumentException if one cannot be understood, with line, column and what was expected */
+    /**
+     * Runs these lines.
+     *
+     * @throws IllegalArgumentException if one is invalid, with the line, the column and the expected text
+     */
     static String run(List<String> lines) {
         Scenario scenario = new Scenario();
         StringBuilder result = new StringBuilder();

@@ -14,8 +14,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Every file of {@code src/test/resources/transcript}: what the group does must be what the file says. After a change that is meant,
- * run with {@code -Dscenario.rewrite=true}, read the difference, and commit it only if you can explain it.
+ * Runs every file in {@code src/test/resources/transcript}, and compares the group's behaviour with it. After an
+ * intended change, run with {@code -Dscenario.rewrite=true}, read the difference, and commit it only if you can explain
+ * it.
  */
 class ScenarioTest {
     private static final Path FILES =

@@ -24,7 +24,7 @@ import io.flotilla.raft.RoleKind;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Writes down what nodes do, one line each, and checks it besides. */
+/** Records each action of the nodes as a line, and also checks it. */
 final class Trace implements Checks {
     private final StringBuilder lines = new StringBuilder();
     private @Nullable SafetyChecks checks;
@@ -47,14 +47,14 @@ final class Trace implements Checks {
         lines.append(text).append('\n');
     }
 
-    /** Takes what was written down since the last call. */
+    /** Takes the lines that were recorded since the last call. */
     String take() {
         String taken = lines.toString();
         lines.setLength(0);
         return taken;
     }
 
-    /** Writes down the roles of one node, and what it does not follow. */
+    /** Records the roles of one node, and the inputs that it rejects. */
     RaftObserver observer(long id) {
         return new RaftObserver() {
             @Override

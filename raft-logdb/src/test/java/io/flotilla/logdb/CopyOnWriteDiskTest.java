@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** btrfs writes nothing in place unless it is asked to: each change needs space, and one through a map has no way to say that there is none. */
+/**
+ * By default btrfs writes nothing in place. Each change needs free space, and a write through a memory map cannot
+ * report that there is none.
+ */
 @Tag("long")
 class CopyOnWriteDiskTest {
     private static final int DISK_MB = 256;
@@ -20,7 +23,7 @@ class CopyOnWriteDiskTest {
     @SuppressWarnings("NullAway.Init") // set by JUnit
     Path directory;
 
-    /** The process saves and compacts, so that its store needs no more space than it has. */
+    /** The process saves and compacts, so that its store does not need to grow. */
     @Test
     void aStoreThatDoesNotGrowGoesOnWhileTheDiskIsFull() throws Exception {
         try (SmallDisk disk = SmallDisk.mountBtrfs(directory, DISK_MB)) {

@@ -37,12 +37,12 @@ final class CrashImages {
     }
 
     /**
-     * Checks an image, and sometimes that the store goes on from it.
+     * Checks an image, and sometimes that the store can continue from it.
      *
      * @param image the files by name
-     * @param series what was saved
-     * @param acknowledged last batch that was said to be durable
-     * @return the last batch that is there
+     * @param series the saved batches
+     * @param acknowledged the last batch that was reported as durable
+     * @return the last batch in the image
      */
     int check(Map<String, byte[]> image, BatchSeries series, int acknowledged) throws IOException, LogDbException {
         layOut(image);
@@ -101,7 +101,7 @@ final class CrashImages {
         write("lock.mdb", slots);
     }
 
-    /** Writes over what is there, in one piece: an image is some megabytes, and there are thousands. */
+    /** Overwrites the existing file in one call, because there are thousands of images of several megabytes. */
     private void write(String name, byte[] bytes) throws IOException {
         try (FileChannel file =
                 FileChannel.open(directory.resolve(name), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {

@@ -97,7 +97,7 @@ class CrashImagesTest {
         assertThat(ends(lying, series, LIED_ABOUT)).isNotZero();
     }
 
-    /** How a process ends that opens what is left of a disk without the pages that were not flushed. */
+    /** The exit of a process that opens a disk image without the unflushed pages. */
     private int ends(PowerLossDisk disk, BatchSeries series, int acknowledged)
             throws IOException, InterruptedException {
         Path directory = scratch.resolve("opened");

@@ -68,7 +68,7 @@ class CrashTest {
                 assertThat(line).startsWith("saved ");
                 acknowledged = Long.parseLong(line.substring("saved ".length()));
                 if (acknowledged >= until && child.isAlive()) {
-                    child.toHandle().destroyForcibly(); // leaves what it has said to be read
+                    child.toHandle().destroyForcibly(); // keeps its output readable
                 }
             }
         } finally {

@@ -32,7 +32,10 @@ class DamagedFileTest {
     private static final int PAGE_BYTES = 4096;
     private static final int PAGES = 10;
 
-    /** Flags, both bytes of the number of keys, the places of the first two; and the middle of what is in the page. */
+    /**
+     * The flags, both bytes of the number of keys, the offsets of the first two keys, and the middle of the page's
+     * data.
+     */
     private static final int[] OFFSETS = {10, 12, 13, 16, 18, 2_000};
 
     /** Four keys more or fewer, where it is the number of keys. */
@@ -63,7 +66,7 @@ class DamagedFileTest {
                 .doesNotContain(FOUND + "something else");
     }
 
-    /** Damages a copy of a store in one place after another, beginning with that number, and says what comes of each. */
+    /** Damages a copy of a store at each offset in turn, from that number on, and prints each result. */
     public static void main(String[] arguments) throws IOException, LogDbException {
         Path sound = Path.of(arguments[0]).resolve("sound");
         Path damaged = Files.createDirectories(Path.of(arguments[0]).resolve("damaged"));

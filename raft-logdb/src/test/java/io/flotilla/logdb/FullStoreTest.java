@@ -72,7 +72,7 @@ class FullStoreTest {
         }
     }
 
-    /** LMDB says EIO when the disk took the beginning of a write only. */
+    /** LMDB reports EIO for a short write. */
     @Test
     void aWriteTakenInPartIsAFullDiskOnlyWhereThereIsNoSpace() throws Exception {
         try (SmallDisk disk = SmallDisk.mount(directory, DISK_MB)) {

@@ -7,7 +7,8 @@ import io.flotilla.spi.LogDbException;
 import java.nio.file.Path;
 
 /**
- * A process that opens a store and ends with 0 if it holds exactly what it must. A process, because an image that breaks LMDB's rules may bring it down.
+ * A process that opens a store, and exits with 0 if it has exactly the expected contents. It is a separate process
+ * because an invalid image can crash LMDB.
  */
 final class ImageChild {
     private ImageChild() {}

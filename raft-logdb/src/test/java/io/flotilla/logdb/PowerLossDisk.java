@@ -20,7 +20,7 @@ final class PowerLossDisk {
         PAGES,
         /** Of each, any of its sectors did, or those up to one. */
         TORN,
-        /** Those behind the end of what was durable hold anything; the others are torn. */
+        /** Pages beyond the durable end of the file hold arbitrary bytes; the others are torn. */
         GARBAGE,
         /** None reached it. */
         ALL
@@ -33,7 +33,7 @@ final class PowerLossDisk {
     private int durableSize;
     private int size;
 
-    /** Pages that were written since they were last flushed, with what each held after each write. */
+    /** The pages that were written since their last flush, with their contents after each write. */
     private final TreeMap<Integer, List<byte[]>> pending = new TreeMap<>();
 
     PowerLossDisk(byte[] durable) {
@@ -72,7 +72,7 @@ final class PowerLossDisk {
         durableSize = size;
     }
 
-    /** Makes a part of the file durable, and no more. */
+    /** Makes only this range of the file durable. */
     void flush(long offset, int length) {
         int from = (int) (offset / PAGE);
         int to = (int) ((offset + length - 1) / PAGE);

@@ -84,9 +84,10 @@ final class SavingChild {
     }
 
     /**
-     * Opens what such a process left and checks that it is whole: batches {@code 1..n} for one n, and each of them in full.
+     * Opens the store that such a process has left, and checks that it holds the complete batches {@code 1..n} for some
+     * n.
      *
-     * @param acknowledged highest batch that it said was saved; n is at least that
+     * @param acknowledged the highest batch that the process reported as saved; n is at least that
      * @return n
      */
     static long check(Path directory, long acknowledged) throws LogDbException {

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a process that keeps a snapshot asks of the kernel, seen by strace: a power failure leaves the whole file under its name, or none. Here because the tools that trace are. */
+/**
+ * Traces the system calls that store a snapshot: a power failure must leave the whole file under its name, or no file.
+ * The test is in this module because the tracing tools are.
+ */
 class SnapshotTraceTest {
     private static final Pattern CALL = Pattern.compile(
             "(write|fsync|fdatasync|rename)\\w*\\((?:\\d+<([^>]*)>|\"([^\"]*)\", \"([^\"]*)\").* = \\d+.*");

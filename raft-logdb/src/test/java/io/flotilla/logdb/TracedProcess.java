@@ -20,26 +20,26 @@ import java.util.Set;
  * and the process ends at one chosen point.
  */
 final class TracedProcess {
-    /** How a life ends. */
+    /** The way in which a process ends. */
     enum End {
         /** Power failure: unflushed writes may be lost. */
         POWER_FAILURE,
         /** Killed: its writes are in the cache, and the next process sees them, flushed or not. */
         KILL,
         /**
-         * The disk says that it could not write a meta page, which it wrote nevertheless. LMDB then writes the old one into the cache, without a flush, and gives up; the next process
-         * sees the old one.
+         * The disk reports a failed write of a meta page, although it has written it. LMDB then writes the old page
+         * into the cache, without a flush, and gives up. The next process sees the old page.
          */
         META_PAGE_FAILURE
     }
 
     /**
-     * What a life begins on.
+     * The state in which a process starts.
      *
-     * @param directory with its cache
-     * @param acknowledged last batch that was said to be durable
-     * @param written what was saved until then
-     * @param series what is saved from now on; the same as far as it was acknowledged
+     * @param directory the store, with its page cache
+     * @param acknowledged the last batch that was reported as durable
+     * @param written the batches saved so far
+     * @param series the batches to save from now on; the same up to the acknowledged one
      */
     record Start(PowerLossDirectory directory, int acknowledged, BatchSeries written, BatchSeries series) {
         static Start nothing(BatchSeries series) {
@@ -56,7 +56,7 @@ final class TracedProcess {
     private final BatchSeries series;
     private final Set<Path> flushedDirectories = new HashSet<>();
 
-    /** What an image may hold; until the store was opened it is what was saved before. */
+    /** The batches that an image may hold. Until the store is open, they are those of the previous process. */
     private BatchSeries expected;
 
     private int acknowledged;
@@ -76,7 +76,7 @@ final class TracedProcess {
         next = start;
     }
 
-    /** What its end left. */
+    /** The state that the process has left. */
     Start next() {
         return next;
     }
@@ -111,7 +111,7 @@ final class TracedProcess {
             }
         } else if (each instanceof StoreEvent.Flushed file) {
             for (Loss loss : Loss.values()) {
-                // what is found without all of them was found at the last flush, but before the first
+                // except before the first flush, the image without any of them was checked at the last flush
                 if (loss != Loss.ALL || !flushed) {
                     check(loss);
                 }
@@ -132,7 +132,7 @@ final class TracedProcess {
         } else if (each instanceof StoreEvent.Opened opened) {
             assertThat(opened.number()).isBetween(acknowledged, acknowledged + 1);
             assertThat(flushedDirectories).as("the file's name is durable").contains(store, store.getParent());
-            acknowledged = opened.number(); // who sees it may act on it
+            acknowledged = opened.number(); // a reader may act on it
             expected = series;
             check(Loss.ALL);
         } else if (each instanceof StoreEvent.Said said) {

@@ -15,12 +15,15 @@ import java.nio.ByteOrder;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 
-/** Whatever bytes come, in whatever pieces: frames, or {@link BadFrameException}; memory is bounded by what came, and given back. */
+/**
+ * Any bytes in any fragments give frames or a {@link BadFrameException}. Memory is bounded by the input, and is
+ * released.
+ */
 @Tag("long")
 class AssemblerFuzzTest {
     private static final int SMALLEST_BUFFER = 1024;
 
-    /** Adds up what is delivered. */
+    /** Sums the delivered frames. */
     private static final class Summing implements FrameAssembler.Sink {
         long bytes;
 

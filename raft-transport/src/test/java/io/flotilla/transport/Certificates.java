@@ -14,7 +14,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** A certificate authority for tests, and what it issues. */
+/** A certificate authority for tests, and its certificates. */
 final class Certificates {
     static final int AUTHORITY_DAYS = 1000;
 

@@ -20,7 +20,7 @@ import java.util.Objects;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
-/** Who holds much memory outside the heap leaves as much to the others. */
+/** A connection that holds much direct memory leaves at least as much for the others. */
 class DirectMemoryTest {
     private static final int MIB = 1 << 20;
     private static final String DEPLOYMENT = "memory";
@@ -97,7 +97,7 @@ class DirectMemoryTest {
         assertThat(memory.heldBytes()).isZero();
     }
 
-    /** Lets a host in under the name that it was dialled by, and reads no more. */
+    /** Accepts a handshake under the dialled host id, and then stops reading. */
     private static RawPeer answer(ServerSocket server) throws IOException, BadFrameException {
         RawPeer peer = new RawPeer(server.accept());
         byte[] frame = peer.readFrame();

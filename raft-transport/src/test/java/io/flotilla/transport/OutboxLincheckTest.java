@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Whatever threads do to an outbox at once looks as if they had done it one after another: no frame is lost, sent twice, torn, or counted where it is not, and who asks
- * whether something waits hears of what was put before.
+ * Concurrent operations on an outbox are linearizable: no frame is lost, duplicated, torn or miscounted, and a check
+ * for pending frames sees every earlier offer.
  */
 @Param(name = "letter", gen = IntGen.class, conf = "0:25")
 @Param(name = "control", gen = BooleanGen.class)
@@ -65,7 +65,7 @@ public class OutboxLincheckTest {
         return outbox.offer(frame);
     }
 
-    /** Takes what is written next, as text. */
+    /** Takes the next buffer to write, as text. */
     @Operation
     public String poll() {
         ByteBuf next = outbox.poll();

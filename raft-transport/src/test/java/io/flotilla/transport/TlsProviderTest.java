@@ -18,7 +18,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The choice of the TLS provider, and the life of its native memory. The build runs all TLS tests with and without BoringSSL. */
+/**
+ * The choice of the TLS provider, and the release of its native memory. The build runs all TLS tests with and without
+ * BoringSSL.
+ */
 class TlsProviderTest {
     private static final String DEPLOYMENT = "tls";
     private static final boolean IS_NATIVE = !Boolean.getBoolean("io.netty.handler.ssl.noOpenSsl");

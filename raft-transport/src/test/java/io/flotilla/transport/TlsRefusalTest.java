@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who has no business here does not get in, and the healthy pair beside it goes on. */
+/** An unauthorized peer is refused, and two healthy hosts beside it keep working. */
 @Tag("long")
 class TlsRefusalTest {
     private static final String DEPLOYMENT = "tls";

@@ -6,13 +6,13 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The lines of {@link Signatures} in the code, beside those that were written down.
+ * Compares the current lines of {@link Signatures} with the recorded ones.
  *
- * @param broken what programs that were made for a release miss, or are newly asked for, in words; nothing may be
- * @param added lines of the code that no release had
+ * @param broken descriptions of the changes that break released programs; must be empty
+ * @param added current lines that no release had
  */
 record Comparison(List<String> broken, SortedSet<String> added) {
-    /** Compares what the releases had with the code of today. */
+    /** Compares the released signatures with the current ones. */
     static Comparison of(Set<String> released, Set<String> code) {
         SortedSet<String> broken = new TreeSet<>();
         for (String line : released) {

@@ -23,7 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A type before and after a change, both compiled here: what breaks programs is noticed, and what does not is let through. */
+/**
+ * Compiles a type before and after a change. A change that breaks programs must be reported, and any other must pass.
+ */
 class ComparisonTest {
     /**
      * A change to the type {@code T}.

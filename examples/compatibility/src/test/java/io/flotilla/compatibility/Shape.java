@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** What other packages see of a type. Members count where they are inherited, so moving one to a supertype changes nothing. */
+/**
+ * The members of a type that other packages can see. Inherited members count, so moving one to a supertype changes
+ * nothing.
+ */
 final class Shape {
     private Shape() {}
 
@@ -64,12 +67,12 @@ final class Shape {
                 .toList();
     }
 
-    /** Every visible method but those of {@link Object}, an override instead of what it overrides. */
+    /** Every visible method except those of {@link Object}. An override replaces the overridden method. */
     static Collection<Method> methods(Class<?> type, String prefix) {
         return methods(type, lineage(type, prefix));
     }
 
-    /** What a subtype that is no longer abstract must have, wherever it was declared. */
+    /** The methods that a concrete subtype must implement, wherever they were declared. */
     static List<Method> abstractMethods(Class<?> type) {
         return methods(type, lineage(type)).stream()
                 .filter(method -> Modifier.isAbstract(method.getModifiers()))

@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Types as lines of text, {@code type: fact}, each fact one thing that programs may rely on. Facts that begin with {@link #DEMAND} are the other way round: what the type
- * asks of those who extend or implement it.
+ * Describes types as lines of the form {@code type: fact}. Programs may rely on each fact. Facts that begin with {@link
+ * #DEMAND} are requirements on the classes that extend or implement the type.
  */
 final class Signatures {
     static final String DEMAND = "must ";
@@ -38,7 +38,7 @@ final class Signatures {
         this.prefix = prefix;
     }
 
-    /** The lines of {@code types}, with what they inherit from types whose names begin with {@code prefix}. */
+    /** The lines of {@code types}, with the members inherited from types whose names begin with {@code prefix}. */
     static SortedSet<String> of(Collection<Class<?>> types, String prefix) {
         Signatures signatures = new Signatures(prefix);
         types.forEach(signatures::read);
@@ -64,7 +64,7 @@ final class Signatures {
         }
     }
 
-    /** What one part of the type's lineage names as its supertypes: what is behind those of others is not ours to promise. */
+    /** The direct supertypes of one ancestor. The ancestors of third-party types are not part of our API. */
     private void supertypes(Class<?> type, Class<?> part) {
         Stream.concat(Stream.ofNullable(part.getSuperclass()), Stream.of(part.getInterfaces()))
                 .filter(each -> Modifier.isPublic(each.getModifiers()) && !IMPLIED.contains(each))

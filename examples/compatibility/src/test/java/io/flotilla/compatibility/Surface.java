@@ -40,7 +40,7 @@ import java.util.stream.Stream;
 
 /** The parts of Flotilla whose signatures are promised. */
 enum Surface {
-    /** What programs embed: the public types of the API packages, and every type that these expose. */
+    /** The embedding API: the public types of the API packages, and every type that these expose. */
     LIBRARY {
         @Override
         Collection<Class<?>> types() throws IOException {
@@ -96,7 +96,10 @@ enum Surface {
         }
     },
 
-    /** What tests use of the simulator, as the manual, the tutorial and the examples show it. The types behind are the simulator's own. */
+    /**
+     * The simulator's entry points, as the manual, the tutorial and the examples use them. The types behind them are
+     * internal.
+     */
     SIMULATOR {
         @Override
         Collection<Class<?>> types() throws IOException {

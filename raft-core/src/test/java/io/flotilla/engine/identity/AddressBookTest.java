@@ -175,7 +175,7 @@ class AddressBookTest {
         assertThat(transport.last()).isEqualTo(Map.of("h2", List.of("told:2")));
     }
 
-    /** A host that left long ago is on record still, and nobody needs it. */
+    /** A host that left long ago still has a record, but is not needed. */
     @Test
     void persistedAddressIsUsedOnlyOnceTheHostIsNeeded() {
         for (String host : List.of("h2", "h3", "h4")) {

@@ -13,8 +13,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 /**
- * Work that is handed to a pool whose workers are about to park is done, and done once (real threads). Lincheck cannot drive it: its workers
- * park, and what is wrong with a wake-up that is lost shows in time only.
+ * Work that is given to a pool whose workers are about to park runs exactly once. Uses real threads. Lincheck cannot
+ * test this, because the workers park, and a lost wake-up shows only as a delay.
  */
 class ApplyPoolHandOverTest {
     private static final int ROUNDS = 20_000;

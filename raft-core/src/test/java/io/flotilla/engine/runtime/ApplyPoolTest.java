@@ -133,7 +133,7 @@ class ApplyPoolTest {
         }
     }
 
-    /** Two pieces that come one after another wake the same thread, which was not there yet to say that it is busy. */
+    /** Two consecutive tasks wake the same thread, which has not yet marked itself as busy. */
     @Test
     void workBehindAPieceThatMayHangWakesAnotherThread() {
         List<EngineAgent> agents = new ArrayList<>();

@@ -6,7 +6,7 @@ import io.flotilla.config.EngineConfig;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Protocol time: what a worker lost while it did not run is not counted against leaders. */
+/** Protocol time: a pause of the worker does not count against the leaders. */
 final class TimersTest {
     private static final long PAUSE_NS = TimeUnit.SECONDS.toNanos(3);
     private static final long SHORT_NS = TimeUnit.MILLISECONDS.toNanos(90);

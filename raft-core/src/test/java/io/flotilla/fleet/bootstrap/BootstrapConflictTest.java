@@ -48,7 +48,7 @@ class BootstrapConflictTest {
                 .isTrue();
     }
 
-    /** A name was misspelt, and nobody will ever come under it. */
+    /** A host id is misspelt, so that member never starts. */
     @Test
     void conflictIsReportedWhileWaitingForAnInitialMember() {
         sim.startHost(1, CounterMachine.factory());

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** An export is as recent as its result says. */
+/** An export is as recent as the index in its result. */
 class ExportTest {
     @ParameterizedTest
     @EnumSource(StateMachineKind.class)

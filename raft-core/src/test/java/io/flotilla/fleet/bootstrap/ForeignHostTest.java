@@ -25,7 +25,7 @@ import io.flotilla.testkit.RecordingListener;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A host of the same deployment that is no member of a group cannot speak for one that is. */
+/** A host of the same deployment that is not a member of a group cannot impersonate a member. */
 class ForeignHostTest {
     private static final long FAR_TERM = 1L << 40;
 

@@ -35,7 +35,10 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Who a host and a replica are is recorded, and what contradicts the record is refused with words that name both sides. */
+/**
+ * The identities of a host and its replicas are recorded. A start that contradicts the record is refused with an error
+ * that names both values.
+ */
 class IdentityTest {
     /** Of the records that this release writes. */
     private static final int RECORDS_VERSION = 1;
@@ -217,7 +220,7 @@ class IdentityTest {
                 .close();
     }
 
-    /** What a new replica may do, this one perhaps may not: it may have voted. */
+    /** This replica may have voted, so it must not act like a new one. */
     @Test
     void aReplicaWhoseLogIsGoneIsDamagedAndNotNew() throws LogDbException {
         InMemoryDisk disk = new InMemoryDisk();

@@ -136,7 +136,7 @@ class ImportTest {
                 .withMessageContaining(words);
     }
 
-    /** What is wrong with a file, and what is said of it. */
+    /** A fault in a file, and the expected message. */
     private enum Fault {
         MISSING("no snapshot"),
         EMPTY("truncated at byte 0"),

@@ -17,7 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Groups that have lost a majority go on with what one host has, and whoever comes back does no harm. */
+/** A group that has lost its majority continues from one host's data, and a member that returns does no harm. */
 class RepairTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(8);
 
@@ -81,7 +81,7 @@ class RepairTest {
         repair("h1");
         NodeHost second = restart(2);
         NodeHost third = restart(3);
-        sim.await(second.ready(1, TIMEOUT)); // a majority of what was
+        sim.await(second.ready(1, TIMEOUT)); // a majority of the former members
         sim.await(sim.propose(2, 1, "in another history"));
         NodeHost first = restart(1);
         sim.await(first.ready(1, TIMEOUT));

@@ -78,7 +78,7 @@ class StarvedElectionsTest {
         assertElectedWithin(4_000);
     }
 
-    /** The pulses of h3 say nothing about its replicas, so each group has one regular turn. */
+    /** The pulses of h3 carry no information about its replicas, so each group has one regular turn. */
     @Test
     void groupsWhoseReplicasAreStoppedOnALiveHostDoNotStarveOthers() {
         stage.start("h3").startReplica(GroupConfig.founding(2_000, 1, Map.of(1L, "h3")), CounterMachine.factory());

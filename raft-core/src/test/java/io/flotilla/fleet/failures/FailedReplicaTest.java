@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What starts, removals and placement do with a replica that has failed. */
+/** The effects of starts, removals and placement on a replica that has failed. */
 class FailedReplicaTest {
     @ParameterizedTest
     @EnumSource(names = {"IN_MEMORY", "CONCURRENT"})

@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What takes a host out as a whole, a step worker that dies or a log store that fails, leaves no caller waiting and no group that looks alive. */
+/** If a step worker dies or the log store fails, no caller keeps waiting and no group appears alive. */
 class DeadWorkerTest {
     private final SeededRandom seeded = new SeededRandom(1);
     private boolean broken;

@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
-/** What changes on a host is told to who listens, and {@link HostHealth} says the same. */
+/** Listeners are notified of each change on a host, and {@link HostHealth} agrees with them. */
 class ListenerTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
@@ -30,7 +30,7 @@ class ListenerTest {
     private final Fleet sim = Fleet.on(stage, 1);
     private final List<String> told = new ArrayList<>();
 
-    /** Notes everything, and then fails: the next change is told all the same. */
+    /** Records each event and then throws. It must still be notified of the next change. */
     private final class Notes implements HostListener {
         @Override
         public void onLeaderChanged(LeaderInfo leader) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What dies in the engine, or hangs, is told: nothing looks alive that is not, and no caller waits for ever. */
+/** A thread that dies or hangs is reported: health does not show it as alive, and no caller waits forever. */
 class LoudFailureTest {
     private static final byte[] COMMAND = {1};
 

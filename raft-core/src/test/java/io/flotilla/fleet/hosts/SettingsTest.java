@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Every setting has its bounds, and is what it was set to, whatever is set besides. */
+/** Every setting has bounds, and keeps its value when other settings change. */
 @SuppressWarnings("deprecation") // also tests the short constructors
 class SettingsTest {
     /** No setting is the default, and no two are the same. */

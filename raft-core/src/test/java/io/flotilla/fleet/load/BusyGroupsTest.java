@@ -214,7 +214,7 @@ class BusyGroupsTest {
         assertThat(left.join()).isEmpty();
     }
 
-    /** The leader commits nothing for almost five seconds, and what its follower sends reaches it later and later. */
+    /** The leader commits nothing for almost five seconds, and its follower's messages are increasingly delayed. */
     @Test
     void followerThatWaitsForTheCommitOfAnOverloadedLeaderStartsNoElection() {
         Fleet groups = Fleet.manyGroups(30, PRODUCTION);

@@ -29,7 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What {@code maxBytesInMemory} promises with large commands and results. */
+/** The guarantees of {@code maxBytesInMemory} with large commands and results. */
 class HostMemoryTest {
     private static final int MIB = 1 << 20;
     private static final int RESULT_BYTES = 100_000;

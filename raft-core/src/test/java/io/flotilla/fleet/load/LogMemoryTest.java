@@ -17,7 +17,7 @@ class LogMemoryTest {
     private static final int GROUPS = 200;
     private static final byte[] COMMAND = new byte[10_000];
     private static final long LIMIT_BYTES = 200_000;
-    /** A tenth of what the groups write. */
+    /** A tenth of the bytes that the groups write. */
     private static final long SLACK_BYTES = (long) GROUPS * COMMAND.length / 10;
 
     private final Fleet groups = Fleet.manyGroups(

@@ -18,14 +18,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Several times more than a group can do, from callers who ask again until they give up. It must not be kept busy for ever with what they have
- * given up: when there are no more of them than it can serve, it serves them all.
+ * Callers that retry send several times the group's capacity. Their abandoned requests must not keep it busy forever:
+ * once the load is within its capacity again, it serves every caller.
  */
 class OverloadTest {
     private static final int STEP_MS = 10;
     private static final long MEMORY_BYTES = 8 << 20;
 
-    /** Somebody who wants one command done: waits half a second for it, asks another host a little later, and gives up after the fourth time. */
+    /**
+     * A caller with one command. It waits half a second, retries on another host after a pause, and gives up after four
+     * attempts.
+     */
     private static final class Caller {
         private static final Duration PATIENCE = Duration.ofMillis(500);
         private static final int PAUSE_STEPS = 10;
@@ -69,7 +72,7 @@ class OverloadTest {
         }
     }
 
-    /** Callers who come all the time, and how they fared. */
+    /** A steady stream of callers, and their outcomes. */
     private static final class Crowd {
         private final Fleet sim;
         private final byte[] command;
@@ -177,7 +180,10 @@ class OverloadTest {
         crowd.assertAllAreServedAtOnce();
     }
 
-    /** What is in the log must be applied, whoever has given it up: only what is not appended can be left undone. */
+    /**
+     * An entry in the log must be applied even if its caller has given up. Only proposals that are not yet appended can
+     * be dropped.
+     */
     @Test
     void groupRecoversFromAnOverloadedStateMachine() {
         List<Crowd> crowds = new ArrayList<>();

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What waits in a host can be asked for, and a host at rest has nothing ({@code Invariant.BOUNDED}). */
+/** Gauges report a host's pending work, and an idle host has none ({@code Invariant.BOUNDED}). */
 class PendingWorkGaugesTest {
     private static final Duration LONG = Duration.ofSeconds(30);
     private static final List<String> HOSTS = List.of("h1", "h2", "h3");
@@ -134,7 +134,7 @@ class PendingWorkGaugesTest {
         isAtRest(sim);
     }
 
-    /** Nothing wakes the worker of a host without groups, and what it said last would stand for ever. */
+    /** Nothing wakes the worker of a host without groups, so its last published values would stay forever. */
     @Test
     void gaugesDrainAfterTheLastGroupStops() {
         Stage alone = new Stage(1, 94, EngineConfig.DEFAULT.withApplyWithStep(true));

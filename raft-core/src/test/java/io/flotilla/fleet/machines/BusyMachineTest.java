@@ -63,7 +63,7 @@ class BusyMachineTest {
         return sim;
     }
 
-    /** Who leads, and in which term, as every host sees it; and how often anybody stood for election. */
+    /** The leader and the term as each host sees them, and the number of elections. */
     private static Map<String, Object> leaders(Fleet sim, int groups) {
         Map<String, Object> all = new TreeMap<>();
         sim.stage.hosts().forEach((name, host) -> {

@@ -13,7 +13,10 @@ import java.io.OutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Machines run on the step worker's thread where they are told to, except for what they say may block. */
+/**
+ * With {@code applyWithStep}, state machines run on the step worker's thread, except for the calls that they declare as
+ * blocking.
+ */
 class MayBlockTest {
     private static final String STEP = "step";
     private static final String APPLY = "apply";

@@ -21,9 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A replica that failed begins anew once it is resumed, from what is on disk, in the same process or in the next. */
+/** A failed replica restarts from its disk once it is resumed, in the same process or in the next. */
 class ResumeTest {
-    /** What is done with the failed replica before it is started. */
+    /** The action on the failed replica before it is started. */
     private enum Order {
         RESUMED,
         RESUMED_AND_STOPPED,
@@ -120,7 +120,7 @@ class ResumeTest {
         assertThat(sim.host(leader).info(1).appliedIndex()).isGreaterThanOrEqualTo(last);
     }
 
-    /** What the failed sync lost may look as if it were there until the process ends. */
+    /** The data that a failed sync has lost may appear to be present until the process ends. */
     @Test
     void failedSyncNeedsAHostRestart() {
         OnDiskCounter.Disks disks = new OnDiskCounter.Disks();
@@ -147,7 +147,7 @@ class ResumeTest {
         sim.await(sim.host(1).ready(1, Fleet.MEDIUM));
     }
 
-    /** One of another's making, from before stores could tell what they have while they are open. */
+    /** A third-party store from before stores could report their contents while open. */
     @Test
     void resumeOnAnOlderLogStoreNeedsAHostRestart() {
         InMemoryDisk disk = new InMemoryDisk();

@@ -148,7 +148,7 @@ class TimerOutageTest {
         assertThat(alarms.calls("h1")).containsExactly("close");
     }
 
-    /** With one host down, nobody can replace a paused leader, so the outage ends without an election. */
+    /** With one host down, no replica can replace a paused leader, so the outage ends without an election. */
     @ParameterizedTest
     @ValueSource(longs = {100, 15_000})
     void graceFollowsAPauseOfTheLeader(long idleMs) {

@@ -96,7 +96,7 @@ class UserCodeTest {
         }
     }
 
-    /** What it must wait for is applied; only its turn does not come. */
+    /** Its read index is applied, but no thread is free to run it. */
     @Test
     void aReadBehindALookupThatHangsIsAnsweredAtItsDeadline() {
         HangingMachine hangs = new HangingMachine();
@@ -262,7 +262,7 @@ class UserCodeTest {
             asked.add(noting(solo.host.groups().stopReplica(1), threads));
             await().atMost(SoloHost.TIMEOUT).until(asked.get(4)::isDone);
         }
-        // What is chained to a future that is settled already runs on the thread that chains it.
+        // A stage that is chained to a completed future runs on the thread that chains it.
         assertThat(threads)
                 .hasSize(5)
                 .contains("callers")

@@ -17,7 +17,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Hosts find one another though nobody calls {@code setAddresses}: they tell where they are, and so do changes of members. */
+/**
+ * Hosts find each other without {@code setAddresses}, because handshakes and membership changes carry their addresses.
+ */
 class AddressesTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(8);
     private static final Map<String, String> FOUNDERS = Map.of("h1", "h1:1", "h2", "h2:1", "h3", "h3:1");

@@ -59,7 +59,7 @@ class MembershipChangeTest {
         assertThat(sim.await(sim.propose(4, 1, "by the fourth")).value()).isEqualTo(6);
     }
 
-    /** Its replicas could not read what a change writes into logs. */
+    /** Its replicas could not read the entries of a membership change. */
     @Test
     void noChangeBeginsBesideAHostOfAnOlderRelease() throws TransportException {
         Stage four = new Stage(4, 3, EngineConfig.DEFAULT.withApplyWithStep(true));

@@ -301,7 +301,7 @@ class CallerTest {
         assertThat(sim.host(1).propose(1, ONE, Fleet.MEDIUM)).isCompletedExceptionally();
     }
 
-    /** Nothing else may wake the worker: its host hears nobody, and idle leaders speak rarely. */
+    /** Nothing else may wake the worker: its host receives no messages, and idle leaders rarely send any. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void idleWorkerEnforcesDeadlines(boolean forwarded) {

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
-/** Who asks before there is a leader waits for one, and nothing is done twice. */
+/** A request that arrives before there is a leader waits for one, and runs only once. */
 class DeferredRequestTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 

@@ -13,7 +13,9 @@ import io.flotilla.statemachine.StateMachineKind;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What {@link Groups} and {@link NodeHost} do differently. For all other calls, the host delegates to its facades. */
+/**
+ * The differences between {@link Groups} and {@link NodeHost}. For all other calls, the host delegates to its facades.
+ */
 class FacadesTest {
     private final Fleet fleet = new Fleet(StateMachineKind.IN_MEMORY, (host, config) -> {});
 

@@ -8,7 +8,7 @@ import io.flotilla.testkit.CounterMachine;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What was asked before a crash is answered after it, and must be nobody's answer. */
+/** A response to a request from before a crash must not match any request after it. */
 class FormerIncarnationTest {
     private static final long SLOW_MS = 50;
 

@@ -114,7 +114,10 @@ class RemoteProposalTest {
         }
     }
 
-    /** The leader's store hangs with the command in it, and the host dies: it may have taken effect, so nobody else gets it. */
+    /**
+     * The leader's store hangs with the command, and the host dies. The command may have taken effect, so it is not
+     * sent to another leader.
+     */
     @Test
     void proposalOfUnknownOutcomeIsNotResent() {
         NodeHost fourth = outsider();
@@ -145,7 +148,10 @@ class RemoteProposalTest {
         assertThat(sim.await(waits).value()).isEqualTo(1);
     }
 
-    /** The test speaks for a host of a release that does not know the question: it is never asked, and nobody waits for its answer. */
+    /**
+     * The test acts as a host whose release lacks this request. It never receives the request, and no caller waits for
+     * its response.
+     */
     @Test
     void anOlderHostIsNotAsked() throws TransportException {
         Stage two = new Stage(2, 81, EngineConfig.DEFAULT.withApplyWithStep(true));

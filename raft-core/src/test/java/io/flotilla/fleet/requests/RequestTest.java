@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
-/** What callers are told, and when. */
+/** The results that callers get, and their timing. */
 class RequestTest {
     private static final UnsafeBuffer BYTES = new UnsafeBuffer(new byte[16]);
 
@@ -113,7 +113,7 @@ class RequestTest {
                 .isEqualTo(2);
     }
 
-    @SuppressWarnings("NullAway") // what a caller without the checker may do
+    @SuppressWarnings("NullAway") // a caller without a null checker can do this
     private static Object nothing() {
         return null;
     }
@@ -207,7 +207,7 @@ class RequestTest {
         assertThat(sim.host(1).status()).contains("closed");
     }
 
-    /** There is nobody whose leadership it could disturb. */
+    /** There is no other member whose leadership it could disturb. */
     @Test
     void aLoneVoterLeadsAsSoonAsItIsStarted() {
         Stage stage = new Stage(1, 7, EngineConfig.DEFAULT.withApplyWithStep(true));

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Every caller gets the result of the very entry that is its own, and a limit counts only what is under way. */
+/** Every caller gets the result of its own entry, and a limit counts only the requests in flight. */
 class ResultTest {
     @Test
     void proposalsThatShareABlockGetTheirOwnResultsInOrder() {

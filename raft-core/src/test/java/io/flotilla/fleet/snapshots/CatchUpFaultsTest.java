@@ -154,7 +154,7 @@ class CatchUpFaultsTest {
         late.awaitCaughtUp(3);
     }
 
-    /** What takes the place of a log makes space. */
+    /** The snapshot that replaces a log frees space. */
     @Test
     void snapshotIsInstalledOnAFullLogStore() {
         CatchUpFixture late = behind(StateMachineKind.IN_MEMORY, 10);
@@ -331,7 +331,7 @@ class CatchUpFaultsTest {
         assertThat(third.info(1).role()).isEqualTo("removed");
         late.sim.await(third.groups().stopReplica(1));
         assertThat(late.machine(3).open()).isZero();
-        late.stage.runFor(11_000); // what nobody goes on with is looked for now and then
+        late.stage.runFor(11_000); // a periodic check finds abandoned transfers
         assertThat(late.stage.snapshots("h3").names()).isEmpty();
         assertThat(late.stage.snapshots("h3").unfinished()).isZero();
         assertThat(late.sim.failure(third.read(1, "count", Fleet.LONG)))

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Members that lack what all logs have forgotten take a snapshot of another host, and go on from there. */
+/** A member that needs compacted entries installs another host's snapshot, and continues from there. */
 class CatchUpTest {
     @ParameterizedTest
     @EnumSource
@@ -93,7 +93,7 @@ class CatchUpTest {
         late.awaitCaughtUp(3);
     }
 
-    /** Updates wait until the state is captured, or the snapshot would hold more than it says. */
+    /** Updates wait until the state is captured. Otherwise the snapshot would contain entries beyond its index. */
     @ParameterizedTest
     @EnumSource
     void entriesCommittedWhileACaptureWaitsAreNotInTheSnapshot(StateMachineKind kind) {
@@ -114,7 +114,10 @@ class CatchUpTest {
         late.awaitCaughtUp(saver);
     }
 
-    /** Ongaro 2014, Figure 5.3, step 6: what the log holds already stays, since others may count on it. */
+    /**
+     * Ongaro 2014, Figure 5.3, step 6: entries that the log already has are kept, because other members may count on
+     * them.
+     */
     @Test
     void aLogThatHasGrownPastTheSnapshotMeanwhileStays() {
         CatchUpFixture late = new CatchUpFixture(StateMachineKind.IN_MEMORY, CatchUpFixture.LARGE).started();

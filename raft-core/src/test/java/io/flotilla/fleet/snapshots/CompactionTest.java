@@ -20,7 +20,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Logs of on-disk machines forget what every member has and the machine has synced, and nothing else. */
+/**
+ * The log of an on-disk state machine is compacted only up to the index that every member has and the state machine has
+ * synced.
+ */
 class CompactionTest {
     private static final int COMMANDS = 50;
 
@@ -264,7 +267,7 @@ class CompactionTest {
         CompletableFuture<?> ready = host.ready(1, Fleet.MEDIUM);
         assertThat(cluster.runUntil(ready::isDone, 1_000)).isTrue();
         byte[] payload = new byte[1_000_000];
-        // Twice what a look is for: the first lets the machine sync, the next lets the log forget.
+        // Two checks are needed: the first syncs the state machine, and the second compacts the log.
         for (int i = 0; i < 150; i++) {
             CompletableFuture<ProposalResult> one = host.propose(1, payload, Fleet.MEDIUM);
             assertThat(cluster.runUntil(one::isDone, 1_000)).isTrue();

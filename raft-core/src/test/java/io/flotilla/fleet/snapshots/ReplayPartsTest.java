@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** However long a log is, its replay takes a bounded part of the memory, and of an apply thread's time, at once. */
 class ReplayPartsTest {
     private static final int COMMANDS = 20_000;
-    /** What an inbox takes well. */
+    /** A batch size that fits into an inbox. */
     private static final int AT_ONCE = 1_000;
 
     /** Notes how many commands it is given at once. */

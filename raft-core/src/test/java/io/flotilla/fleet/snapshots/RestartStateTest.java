@@ -17,7 +17,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What a replica keeps across restarts, and what happens when a host has lost it. */
+/** The state that a replica keeps across restarts, and the effects of losing it. */
 class RestartStateTest {
     private static final GroupConfig ALONE = GroupConfig.founding(1, 1, Map.of(1L, "h1"));
 

@@ -37,7 +37,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** State machines are saved, logs forget what was saved, and replicas go on from there. One host with threads of its own; groups of one voter. */
+/**
+ * State machines are saved, logs are compacted, and replicas restart from the snapshots. Uses one host with real
+ * threads, and groups of one voter.
+ */
 class SnapshotTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final BeforeSave NOTHING = (files, stop) -> {};
@@ -265,7 +268,7 @@ class SnapshotTest {
         assertThat(ask(1, "count")).isEqualTo("1");
     }
 
-    // ---- what goes wrong --------------------------------------------------------------------------------------------
+    // Failures.
 
     @Test
     void aDamagedOrMissingSnapshotKeepsItsReplicaFromStartingAndNoOther() {

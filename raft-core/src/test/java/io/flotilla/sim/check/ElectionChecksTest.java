@@ -144,7 +144,7 @@ class ElectionChecksTest {
     void acceptsLeaderWithExactlyTheCommittedEntries() {
         FactsDriver tap = FactsDriver.led();
         tap.commits(1, 2, 2);
-        tap.saves(1, commands(3, 2, "a")); // committed by nobody
+        tap.saves(1, commands(3, 2, "a")); // no replica has committed it
         tap.elects(3, 3);
         assertThat(tap.group.leaders.get(3)).isEqualTo(3);
     }

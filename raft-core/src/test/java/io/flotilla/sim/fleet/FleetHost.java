@@ -18,7 +18,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One host over all its processes, and the operator who starts them and their replicas. */
+/** One host across its restarts, and the operator that starts its processes and replicas. */
 final class FleetHost {
     private static final long MAINTENANCE_MS = 500;
 

@@ -40,7 +40,7 @@ final class FragileMachine
 
     record State(long count, long index) {}
 
-    /** What the state machines of all hosts share. The maps are by "host/group", or by host. */
+    /** The data that the state machines of all hosts share. The maps are keyed by "host/group", or by host. */
     static final class Shared {
         private final Episode episode;
 

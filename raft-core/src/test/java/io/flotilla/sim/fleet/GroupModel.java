@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What the simulation knows about one group. */
+/** The simulation's model of one group. */
 final class GroupModel {
     final long id;
     final StateMachineKind kind;

@@ -54,7 +54,7 @@ final class QuorumShifts {
         cluster.after(ms - 1, () -> step(depose, untilMs));
     }
 
-    /** The leader either appends a change of the lease that reaches nobody, or pauses while it is deposed. */
+    /** The leader either appends a change of the lease that reaches no follower, or pauses while it is deposed. */
     private void isolate(FleetHost leader, long ms) {
         if (cluster.numbers.chance(50)) {
             // The change needs a ReadIndex barrier, so control frames pass for a moment longer.

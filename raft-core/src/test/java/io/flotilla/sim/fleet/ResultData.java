@@ -5,7 +5,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The data of a command's result, which depends only on the command. */
 final class ResultData {
-    /** Just above what a batch always keeps, just above what a replica may always cache, and two that fill the limits. */
+    /**
+     * Sizes just above the data that a batch always keeps, just above the data that a replica may always cache, and two
+     * that fill the limits.
+     */
     private static final int[] SIZES = {0, 300, 5_000, 200_000, 700_000};
 
     private ResultData() {}

@@ -6,8 +6,8 @@ import java.nio.ByteOrder;
 import org.agrona.DirectBuffer;
 
 /**
- * Walks the messages of a frame without an object per message: for checkers that look at everything that is sent. A flyweight; what it answers is of
- * the message under it. Not thread safe.
+ * Iterates over the messages of a frame without allocating, for checkers that examine all traffic. It is a flyweight
+ * whose getters describe the current message. Not thread safe.
  */
 public final class MessageScan {
     private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;

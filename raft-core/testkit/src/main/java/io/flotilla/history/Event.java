@@ -21,10 +21,10 @@ public record Event(
         long timeNs) {
 
     /**
-     * The value of a cas.
+     * The value of a compare-and-set.
      *
-     * @param from what the key must hold; may be null
-     * @param to what it then holds
+     * @param from the value that the key must hold; may be null
+     * @param to the new value
      */
     public record Swap(@Nullable Object from, Object to) {}
 }

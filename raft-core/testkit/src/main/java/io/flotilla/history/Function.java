@@ -3,7 +3,7 @@ package io.flotilla.history;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** What an operation does to its key, which holds null or one value. */
+/** The effect of an operation on its key, which holds null or one value. */
 public enum Function {
     /** Returns the value. */
     READ,

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Order {
     private final List<Operation> operations;
-    /** What the key holds after each operation. */
+    /** The key's value after each operation. */
     private final List<@Nullable Object> values = new ArrayList<>();
 
     /**
@@ -45,7 +45,7 @@ final class Order {
         return operations;
     }
 
-    /** What the key holds after so many operations. */
+    /** The key's value after that many operations. */
     @Nullable
     Object valueAfter(int count) {
         return count == 0 ? null : values.get(count - 1);

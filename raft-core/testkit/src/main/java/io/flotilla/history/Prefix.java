@@ -64,7 +64,7 @@ record Prefix(int line, boolean longest, int brokenAt, Order order) {
         }
     }
 
-    /** The history as it was known after that line: what ends later has an unknown outcome. */
+    /** The history as it was known after that line. Operations that end later have an unknown outcome. */
     static List<Operation> upTo(List<Operation> operations, int line) {
         List<Operation> part = new ArrayList<>();
         for (Operation operation : operations) {

@@ -73,7 +73,7 @@ final class Relaxation {
         return frontier.line();
     }
 
-    /** The order that was found, or one of what was before that event. */
+    /** The order that was found, or an order of the operations before that event. */
     List<Operation> order() {
         return Trace.order(frontier.here().get(0).trace());
     }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Without appends a state is exactly one observed value or dead. Observed texts are sorted, so that those with a common prefix form a range.
  */
 final class StateSpace {
-    /** A value that nobody observed. */
+    /** A value that no operation observed. */
     static final int DEAD = 0;
     /** The initial state of every key. */
     static final int NULL = 1;

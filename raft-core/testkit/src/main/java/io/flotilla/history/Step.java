@@ -12,7 +12,7 @@ package io.flotilla.history;
  * @param certain true if it must have happened; otherwise it may be left out
  */
 record Step(Operation operation, Kind kind, int value, int target, int callAt, int returnAt, boolean certain) {
-    /** What a step does. */
+    /** The kind of a step. */
     enum Kind {
         /** Needs the value. */
         READ,

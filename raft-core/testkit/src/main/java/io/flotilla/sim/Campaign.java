@@ -13,7 +13,7 @@ public final class Campaign {
      * A seed whose run failed.
      *
      * @param seed the seed
-     * @param cause what was wrong
+     * @param cause the failure
      */
     public record Failure(long seed, Throwable cause) {}
 

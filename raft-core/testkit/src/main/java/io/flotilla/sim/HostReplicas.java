@@ -37,7 +37,7 @@ final class HostReplicas {
         world.expect(holds, invariant, host + " " + what);
     }
 
-    /** The replica of a group that lives here; 0 for none. */
+    /** This host's replica of a group; 0 for none. */
     long of(long group) {
         ReplicaFacts replica = world.facts().group(group).on(host.index());
         return replica == null ? 0 : replica.id();

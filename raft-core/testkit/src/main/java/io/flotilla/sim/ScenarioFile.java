@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class ScenarioFile {
     private static final String FIRST_WORD = "simulation";
 
-    /** The text is not a scenario; the message says line, column and what was expected. */
+    /** The text is not a scenario. The message gives the line, the column and the expected text. */
     public static final class BadScenarioException extends Exception {
         private static final long serialVersionUID = 1L;
 

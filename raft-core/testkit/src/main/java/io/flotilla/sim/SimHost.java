@@ -420,7 +420,7 @@ public final class SimHost {
         return replicas.machine(group).kind() == StateMachineKind.ON_DISK;
     }
 
-    /** The replica of a group that lives here; 0 for none. */
+    /** This host's replica of a group; 0 for none. */
     public long replicaOf(long group) {
         return replicas.of(group);
     }

@@ -3,9 +3,11 @@ package io.flotilla.testkit;
 import com.sun.management.ThreadMXBean;
 import java.lang.management.ManagementFactory;
 
-/** Measures what a decoder allocates: it must be bounded by its input, whatever the input claims. */
+/**
+ * Measures a decoder's allocation, which must be bounded by the size of its input, whatever lengths the input claims.
+ */
 public final class AllocationMeter {
-    /** What an exception with its trace and the like may cost, whatever the input. */
+    /** The allowance for an exception with its stack trace, and similar fixed costs. */
     private static final long FREE_BYTES = 256 * 1024;
 
     private static final int MAX_RUNS = 4;
@@ -14,17 +16,17 @@ public final class AllocationMeter {
 
     private AllocationMeter() {}
 
-    /** Something that decodes; what it throws is its own business. */
+    /** A decoding step, which may throw any exception. */
     @FunctionalInterface
     public interface Decoding {
         void run() throws Exception;
     }
 
     /**
-     * Runs {@code decoding}, and fails if it allocated more than {@code factor} times the input beyond a fixed allowance. What a first run
-     * allocates to load classes does not count: it is run up to four times, and the least counts.
+     * Runs {@code decoding}, and fails if it allocated more than {@code factor} times the input plus a fixed allowance.
+     * To exclude class loading, it runs up to four times, and the smallest allocation counts.
      *
-     * @throws Exception what {@code decoding} threw
+     * @throws Exception the exception of {@code decoding}
      */
     public static void bounded(int inputBytes, int factor, Decoding decoding) throws Exception {
         long allowed = (long) factor * inputBytes + FREE_BYTES;

@@ -8,7 +8,7 @@ import io.flotilla.spi.TransportListener;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A transport without a network: sends nothing, and keeps the listener that it was given for tests to speak to. Any thread. */
+/** A transport without a network. It sends nothing, and keeps its listener, which tests can call. Thread safe. */
 public class CapturedTransport implements Transport {
     private volatile @Nullable TransportListener listener;
 

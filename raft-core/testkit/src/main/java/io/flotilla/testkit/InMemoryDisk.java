@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>All methods from any thread.
  */
 public final class InMemoryDisk implements LogDisk {
-    /** What a save that fails does to the disk. */
+    /** The effect of a failed save on the disk. */
     public enum FailedSave {
         /** Nothing of the batch is there afterwards. */
         LOST,
@@ -30,10 +30,10 @@ public final class InMemoryDisk implements LogDisk {
 
     private final Object lock = new Object();
 
-    /** What a machine that loses power still has. */
+    /** The state that survives a power failure. */
     private LogImage synced = new LogImage();
 
-    /** What a process sees: the synced state and all that was written after it. */
+    /** The state that a process sees: the synced state and all later writes. */
     private LogImage written = new LogImage();
 
     /** Written, not synced, in order. */
@@ -86,7 +86,7 @@ public final class InMemoryDisk implements LogDisk {
         crash(FailedSave.LOST);
     }
 
-    /** Power is cut; {@code flight} says whether a batch in the middle of its save had reached the disk. */
+    /** Simulates a power failure. {@code flight} decides whether a batch in flight has reached the disk. */
     public void crash(FailedSave flight) {
         synchronized (lock) {
             if (flight == FailedSave.WRITTEN && inFlight != null) {

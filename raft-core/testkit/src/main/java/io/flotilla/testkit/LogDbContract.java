@@ -31,9 +31,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/**
- * What every {@link LogDb} does, whatever it is made of. Extend it and say how to open the store of the test.
- */
+/** The tests that every {@link LogDb} must pass. Extend this class, and implement the opening of your store. */
 public abstract class LogDbContract extends LogStartContract {
     @Test
     void aNewStoreHoldsNothing() throws LogDbException {

@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The disk under a log store, as a simulation holds it in its hand: it stays while processes come and go, and fails on command. */
 public interface LogDisk {
-    /** Opens the store with what is on the disk; it is not open. */
+    /** Opens the store on this disk. It must not be open already. */
     LogDb open() throws LogDbException;
 
-    /** Another disk with what is durable on this one now. */
+    /** A new disk with a copy of this one's durable data. */
     LogDisk copy();
 
     /** Power is cut: everything that was not durable is lost, the open store is dead (it answers CLOSED). */

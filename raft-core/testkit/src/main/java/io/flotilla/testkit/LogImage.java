@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What a store holds, as plain maps: so simple that it is plainly right. Not thread safe. */
+/** A reference model of a store's contents, in plain maps. Not thread safe. */
 final class LogImage {
     static final Comparator<ReplicaKey> KEY_ORDER =
             Comparator.comparingLong(ReplicaKey::groupId).thenComparingLong(ReplicaKey::replicaId);
@@ -50,7 +50,7 @@ final class LogImage {
         }
     }
 
-    /** Does what the batch says; {@link #check} has passed. The bytes of its blocks are kept. */
+    /** Applies a batch that has passed {@link #check}. Keeps references to the bytes of its blocks. */
     void apply(WriteBatch batch) {
         for (WriteBatch.RecordWrite write : batch.records()) {
             byte[] value = write.value();
@@ -66,7 +66,7 @@ final class LogImage {
         }
     }
 
-    /** What {@code LogDb.recovered()} answers for this state. */
+    /** The result of {@code LogDb.recovered()} for this state. */
     List<RecoveredLog> recovered() {
         List<RecoveredLog> result = new ArrayList<>();
         replicas.forEach((key, image) -> result.add(image.recovered(key)));

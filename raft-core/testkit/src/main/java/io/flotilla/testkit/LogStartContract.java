@@ -41,7 +41,9 @@ abstract class LogStartContract {
 
     private @Nullable LogDb opened;
 
-    /** Opens the store of this test, empty the first time, afterwards with what it held. Nothing else has it open. */
+    /**
+     * Opens this test's store, which is empty the first time and keeps its data afterwards. It is not open elsewhere.
+     */
     protected abstract LogDb open() throws LogDbException;
 
     @BeforeEach
@@ -251,7 +253,7 @@ abstract class LogStartContract {
         assertThat(read(A, 1, 9)).containsExactly("1/1/i1t1new", "2/1/i2t1new");
     }
 
-    /** As the log writer does with what gathers while it saves. */
+    /** Merges batches, as the log writer does with those that arrive during a save. */
     @Test
     void mergedBatchesEqualBatchesSavedInSequence() throws LogDbException {
         db().save(batch(append(A, 1, block(A, 1, 6, 1)), append(B, 1, block(B, 1, 6, 1))));

@@ -10,7 +10,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
 
-/** State machines of each kind, for tests that take no snapshots: whoever asks for one is told. */
+/** State machines of each kind, for tests that take no snapshots. Their snapshot methods throw. */
 public final class NoSnapshots {
     private NoSnapshots() {}
 

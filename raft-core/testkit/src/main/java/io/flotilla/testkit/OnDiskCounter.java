@@ -10,8 +10,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts and hashes commands, with a disk of its own that outlives it: what was synced is there again when the machine is
- * made anew for the same replica; the rest is lost, as in a crash. Lookups as in {@link CounterMachine}.
+ * Counts and hashes commands, on a simulated disk that outlives it. A new instance for the same replica finds the
+ * synced state; the rest is lost, as in a crash. Lookups are those of {@link CounterMachine}.
  */
 public final class OnDiskCounter implements NoSnapshots.OnDisk {
     /** The disks of all replicas of a test, by {@code group:replica}. */

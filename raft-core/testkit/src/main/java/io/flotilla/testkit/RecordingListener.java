@@ -18,7 +18,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Listens as one host: judges handshakes by deployment and names, and keeps what it is told. Thread safe. */
+/**
+ * The listener of one host. It checks the deployment and the host ids of handshakes, and records all events. Thread
+ * safe.
+ */
 public class RecordingListener implements TransportListener {
     /** A frame that arrived. */
     @SuppressWarnings("ArrayRecordComponent") // only read

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * What a host has of snapshots while its processes come and go: the test's handle on a {@link SnapshotStorage} in memory. What was not committed is lost in a
- * {@link #crash}; it can be full, fail, and turn bits. All methods from any thread.
+ * A host's snapshots across restarts: the test's handle on a {@link SnapshotStorage} in memory. A {@link #crash} loses
+ * uncommitted files. The disk can be full, fail, and flip bits. Thread safe.
  */
 public final class SnapshotDisk {
     private final TreeMap<String, byte[]> files = new TreeMap<>();
@@ -27,20 +27,20 @@ public final class SnapshotDisk {
         return new Storage(lives);
     }
 
-    /** The process has ended: what it has not committed is gone. */
+    /** Ends the process, which loses its uncommitted files. */
     public synchronized void crash() {
         lives++;
         unfinished = 0;
     }
 
-    /** Another disk with what is committed on this one now. */
+    /** A new disk with a copy of this one's committed files. */
     public synchronized SnapshotDisk copy() {
         SnapshotDisk copy = new SnapshotDisk();
         copy.files.putAll(files);
         return copy;
     }
 
-    /** The disk holds what the other one does, and nothing else. */
+    /** Replaces this disk's contents with those of the other. */
     public synchronized void restore(SnapshotDisk from) {
         wipe();
         files.putAll(from.files);
@@ -164,7 +164,7 @@ public final class SnapshotDisk {
         files.remove(name);
     }
 
-    /** What a process sees. */
+    /** The storage that a process uses. */
     private final class Storage implements SnapshotStorage {
         private final long life;
 

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * What every {@link Transport} does. Extend it, say how transports are made, and how to wait for a condition: a real
- * network waits, one in memory is driven on.
+ * The tests that every {@link Transport} must pass. Extend this class, and implement the creation of transports and the
+ * wait for a condition: a real network sleeps, and one in memory delivers its messages.
  */
 public abstract class TransportContract {
     protected static final String DEPLOYMENT = "contract";
@@ -42,7 +42,7 @@ public abstract class TransportContract {
     /** Where a host listens; the same host may be started twice at the place where it listened first. */
     protected abstract String listenAddress(String hostId);
 
-    /** Returns when the condition holds, and fails with {@code what} when it does not for long. */
+    /** Returns when the condition holds, and fails with {@code what} after a timeout. */
     protected abstract void await(String what, BooleanSupplier condition);
 
     @BeforeEach
@@ -288,7 +288,7 @@ public abstract class TransportContract {
         return problem.contains("I am b") || problem.contains("certificate of b");
     }
 
-    /** Starts a host where {@link #listenAddress} says. */
+    /** Starts a host at {@link #listenAddress}. */
     protected final Host start(String id) throws TransportException {
         return start(id, new RecordingListener(DEPLOYMENT, id), listenAddress(id));
     }
@@ -325,7 +325,7 @@ public abstract class TransportContract {
         }
     }
 
-    /** What {@code from} says of its connection to {@code hostId}. */
+    /** The status that {@code from} reports for its connection to {@code hostId}. */
     protected final ConnectionInfo info(Host from, String hostId) {
         return Objects.requireNonNull(from.transport().connections().get(hostId), hostId);
     }

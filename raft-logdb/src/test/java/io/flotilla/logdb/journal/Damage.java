@@ -51,7 +51,7 @@ public final class Damage {
     private final Random random;
     private final NavigableMap<byte[], byte[]> earlier;
 
-    /** @param earlier what the store held at some time before */
+    /** @param earlier the store's contents at an earlier time */
     Damage(Random random, NavigableMap<byte[], byte[]> earlier) {
         this.random = random;
         this.earlier = earlier;

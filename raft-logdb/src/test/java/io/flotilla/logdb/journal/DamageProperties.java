@@ -85,7 +85,10 @@ class DamageProperties {
         });
     }
 
-    /** Saves some batches, then a vote, and now and then a chunk of several values at last; returns what the store held in the middle. */
+    /**
+     * Saves some batches, then a vote, and sometimes a final chunk of several values. Returns the store's contents
+     * halfway through.
+     */
     private static NavigableMap<byte[], byte[]> live(Random random, InMemoryOrderedStore store) throws LogDbException {
         RandomBatches batches = new RandomBatches(random);
         int count = 2 + random.nextInt(MAX_BATCHES);

@@ -14,8 +14,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * Every value of a store with any bit flipped, and cut off at any length: what is read is what was saved, or a typed error. A block of several
- * values is sampled.
+ * Flips each bit of each stored value, and truncates each value at each length. A read must return the saved data or a
+ * typed error. A block of several values is sampled.
  */
 class DamageTest {
     private static final int STRIDE = 6_007;

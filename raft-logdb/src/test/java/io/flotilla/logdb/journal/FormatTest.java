@@ -31,8 +31,9 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
 /**
- * The released bytes: {@code format-v3.txt} holds key and value of everything that {@link FormatFixture} leaves in a store without WAL files, {@code
- * format-v4.txt} the same of one with them, and what the files hold. A change of either is a new version of the format.
+ * Pins the released formats. {@code format-v3.txt} has the keys and values that {@link FormatFixture} writes to a store
+ * without WAL files. {@code format-v4.txt} has those of a store with WAL files, and the files' contents. A change of
+ * either needs a new format version.
  */
 class FormatTest {
     private static final String GOLDEN = "format-v3.txt";

@@ -28,7 +28,7 @@ class FullStoreProperties {
     /** A transaction's overhead beyond the blocks of its batch. */
     private static final int ROOM_BESIDE = 128 * 1024;
 
-    /** Enough to move what is in a chunk. */
+    /** Enough to relocate the blocks of a chunk. */
     private static final int RESERVE_BYTES = 2 * JournalLayout.MAX_VALUE_LENGTH;
 
     /** After so many the store has moved everything that can be moved. */
@@ -89,7 +89,7 @@ class FullStoreProperties {
             return false;
         }
 
-        /** What is free, of which others on the same disk may leave less. */
+        /** The free space, which other users of the disk may reduce. */
         private long measure(long othersLeave) {
             long free = Math.min(othersLeave, diskBytes - store.fileBytes());
             store.setRoom(free);

@@ -39,7 +39,10 @@ final class GrowingLogs {
         return batch;
     }
 
-    /** One log grows by an entry of {@code bytes}, and forgets what was before the last {@code kept} entries; 0 for nothing. */
+    /**
+     * Appends an entry of {@code bytes} to one log, and compacts all but the last {@code kept} entries; 0 compacts
+     * nothing.
+     */
     LogWrite grow(int replica, int bytes, int kept) {
         ReplicaKey key = key(replica);
         EntryBlock block = Logs.large(key, ++last[replica], 1, bytes);

@@ -21,11 +21,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Whatever a store holds, opening and reading it ends with logs or with {@link LogDbException}. Checksums are made right first, so that what they
- * guard is reached.
+ * For any contents of a store, opening and reading it gives logs or a {@link LogDbException}. The test first corrects
+ * the checksums, so that it reaches the code behind them.
  *
- * <p>{@link #dump} begins from whole stores: its stored inputs are the golden one and such as differ from it in a field, so that the build tries
- * every type of record and what is behind it. {@link #store} makes stores up.
+ * <p>{@link #dump} starts from whole stores. Its stored inputs are the golden store and variants that differ in one
+ * field, so that the build covers every type of record. {@link #store} generates stores.
  */
 @Tag("long")
 class JournalFuzzTest {
@@ -55,8 +55,8 @@ class JournalFuzzTest {
     }
 
     /**
-     * A dump of a store. Of each value: u8 length of its key, the key, u16 length, the value. What makes no value any more is left out. Values
-     * longer than that, so chunks of several values, do not come.
+     * A dump of a store. Each value has the key's length (u8), the key, the value's length (u16) and the value.
+     * Incomplete trailing bytes are ignored. Longer values, and thus chunks of several values, do not occur.
      */
     @FuzzTest
     void dump(byte[] bytes) throws Exception {

@@ -21,7 +21,7 @@ import org.agrona.concurrent.UnsafeBuffer;
 class SpaceProperties {
     private static final int BATCHES = 100;
 
-    /** What was moved once has to move again. */
+    /** A relocated block has to be relocated again. */
     private static final int ROUNDS = 2;
 
     private static final int DAMAGED_CHUNKS = 3;
@@ -29,17 +29,19 @@ class SpaceProperties {
     /** Of entries that stand together in a batch. */
     private static final int ENTRY_BYTES = 4_000;
 
-    /** Of a header, of the heads of chunks, and of what stands beside blocks. */
+    /** The overhead of the header, the chunks' heads and the blocks' records. */
     private static final int OVERHEAD = 4_096;
 
     private static final int OVERHEAD_OF_A_REPLICA = 300;
 
-    /** Chunks that a small transaction frees at most, and what a large one writes for each more. */
+    /**
+     * The most chunks that a small transaction frees, and the bytes that a large one must write for each further chunk.
+     */
     private static final int FREED_CHUNKS = 64;
 
     private static final int BYTES_PER_FREED_CHUNK = 16 * 1024;
 
-    /** What one log grows by while the rest is cleared away: a little and often, or much and a few times. */
+    /** The growth of one log while the others are compacted: many small appends, or a few large ones. */
     private static final int LARGE_BYTES = 50_000;
 
     private static final int LARGE_BATCHES = 8;
@@ -61,7 +63,7 @@ class SpaceProperties {
             db = new JournalLogDb(store, effort, () -> {});
         }
 
-        /** Saves a batch, and checks that what is moved and freed along with it is in proportion. */
+        /** Saves a batch, and checks that the bytes relocated and freed with it are proportional to its size. */
         private void save(WriteBatch batch, int replicas) throws LogDbException {
             long deletes = tally.deletes.sum();
             long before = tally.written.sum();

@@ -68,7 +68,7 @@ public final class InMemoryOrderedStore implements OrderedStore {
         full = value;
     }
 
-    /** From now on a transaction that makes no space may say that it needs so many bytes, and take those and the reserve. */
+    /** From now on, a transaction that frees no space may request this many bytes, and use those and the reserve. */
     public void setRoom(long bytes) {
         room = bytes;
     }
@@ -78,7 +78,7 @@ public final class InMemoryOrderedStore implements OrderedStore {
         reserve = bytes;
     }
 
-    /** The next commit fails; {@code kept} says whether its changes are there nevertheless. */
+    /** Fails the next commit. {@code kept} decides whether its changes are stored nevertheless. */
     public void failNextCommit(boolean kept) {
         failNextCommit = true;
         keepsFailed = kept;
@@ -149,7 +149,7 @@ public final class InMemoryOrderedStore implements OrderedStore {
 
     @Override
     public void close() {
-        // what is committed stays for the next to open it
+        // committed data stays for the next open
     }
 
     /** The transaction did not come as far as the failure that was ordered. */

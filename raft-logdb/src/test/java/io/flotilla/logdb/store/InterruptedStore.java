@@ -8,12 +8,12 @@ public final class InterruptedStore implements OrderedStore {
     private Runnable beforeView = () -> {};
     private Runnable beforeChange = () -> {};
 
-    /** What to do on the next reader's thread. */
+    /** The action to run on the next reader's thread. */
     public void beforeNextView(Runnable action) {
         beforeView = action;
     }
 
-    /** What to do on the writer's thread. */
+    /** The action to run on the writer's thread. */
     public void beforeNextChange(Runnable action) {
         beforeChange = action;
     }

@@ -23,7 +23,7 @@ public final class InMemoryWalFiles implements WalFiles {
     private boolean needsRoom;
     private final StoreTally tally;
 
-    /** What the last write has replaced. */
+    /** The bytes that the last write has replaced. */
     private byte[] before = {};
 
     private int writtenAt;
@@ -44,7 +44,9 @@ public final class InMemoryWalFiles implements WalFiles {
         return copy;
     }
 
-    /** The next record is not flushed: the write fails, or the flush; {@code kept} says whether it is there after all. */
+    /**
+     * Fails the write or the flush of the next record. {@code kept} decides whether the record is stored nevertheless.
+     */
     void failNextRecord(boolean kept) {
         failNextWrite = random.nextBoolean();
         failNextFlush = !failNextWrite;
@@ -131,7 +133,7 @@ public final class InMemoryWalFiles implements WalFiles {
 
     @Override
     public void close() {
-        // what is there stays for the next to open it
+        // the data stays for the next open
     }
 
     /** Of each sector the disk has the old content or the new; of the first, unless all is kept, the old. */

@@ -39,13 +39,16 @@ public final class WalDisk {
         return new WalDisk(behind.copy(), files.copy(), limits, effort, () -> false);
     }
 
-    /** Opens the store with what is on the disk. */
+    /** Opens the store on this disk. */
     public LogDb open(Runnable onClose) throws LogDbException {
         background = new LateTask(isLate);
         return new JournalLogDb(WalStore.open(behind, files, background, limits), effort, onClose);
     }
 
-    /** The next save that comes as far as its commit fails, wherever that is; {@code kept} says whether it is there after all. */
+    /**
+     * Fails the next save that reaches its commit, in the WAL or in the store. {@code kept} decides whether it is
+     * stored nevertheless.
+     */
     public void failNextCommit(boolean kept) {
         background.run(); // or it would be the one that fails
         behind.failNextCommit(kept);

@@ -47,7 +47,7 @@ public final class BatchSeries {
         return new BatchSeries(seed, more);
     }
 
-    /** What {@link #toString} of one made. */
+    /** Parses the output of {@link #toString}. */
     public static BatchSeries parse(String text) {
         String[] words = text.split(",", -1);
         BatchSeries series = new BatchSeries(Long.parseLong(words[0]));

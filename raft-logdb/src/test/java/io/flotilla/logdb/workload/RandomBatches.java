@@ -22,7 +22,7 @@ public final class RandomBatches {
     private final Random random;
     private final List<Replica> replicas = new ArrayList<>();
 
-    /** A replica, and what its next write has to fit. */
+    /** A replica, and the state that its next write must be consistent with. */
     static final class Replica {
         private final ReplicaKey key;
         private TermRuns terms = new TermRuns(0, 0);

@@ -23,14 +23,14 @@ import org.jspecify.annotations.Nullable;
  * A random history of some replicas, saved into a store under test and into its dumb twin, and compared. All from one seed.
  */
 public final class RandomHistory {
-    /** Opens the store under test with what it holds. */
+    /** Opens the store under test, with its existing data. */
     public interface Opener {
         LogDb open() throws LogDbException;
     }
 
     /** The storage under a store, with fault injection. */
     public interface FailingGround {
-        /** The next commit fails; {@code kept} says whether its changes are there nevertheless. */
+        /** Fails the next commit. {@code kept} decides whether its changes are stored nevertheless. */
         void failNextCommit(boolean kept);
     }
 
@@ -56,7 +56,7 @@ public final class RandomHistory {
         twin = twinDisk.open();
     }
 
-    /** From now on some commits fail; what they wrote is lost, or there after all. */
+    /** From now on some commits fail. Their changes are either lost or stored. */
     public void failCommitsOf(FailingGround ground) {
         failing = ground;
     }
@@ -114,7 +114,7 @@ public final class RandomHistory {
         assertThat(((LogDbException) e).reason()).isEqualTo(Reason.FENCED);
     }
 
-    /** Closes both, opens both, and compares what they recover. */
+    /** Closes and reopens both stores, and compares their recovered state. */
     void reopen() throws LogDbException {
         long liveBytes = db.info().liveBytes();
         db.close();
@@ -143,7 +143,10 @@ public final class RandomHistory {
         }
     }
 
-    /** One block at least, no more bytes than asked for beyond it, and no block behind the range. */
+    /**
+     * A read returns at least one block, exceeds the byte limit only with that block, and has no block beyond the
+     * range.
+     */
     private void checkLimitedRead(ReplicaKey key, long low, long high) throws LogDbException {
         int maxBytes = random.nextInt(2_000);
         List<EntryBlock> blocks = db.read(key, low, high, maxBytes);

@@ -12,7 +12,7 @@ import java.util.List;
 public final class StoreText {
     private StoreText() {}
 
-    /** Of a store that was just opened: what it recovered is of that moment. */
+    /** Call this right after the store was opened, because the recovered state dates from then. */
     public static String of(LogDb db) throws LogDbException {
         List<String> all = new ArrayList<>();
         for (RecoveredLog log : db.recovered()) {

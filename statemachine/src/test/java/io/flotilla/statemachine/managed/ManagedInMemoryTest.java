@@ -50,7 +50,7 @@ class ManagedInMemoryTest {
         assertBeside(managed, inside, Call.LOOKUP, Call.SAVE);
     }
 
-    /** The lookup stays inside until whoever closes waits, or is through. */
+    /** The lookup keeps running until the closing thread waits or has finished. */
     @Test
     void closingWaitsForALookup() throws Exception {
         AtomicInteger closedMeanwhile = new AtomicInteger();

@@ -142,7 +142,7 @@ class ManagedOnDiskTest {
         }
 
         @Override
-        @SuppressWarnings("NonAtomicVolatileUpdate") // closed by one thread at a time, which is what is tested
+        @SuppressWarnings("NonAtomicVolatileUpdate") // the test checks that only one thread at a time closes it
         public void close() {
             closedWhileSaving = savingNow.get();
             closed++;

@@ -4,7 +4,9 @@ import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.testkit.StateMachineContract;
 import java.nio.file.Path;
 
-/** The counting machine on disk keeps what every state machine must keep: its log is forgotten on its word. */
+/**
+ * The on-disk counting machine must pass the contract, because the log is compacted up to the index that it reports.
+ */
 final class DurableCountingMachineTest extends StateMachineContract {
     @Override
     protected StateMachineFactory factory(Path directory) {

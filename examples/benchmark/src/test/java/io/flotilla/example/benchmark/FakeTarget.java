@@ -5,7 +5,10 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
 
-/** A cluster that answers when the test says so, in the test's thread. Requests and answers may come from any thread. */
+/**
+ * A cluster that answers when the test tells it to, on the test's thread. Requests and answers may come from any
+ * thread.
+ */
 final class FakeTarget implements Target {
     private record Request(int group, CompletableFuture<Object> answer) {}
 

@@ -26,8 +26,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What a release wrote is read by the code of today, and its requests are answered. When a test fails, a format or a route changed: read the old one as well, for as
- * long as anybody may have it. The archive is never made anew; a release with another format adds one of its own.
+ * The current code reads the data of each release, and answers its requests. A failure means that a format or a route
+ * has changed: keep supporting the old one too. Never regenerate an archive; a release with a new format adds its own.
  */
 @Tag("long")
 class ReleasedDataTest {
@@ -147,7 +147,7 @@ class ReleasedDataTest {
         return commands;
     }
 
-    /** What a linearizable read on any node finds and should not. */
+    /** The wrong values that a linearizable read finds on any node. */
     private static List<String> wrong(ReleasedNodes nodes, Map<Integer, @Nullable String> expected) throws Exception {
         List<String> wrong = new ArrayList<>();
         for (int node = 0; node < ReleasedNodes.NODES; node++) {

@@ -41,7 +41,10 @@ final class ReleasedNodes implements AutoCloseable {
     private final HttpClient http = HttpClient.newHttpClient();
     private final List<KvNode> nodes = new ArrayList<>();
 
-    /** Starts the nodes on what {@link #unpack} made, and waits until all can serve. Their addresses are new ones each time. */
+    /**
+     * Starts the nodes on the data from {@link #unpack}, and waits until all can serve. They get new addresses each
+     * time.
+     */
     ReleasedNodes(Path directory) throws Exception {
         this(onFreePorts(directory));
     }
@@ -125,7 +128,7 @@ final class ReleasedNodes implements AutoCloseable {
         return URLEncoder.encode("schlüssel-" + number, UTF_8);
     }
 
-    /** What the release left under a key; null where it deleted it. */
+    /** The value that the release stored under a key; null if it deleted the key. */
     static @Nullable String value(int number) {
         return number % 7 == 0
                 ? null

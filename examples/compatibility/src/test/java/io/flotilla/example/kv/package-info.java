@@ -1,4 +1,4 @@
-/** What releases of the key-value store left and took, tried with the store of today. */
+/** Tests the current key-value store with the data and requests of earlier releases. */
 @NullMarked
 package io.flotilla.example.kv;
 

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A JVM that lacks something which has nothing to do with Raft says what. */
+/** If the JVM lacks a flag or a resource, the error names it. */
 @Tag("long")
 class BareJvmTest {
     private static final String FLAG = "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED";
@@ -55,7 +55,7 @@ class BareJvmTest {
         assertThat(directory.resolve("errors")).content().doesNotContain("WARNING");
     }
 
-    /** What another JVM prints. */
+    /** The output of a child JVM. */
     private String run(String... flags) throws IOException {
         return run(Redirect.DISCARD, flags);
     }
@@ -67,7 +67,7 @@ class BareJvmTest {
         return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     }
 
-    /** Runs the example, and prints what it answers or how it is refused. */
+    /** Runs the example, and prints its result or its error. */
     public static void main(String[] arguments) throws IOException {
         try {
             System.out.print(Hello.run(Path.of(arguments[0]), HelloTest.freeAddresses()));

@@ -28,8 +28,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * However many commands a small state has seen, its directories stay small, and a host starts from its newest snapshot. {@code -Dhello.commands=10000000} says how
- * many that are, {@code -Dhello.hosts=3} how many hosts have the group; what was measured is printed.
+ * The directories of a small state stay small after any number of commands, and a host starts from its newest snapshot.
+ * {@code -Dhello.commands=10000000} sets the number of commands, and {@code -Dhello.hosts=3} the number of hosts. The
+ * test prints its measurements.
  */
 @Tag("long")
 class SmallDirectoryTest {

@@ -42,7 +42,7 @@ final class TestNodes implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int MAX_NODES = 8;
 
-    /** What a command printed. */
+    /** The output of a command. */
     record Output(int exitCode, String out, String err) {}
 
     private final Path directory;

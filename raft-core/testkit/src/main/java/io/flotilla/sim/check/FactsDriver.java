@@ -61,7 +61,10 @@ final class FactsDriver {
         return tap;
     }
 
-    /** Three replicas; the first was elected in term 2 and its first entry, at 2, is durable everywhere. Nothing but entry 1 is said to be committed. */
+    /**
+     * Three replicas. The first was elected in term 2, and its first entry, at index 2, is durable everywhere. Only
+     * entry 1 is announced as committed.
+     */
     static FactsDriver led() {
         FactsDriver tap = founded(3);
         tap.elects(1, 2);

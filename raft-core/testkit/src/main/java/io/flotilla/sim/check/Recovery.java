@@ -3,7 +3,7 @@ package io.flotilla.sim.check;
 import io.flotilla.sim.World;
 import io.flotilla.spi.RecoveredLog;
 
-/** {@link Invariant#RECOVERY}: what a store finds after a crash is what had become durable before it. */
+/** {@link Invariant#RECOVERY}: after a crash, a store recovers exactly the data that had become durable. */
 final class Recovery implements Checker.OnOpen {
     @Override
     public void onOpen(World world, GroupFacts group, ReplicaFacts replica, RecoveredLog recovered) {

@@ -17,7 +17,7 @@ public final class ReplicaFacts {
     long stoodTerm;
 
     long stoodLast;
-    /** Whom it voted for, by term. */
+    /** Its vote in each term. */
     final Long2LongHashMap votes = new Long2LongHashMap(0);
     /** Whether its state machine is open. */
     boolean machineOpen;

@@ -46,7 +46,7 @@ public final class Minimizer {
         };
     }
 
-    /** What a run fails with; null if it does not. */
+    /** The failure of a run; null if it passes. */
     public static @Nullable Throwable failureOf(Scenario scenario, Setup setup) {
         try {
             Simulation.run(scenario, setup);

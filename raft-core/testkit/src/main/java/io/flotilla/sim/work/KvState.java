@@ -83,7 +83,7 @@ final class KvState {
         return new Result(answer, bytes);
     }
 
-    /** True if the answer to a command says that it was done. */
+    /** True if the answer to a command reports success. */
     static boolean wasDone(@Nullable Object answer) {
         return answer instanceof ProposalResult result && (result.value() & 1) == 1;
     }

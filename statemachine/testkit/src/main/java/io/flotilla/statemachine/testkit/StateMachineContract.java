@@ -39,7 +39,7 @@ public abstract class StateMachineContract {
     private static final long GROUP = 7;
     private static final long REPLICA = 2;
 
-    /** Where the machines of one test keep what they keep. */
+    /** The directory in which the state machines of one test store their data. */
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit before each test
     Path root;

@@ -16,9 +16,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What strace saw a process do to one file, in the order in which the calls ended. A commit of LMDB writes pages, flushes them ({@code
- * fdatasync}), and then writes a meta page through a descriptor that was opened with {@code O_DSYNC}, so that this write is a flush too. In a commit file a record
- * is written and flushed.
+ * The system calls of a process on one file, from strace, in the order in which they returned. An LMDB commit writes
+ * pages, flushes them ({@code fdatasync}), and then writes a meta page through an {@code O_DSYNC} descriptor, so that
+ * write is a flush too. A WAL record is written and then flushed.
  */
 final class FlushTrace {
     private enum Kind {
@@ -47,7 +47,7 @@ final class FlushTrace {
         this.hasMetaPages = hasMetaPages;
     }
 
-    /** What to put before a command so that its calls are written to {@code trace}. */
+    /** The command prefix that writes a command's system calls to {@code trace}. */
     static List<String> strace(Path trace) {
         String calls = "trace=openat,write,writev,pwrite64,pwritev,fsync,fdatasync,sync_file_range,msync";
         return List.of("strace", "-f", "-y", "-ttt", "-T", "-s", "100000", "-e", calls, "-o", trace.toString());

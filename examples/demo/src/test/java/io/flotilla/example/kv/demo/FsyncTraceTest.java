@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What the kernel sees of two kv nodes: every write that a client saw acknowledged had been written to the log of <em>both</em> nodes, and
- * been flushed there, before its answer came. Two nodes, because then each acknowledgement needs the promise of the follower too.
+ * Traces two kv nodes. Every acknowledged write must have been written and flushed to the logs of <em>both</em> before
+ * its response. With two nodes, each commit needs the follower's acknowledgement too.
  */
 @Tag("long")
 class FsyncTraceTest {

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The whole stack: three nodes as processes, real logs, real sockets, and a proxy on each of the six links between them. Clients write all
- * the time; whatever happens, what was acknowledged is there in the end.
+ * Three nodes as processes, with real logs and sockets, and a proxy on each of the six links. Clients write throughout,
+ * and every acknowledged write must be present at the end.
  */
 @Tag("long")
 @Tag("release")
@@ -43,7 +43,7 @@ class PartitionTest {
 
     private final List<NodeProcess> nodes = new ArrayList<>();
 
-    /** The link from one node to another at {@code NODES * from + to}; a node's own place holds one that nobody uses. */
+    /** The link from one node to another is at {@code NODES * from + to}. The link from a node to itself is unused. */
     private final List<Link> links = new ArrayList<>();
 
     private final Queue<String> acked = new ConcurrentLinkedQueue<>();
@@ -190,7 +190,7 @@ class PartitionTest {
                 } catch (IOException e) {
                     // the node is gone, or answers too late
                 }
-                LockSupport.parkNanos(5_000_000); // not to spin while nobody answers
+                LockSupport.parkNanos(5_000_000); // avoids spinning while no node answers
             }
         }
     }

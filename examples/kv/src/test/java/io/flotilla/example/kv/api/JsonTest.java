@@ -12,7 +12,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.jspecify.annotations.Nullable;
 
-/** What is written is on one line, says what is null, and is read as what it was. */
+/** The output is one line, includes null values, and parses back to the input. */
 class JsonTest {
     @Property
     void textIsReadBackAsItWasWritten(@ForAll String text) {

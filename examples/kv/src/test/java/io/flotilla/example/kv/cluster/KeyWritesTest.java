@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 
-/** What a batch reports when the session cache has dropped its result. */
+/** The result of a batch after the session cache has dropped its result. */
 class KeyWritesTest {
     private static final KvBatch.Op PUT = new KvBatch.Op(KvBatch.Kind.PUT, new byte[] {'a'}, new byte[1]);
     private static final KvBatch.Op GET = new KvBatch.Op(KvBatch.Kind.GET, new byte[] {'b'});

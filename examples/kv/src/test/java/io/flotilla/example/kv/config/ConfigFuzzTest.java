@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 
-/** Whatever a settings file holds: a configuration, or a list of what is wrong with it, and memory in proportion to the file. */
+/** Any settings file gives a configuration or a list of errors, with memory proportional to the file's size. */
 @Tag("long")
 class ConfigFuzzTest {
     /** A member of three bytes costs problems in words and an exception with its trace, about 2,000 times as much. */

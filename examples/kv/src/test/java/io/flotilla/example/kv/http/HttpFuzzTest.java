@@ -17,7 +17,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.junit.jupiter.api.Tag;
 
-/** Whatever a client sends, in whatever pieces: every answer is HTTP, nothing escapes the connection, and memory is in proportion to what came. */
+/**
+ * For any bytes in any fragments, every response is valid HTTP, no exception escapes the connection, and memory is
+ * proportional to the input.
+ */
 @Tag("long")
 class HttpFuzzTest {
     /** A byte may come alone, and Netty's watch for leaks, in tests at its most thorough, keeps a stack trace of each touch of a buffer. */

@@ -11,7 +11,7 @@ import org.apache.thrift.protocol.TMessage;
 import org.apache.thrift.protocol.TMessageType;
 import org.junit.jupiter.api.Test;
 
-/** A call that is gathered holds memory of the node, and no more than there is. */
+/** A partly received call counts against the node's memory limit. */
 class FrameDecoderTest {
     private static final int FRAME_BYTES = 1_000_000;
 

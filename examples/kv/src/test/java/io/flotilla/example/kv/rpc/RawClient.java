@@ -53,7 +53,7 @@ final class RawClient implements AutoCloseable {
         })));
     }
 
-    /** What is written in the strict binary protocol. */
+    /** The bytes in the strict binary protocol. */
     static byte[] message(Writing writing) throws TException {
         TMemoryBuffer out = new TMemoryBuffer(64);
         writing.to(new TBinaryProtocol(out));

@@ -18,7 +18,10 @@ import org.apache.thrift.protocol.TBinaryProtocol;
 import org.apache.thrift.protocol.TMessageType;
 import org.apache.thrift.transport.TMemoryInputTransport;
 
-/** Whatever a client sends, in whatever pieces: every answer is Thrift, nothing escapes the connection, and memory is in proportion to what came. */
+/**
+ * For any bytes in any fragments, every response is valid Thrift, no exception escapes the connection, and memory is
+ * proportional to the input.
+ */
 class ThriftFuzzTest {
     /** A byte may come alone, and Netty's watch for leaks, in tests at its most thorough, keeps a stack trace of each touch of a buffer. */
     private static final int FACTOR = 32 * 1024;

@@ -17,7 +17,7 @@ import net.jqwik.api.constraints.LongRange;
 import net.jqwik.api.constraints.Size;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** Commands and snapshot streams: what was written is read, and what was damaged is refused. */
+/** Commands and snapshot streams survive a round trip, and damaged ones are refused. */
 class FormatProperties {
     @Property
     void commandIsReadBackAsItWasWritten(

@@ -16,7 +16,7 @@ import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 import org.lmdbjava.Txn;
 
-/** What a reader may see is not written over, which has to end with the reader. */
+/** LMDB does not reuse the pages that a reader may see. That must end when the reader's process dies. */
 class KilledReaderTest {
     private static final int VALUE_BYTES = 1 << 20;
 

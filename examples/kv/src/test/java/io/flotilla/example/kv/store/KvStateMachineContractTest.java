@@ -9,7 +9,9 @@ import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 
-/** The key-value machine keeps the contract of on-disk machines, stores closed and opened again between its lives. */
+/**
+ * The key-value state machine passes the contract of on-disk state machines. The store is reopened between instances.
+ */
 class KvStateMachineContractTest extends StateMachineContract {
     private final Map<Path, KvStore> stores = new HashMap<>();
 

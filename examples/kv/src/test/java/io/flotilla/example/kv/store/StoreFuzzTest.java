@@ -6,7 +6,10 @@ import com.code_intelligence.jazzer.junit.FuzzTest;
 import io.flotilla.testkit.AllocationMeter;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** Whatever a log entry holds: a command that encodes to the same bytes, or a worded refusal, and no more memory than the entry is worth. */
+/**
+ * Any log entry gives a command that encodes to the same bytes, or an error with a message. Memory is proportional to
+ * the entry's size.
+ */
 class StoreFuzzTest {
     /** Key and value are copied when a command is read, and again when it is encoded. */
     private static final int FACTOR = 8;
