@@ -60,6 +60,16 @@ public final class Serving {
         return responsiveVoters(nowNs).anyMatch(voter -> !voter.isRestoring() && eligible.test(voter.id()));
     }
 
+    /** As {@link #hasResponsiveVoter}, but the responses may be as late as a congested link makes them. */
+    public boolean hasLateVoter(LongPredicate eligible, long nowNs) {
+        long sinceNs = nowNs - LATE_RESPONSE_TIMEOUTS * raft.config().electionTimeoutNs();
+        return raft.membership().voters().keySet().stream()
+                .flatMap(id -> Stream.ofNullable(progress(id)))
+                .filter(voter -> voter.hasAnswered()
+                        && voter.wasHeardSince(sinceNs, raft.log().lastIndex()))
+                .anyMatch(voter -> !voter.isRestoring() && eligible.test(voter.id()));
+    }
+
     /**
      * Whether {@code candidate} can serve, and the other voters would elect it if this leader stepped down. The leader's
      * own vote does not count, because its log is longer. False if it has stepped down for them before, and they elected nobody.

@@ -234,8 +234,14 @@ public final class Drainer {
         // A pause ends, a new leader has yet to hear from its voters, and a voter that is behind or blocked may
         // recover.
         LongPredicate notDraining = voter -> !peers.isDraining(leader.hostOf(voter), timers.nowNs());
+        // The link that makes the drain necessary may also delay the voters' responses.
+        LongPredicate connected = voter -> {
+            ConnectionInfo connection = peers.transport().connections().get(leader.hostOf(voter));
+            return connection != null && connection.connected();
+        };
         return !leader.raft().hasCommittedInTerm()
-                || leader.raft().serving().hasResponsiveVoter(notDraining, timers.protocolNowNs());
+                || leader.raft().serving().hasResponsiveVoter(notDraining, timers.protocolNowNs())
+                || leader.raft().serving().hasLateVoter(notDraining.and(connected), timers.protocolNowNs());
     }
 
     /** Fails the drains that still wait, because their groups may have no successor. The worker has stopped. */

@@ -31,6 +31,11 @@ final class LinkEpisode {
     private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(5);
     /** The time from a fault until the healthy hosts serve all writes. */
     private static final long RECOVERY_MS = 15_000;
+    /**
+     * In election timeouts of 1 s: three for transfers that fail, five for the others' election, and two until the
+     * victim learns the result over its link.
+     */
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(10);
     /** Longer than a slow host or a link needs to count as recovered, so that an oscillation would show. */
     private static final long OBSERVED_MS = 30_000;
     /** Shorter than an election timeout, so a write that waits for an election is late. */
@@ -96,7 +101,7 @@ final class LinkEpisode {
         long beganMs = stage.nowMs();
         if (drains) {
             stage.runFor(episode.numbers.pick(1000, 3000));
-            List<Long> left = episode.await(stage.host(victim).drain(Duration.ofSeconds(5)));
+            List<Long> left = episode.await(stage.host(victim).drain(DRAIN_TIMEOUT));
             episode.require(left.isEmpty(), () -> victim + " still leads " + left + " after a drain");
         }
         stage.runFor(beganMs + RECOVERY_MS - stage.nowMs());
