@@ -32,6 +32,11 @@ public final class Silences {
         return longestNs.getAndSet(0);
     }
 
+    /** The longest gap that has ended since the last {@link #takeLongestNs}. */
+    public long pendingNs() {
+        return longestNs.get();
+    }
+
     /** The incarnation of the peer's process; 0 before its first handshake. */
     public long process() {
         return process;

@@ -138,9 +138,14 @@ public final class LeaderBalancer implements EngineAgent {
         if (nowNs - roundAtNs >= 0 && transfers.isEmpty()) {
             roundAtNs = nowNs + settings.interval().toNanos();
             Map<String, Integer> counts = engine.incarnations().loads().leaderCounts(nowNs);
-            counts.keySet().removeIf(host -> failedTargets.isPaused(host, nowNs));
+            counts.keySet().removeIf(host -> failedTargets.isPaused(host, nowNs) || hasJustReturned(host));
             balance(led, counts);
         }
+    }
+
+    /** Whether the host has missed announcements in a silence that is not judged yet, so its link may turn out to be bad. */
+    private boolean hasJustReturned(String host) {
+        return engine.links().silences(host).pendingNs() > 3 * ANNOUNCE_NS;
     }
 
     private void removeFinished(long nowNs) {

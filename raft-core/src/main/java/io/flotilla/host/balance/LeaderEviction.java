@@ -102,10 +102,14 @@ final class LeaderEviction {
         }
     }
 
-    /** Whether that host has no more bad links to the group's members than this one, so that it may get the leadership. */
+    /**
+     * Whether that host has no more bad links to the group's members than this one, so that it may get the leadership. A
+     * bad link to that host is no tie, because the reports on its other links may be in flight.
+     */
     boolean reachesAsMany(String host, Membership membership, long nowNs) {
         Collection<String> members = membership.all().values();
-        return downLinks.count(host, members, nowNs) <= downLinks.count(self, members, nowNs)
+        return !badLinks.isBad(self, host, nowNs)
+                && downLinks.count(host, members, nowNs) <= downLinks.count(self, members, nowNs)
                 && badLinks.count(host, members, nowNs) <= badLinks.count(self, members, nowNs);
     }
 
