@@ -17,11 +17,6 @@ final class SendWindow {
     /** The tolerated queueing delay is the base round trip plus this. */
     private static final long EXTRA_DELAY_NS = 50_000_000;
 
-    /** A request and its receipt each wait for an event-loop iteration on both hosts. */
-    private static final int ITERATIONS_PER_RECEIPT = 4;
-
-    private static final long ITERATION_PERIOD_NS = 500_000_000;
-
     /** A frame carries the data of about this time. */
     private static final long FRAME_NS = 20_000_000;
 
@@ -43,7 +38,7 @@ final class SendWindow {
     private final ArrayDeque<Long> waitStartsNs = new ArrayDeque<>();
 
     private final RecentMaximum size = new RecentMaximum();
-    private final RecentMaximum iterationNs = new RecentMaximum();
+    private final IterationTimes iterations = new IterationTimes();
     private long limitBytes = Long.MAX_VALUE;
     /** 0 until the first receipt. */
     private long baseRoundTripNs;
@@ -87,7 +82,7 @@ final class SendWindow {
             baseRoundTripNs = Math.min(baseRoundTripNs, roundTripNs);
             baseForwardNs += Math.min(0, forwardNs - baseForwardNs);
         }
-        long busyNs = ITERATIONS_PER_RECEIPT * Math.max(0, iterationNs.get(nowNs));
+        long busyNs = iterations.expectedWaitNs(nowNs);
         long toleratedNs = Math.min(baseRoundTripNs + EXTRA_DELAY_NS + busyNs, maxDelayNs);
         long delayNs = forwardDelayNs(forwardNs, toleratedNs);
         targetNs = roundTripNs - delayNs + toleratedNs;
@@ -101,7 +96,7 @@ final class SendWindow {
 
     /** Records how long a step worker has run without a break. Receipts that are late for that reason show no full link. */
     void onBusy(long durationNs, long nowNs) {
-        iterationNs.add(durationNs, ITERATION_PERIOD_NS, nowNs);
+        iterations.add(durationNs, nowNs);
     }
 
     /** Called after each receipt, and when one is requested while none is outstanding. */
