@@ -18,11 +18,16 @@ import org.jspecify.annotations.Nullable;
  * their results and answers the duplicates. Owned by the thread that applies entries.
  */
 final class SessionFilter {
+    private static final Verdict[] VERDICTS = Verdict.values();
+
     private final SessionTable table;
     private final SessionResults cache;
     private final EntryCursor cursor = new EntryCursor();
-    /** The verdict for each entry, by position in the batch; valid for session entries only. */
-    private Verdict[] verdicts = {};
+    /**
+     * The ordinal of each entry's verdict, by position in the batch; valid for session entries only. Storing a
+     * reference would cost a write barrier of G1 for each entry.
+     */
+    private byte[] verdicts = {};
 
     private long low;
     private long high;
@@ -42,18 +47,20 @@ final class SessionFilter {
     }
 
     /** Applies the session entries in {@code [from, to)} to the table. */
+    @SuppressWarnings("EnumOrdinal") // the ordinals only index an array within this process
     void decide(List<EntryBlock> blocks, long from, long to) {
         low = from;
         high = to;
         if (verdicts.length < to - from) {
-            verdicts = new Verdict[(int) (to - from)];
+            verdicts = new byte[(int) (to - from)];
         }
         for (int i = 0; i < blocks.size(); i++) {
             EntryBlock block = blocks.get(i);
             cursor.wrap(block);
             while (EntryKind.isSession(block.kind()) && next()) {
-                verdicts[(int) (cursor.index() - low)] =
+                Verdict verdict =
                         table.apply(cursor.index(), block.bytes(), cursor.payloadOffset(), cursor.contentLength());
+                verdicts[(int) (cursor.index() - low)] = (byte) verdict.ordinal();
             }
         }
         cursor.release();
@@ -61,7 +68,11 @@ final class SessionFilter {
 
     /** Whether the session entry at {@code index} is a command for the state machine. */
     boolean shouldRun(long index) {
-        return verdicts[(int) (index - low)] == Verdict.RUN;
+        return verdictAt(index) == Verdict.RUN;
+    }
+
+    private Verdict verdictAt(long index) {
+        return VERDICTS[verdicts[(int) (index - low)]];
     }
 
     /** Caches new results, and reports the outcome of every entry to {@code results} unless that is null. */
@@ -82,7 +93,7 @@ final class SessionFilter {
 
     private void finishEntry(EntryBlock block, BlockCommands commands, ReplicaMachine.@Nullable Results results) {
         long index = cursor.index();
-        Verdict verdict = EntryKind.isSession(block.kind()) ? verdicts[(int) (index - low)] : null;
+        Verdict verdict = EntryKind.isSession(block.kind()) ? verdictAt(index) : null;
         if (verdict == Verdict.RUN && !commands.isDropped(index)) {
             cache.add(
                     sessionId(block),

@@ -138,6 +138,9 @@ final class TlsContexts implements AutoCloseable {
         channel.attr(PeerCertificate.HOST_IDS).set(hostIds);
         // Netty's timeout would wait on the event loop for a step that waits for a manager. The connection has its own.
         handler.setHandshakeTimeoutMillis(managerCalls == null ? handshakeTimeoutMs : 0);
+        // The outbox has packed the small frames already. Netty would split and merge its buffers into pieces of 16
+        // KiB.
+        handler.setWrapDataSize(0);
         return handler;
     }
 

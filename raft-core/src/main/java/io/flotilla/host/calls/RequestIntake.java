@@ -29,6 +29,7 @@ import io.flotilla.request.Request;
 import io.flotilla.request.RoutedRequest;
 import io.flotilla.request.TimedRequest;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -240,10 +241,11 @@ public final class RequestIntake {
     }
 
     private static byte[] copy(int length, byte @Nullable [] payload, @Nullable DirectBuffer buffer, int offset) {
-        byte[] copy = new byte[length];
         if (payload != null) {
-            System.arraycopy(payload, 0, copy, 0, length);
-        } else if (buffer != null) {
+            return Arrays.copyOf(payload, length); // unlike a new array, this is not zeroed first
+        }
+        byte[] copy = new byte[length];
+        if (buffer != null) {
             buffer.getBytes(offset, copy);
         }
         return copy;
