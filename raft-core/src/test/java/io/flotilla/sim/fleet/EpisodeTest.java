@@ -57,6 +57,18 @@ class EpisodeTest {
         forEachSeed((SEEDS + 2) / 3, seed -> LinkEpisode.run(seed, kind));
     }
 
+    /** In this run, the throttled link delays the responses of both voters by more than an election timeout. */
+    @Test
+    void drainWaitsForVotersWhoseResponsesAreLate() {
+        LinkEpisode.run(591, LinkEpisode.Kind.THROTTLED_HOST_DRAINS);
+    }
+
+    /** In this run, the balancers act right after the second outage, before the third host's report arrives. */
+    @Test
+    void flappingHostGetsNoLeadershipWhileReportsAreInFlight() {
+        LinkEpisode.run(1030, LinkEpisode.Kind.FLAPPING_HOST);
+    }
+
     @Test
     void groupsWithAWitnessOutliveADrainedHost() {
         forEachSeed(WitnessDrain::run);
