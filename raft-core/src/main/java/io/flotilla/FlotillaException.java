@@ -47,7 +47,8 @@ public abstract sealed class FlotillaException extends RuntimeException {
 
     /**
      * This host runs no replica of the group. For a proposal that may be forwarded, this also means that no connected
-     * host has reported a replica; the message names those that did not answer. The group may still exist; {@link Groups#state} tells.
+     * host has reported a replica; the message names those that did not answer. The group may still exist;
+     * {@link Groups#state} tells.
      */
     public static final class UnknownGroup extends FlotillaException {
         public UnknownGroup(long groupId) {

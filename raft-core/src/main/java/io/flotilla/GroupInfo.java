@@ -12,7 +12,9 @@ import java.util.SortedMap;
  * @param replicaId the replica id
  * @param membership the group's membership, as applied by this replica
  * @param membershipIndex the log index of that membership's entry (the config change id)
- * @param role "follower", "pre_candidate", "candidate", "leader", "learner" or "witness"; "waiting" before the replica is active, or while it needs a newer application; "installing" while it installs a snapshot; "quarantined", "failed" or "removed" when it is disabled
+ * @param role "follower", "pre_candidate", "candidate", "leader", "learner" or "witness"; "waiting" before the replica
+ *     is active, or while it needs a newer application; "installing" while it installs a snapshot; "quarantined",
+ *     "failed" or "removed" when it is disabled
  * @param leader the leader known to this replica
  * @param lastIndex the index of the last log entry
  * @param commitIndex the highest index known to be committed

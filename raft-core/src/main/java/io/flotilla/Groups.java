@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  *       #reconfigure(long, Map, Duration) reconfigure}
  *   <li>Leaders: {@link #leader}, {@link #findLeader}, {@link #transferLeadership(long, String, Duration)
  *       transferLeadership}, {@link #setLease}
- *   <li>Data: {@link #snapshot}, {@link #exportSnapshot}, {@link #importSnapshot}, {@link #checkConsistency}, {@link #requireVersion}, {@link #destroy}
+ *   <li>Data: {@link #snapshot}, {@link #exportSnapshot}, {@link #importSnapshot}, {@link #checkConsistency},
+ *       {@link #requireVersion}, {@link #destroy}
  * </ul>
  *
  * <p>Thread safe. A method that returns a future does not block, and reports a {@link FlotillaException} through that
@@ -40,8 +41,8 @@ import org.jspecify.annotations.Nullable;
 public interface Groups {
     /**
      * Creates a group on hosts that placement chooses, and completes when the group has a leader. Needs the
-     * {@linkplain io.flotilla.placement.PlacementConfig#registry group registry}, and works while a minority of the hosts
-     * is down. Each host's {@link ReplicaResolver} supplies the state machine and the settings.
+     * {@linkplain io.flotilla.placement.PlacementConfig#registry group registry}, and works while a minority of the
+     * hosts is down. Each host's {@link ReplicaResolver} supplies the state machine and the settings.
      *
      * <p>Idempotent: all callers of one id get the same group. A creation that is recorded in the registry finishes
      * even if this call times out or this host fails.
@@ -56,28 +57,29 @@ public interface Groups {
     }
 
     /**
-     * Creates a group with one voter on each of these hosts, and completes when the group has a leader. Use this without
-     * the group registry. All of the hosts must be up and have a {@link ReplicaResolver}. Idempotent.
+     * Creates a group with one voter on each of these hosts, and completes when the group has a leader. Use this
+     * without the group registry. All of the hosts must be up and have a {@link ReplicaResolver}. Idempotent.
      *
      * <p><b>All callers of one id must name the same hosts</b>, in any order, even after the members have changed.
      * Without the registry, concurrent calls with different hosts can create two groups with the same id. So can a
-     * repeated call after all of these hosts were wiped, if this host has no address of a host that has met their old disks.
+     * repeated call after all of these hosts were wiped, if this host has no address of a host that has met their old
+     * disks.
      *
-     * <p>Before it starts a new group, this host asks all its peers whether the id is in use. It waits for a peer that is
-     * down, unless that peer has met the current disk of each named host and no earlier one.
+     * <p>Before it starts a new group, this host asks all its peers whether the id is in use. It waits for a peer that
+     * is down, unless that peer has met the current disk of each named host and no earlier one.
      *
      * @param hostIds 1 to 63 different hosts
-     * @return fails with {@link FlotillaException.InvalidRequest} if the group was created on other hosts or the registry
-     *     is on, with {@link FlotillaException.Unsupported} if a host runs an older release, and otherwise as {@link
-     *     #create(long, Duration)}
+     * @return fails with {@link FlotillaException.InvalidRequest} if the group was created on other hosts or the
+     *     registry is on, with {@link FlotillaException.Unsupported} if a host runs an older release, and otherwise as
+     *     {@link #create(long, Duration)}
      */
     default CompletableFuture<@Nullable Void> create(long groupId, Collection<String> hostIds, Duration timeout) {
         throw new UnsupportedOperationException();
     }
 
     /**
-     * Reads the state of a group from the registry, linearizably. After {@link FlotillaException.UnknownGroup}, this tells
-     * an absent group from an unreachable one.
+     * Reads the state of a group from the registry, linearizably. After {@link FlotillaException.UnknownGroup}, this
+     * tells an absent group from an unreachable one.
      *
      * @return fails with {@link FlotillaException.InvalidRequest} if the registry is off
      */
@@ -86,8 +88,8 @@ public interface Groups {
     }
 
     /**
-     * Lists the groups in the registry by id, except destroyed ones. A group that is created or destroyed during the call
-     * may or may not be listed.
+     * Lists the groups in the registry by id, except destroyed ones. A group that is created or destroyed during the
+     * call may or may not be listed.
      *
      * @return fails with {@link FlotillaException.InvalidRequest} if the registry is off
      */
@@ -99,8 +101,9 @@ public interface Groups {
     List<RecordedReplica> recorded();
 
     /**
-     * Starts every recorded replica that is stopped or was {@linkplain #resume resumed}, with its recorded settings, and continues unfinished {@linkplain #rebuild rebuilds}. Blocks while the state machines
-     * open. A replica that fails to start does not keep the others from starting.
+     * Starts every recorded replica that is stopped or was {@linkplain #resume resumed}, with its recorded settings,
+     * and continues unfinished {@linkplain #rebuild rebuilds}. Blocks while the state machines open. A replica that
+     * fails to start does not keep the others from starting.
      *
      * <p>The replicas start one after another on the calling thread, so a slow restore delays the later ones. {@link
      * #startAllAsync} avoids that.
@@ -111,10 +114,11 @@ public interface Groups {
     SortedMap<Long, FlotillaException> startAll(LongFunction<@Nullable StateMachineFactory> factories);
 
     /**
-     * Like {@link #startAll}, but returns at once and starts the replicas on the host's threads for restores. A state machine that
-     * opens or restores slowly, or hangs, delays only its own group.
+     * Like {@link #startAll}, but returns at once and starts the replicas on the host's threads for restores. A state
+     * machine that opens or restores slowly, or hangs, delays only its own group.
      *
-     * @param factories returns the factory of a group, or null to leave it stopped. It and the factories are called concurrently
+     * @param factories returns the factory of a group, or null to leave it stopped. It and the factories are called
+     *     concurrently
      * @return the failures by group id, once every start has ended or the host has closed
      * @since 0.6
      */
@@ -125,13 +129,14 @@ public interface Groups {
 
     /**
      * Starts an initial member of a new group from an exported snapshot of any group. Call it with the same file and
-     * the same initial members on each initial member's host. The new group has no sessions and no lease, and requires the application version of the snapshot. Blocks; the
-     * import is durable once {@link #ready} completes.
+     * the same initial members on each initial member's host. The new group has no sessions and no lease, and requires
+     * the application version of the snapshot. Blocks; the import is durable once {@link #ready} completes.
      *
      * <p>With the group registry, name only this host; placement adds the other replicas. The call first records the id
      * in the metadata group. If it fails after that, repeat it with the same file, or call {@link #forceDestroy}.
      *
-     * @throws FlotillaException.BadSnapshot if the file is damaged, or comes from another kind of state machine or a newer application version
+     * @throws FlotillaException.BadSnapshot if the file is damaged, or comes from another kind of state machine or a
+     *     newer application version
      * @throws FlotillaException.InvalidRequest if this host has or had a replica of that group, or the registry has
      *     another group with that id
      */
@@ -140,8 +145,9 @@ public interface Groups {
     /**
      * Deletes the log and snapshots of a stopped replica, and calls {@link ReplicaResolver#deleteState}. A tombstone
      * keeps its replica id from being used again. The group counts the member as down until {@link #removeMember}
-     * removes it; after that this host can join again. A replica that is removed while it runs, or after it has failed, deletes itself. To get a fresh copy, use {@link #rebuild}.
-     * This call also cancels a rebuild that has deleted the old replica and has no new one yet.
+     * removes it; after that this host can join again. A replica that is removed while it runs, or after it has failed,
+     * deletes itself. To get a fresh copy, use {@link #rebuild}. This call also cancels a rebuild that has deleted the
+     * old replica and has no new one yet.
      *
      * @return fails with {@link FlotillaException.InvalidRequest} if the replica is not stopped, and with {@link
      *     FlotillaException.UnknownGroup} if none is recorded
@@ -153,8 +159,8 @@ public interface Groups {
      * member that is down, stopped or quarantined deletes its data once it is active and reaches another former member.
      * The group id cannot be used again. Idempotent.
      *
-     * <p>With the group registry, this also needs the metadata group. A group that is {@link GroupState#CREATING} or {@link
-     * GroupState#FAILED} needs no quorum of its own; its replicas stop once placement reaches their hosts.
+     * <p>With the group registry, this also needs the metadata group. A group that is {@link GroupState#CREATING} or
+     * {@link GroupState#FAILED} needs no quorum of its own; its replicas stop once placement reaches their hosts.
      *
      * @return fails with {@link FlotillaException.Unsupported} if a member runs an older release
      */
@@ -184,8 +190,8 @@ public interface Groups {
     CompletableFuture<@Nullable Void> setLease(long groupId, Duration lease, Duration timeout);
 
     /**
-     * Sets the compression of new log entries and snapshots. The setting is replicated, and {@link Membership#features} shows it. Once
-     * it has been turned on, hosts of older releases cannot join. Thread safe; does not block.
+     * Sets the compression of new log entries and snapshots. The setting is replicated, and {@link Membership#features}
+     * shows it. Once it has been turned on, hosts of older releases cannot join. Thread safe; does not block.
      *
      * @return fails with {@link FlotillaException.Unsupported} if a member runs an older release
      */
@@ -205,15 +211,18 @@ public interface Groups {
     }
 
     /**
-     * Makes a group require a version of the application, provided that the {@linkplain io.flotilla.config.NodeHostConfig.Builder#applicationVersion
-     * build} of every full member can apply it. Completes when that is committed. Every command that is proposed afterwards has at least this
-     * {@linkplain io.flotilla.statemachine.Command#applicationVersion version}.
+     * Makes a group require a version of the application, provided that the {@linkplain
+     * io.flotilla.config.NodeHostConfig.Builder#applicationVersion build} of every full member can apply it. Completes
+     * when that is committed. Every command that is proposed afterwards has at least this {@linkplain
+     * io.flotilla.statemachine.Command#applicationVersion version}.
      *
-     * <p><b>The version only rises.</b> A host with a lower one cannot be added as a full member. If a member is rolled back, it votes and
-     * stores the log, but applies and serves nothing until it is upgraded. Idempotent; a host with a replica answers a repeated call locally.
+     * <p><b>The version only rises.</b> A host with a lower one cannot be added as a full member. If a member is rolled
+     * back, it votes and stores the log, but applies and serves nothing until it is upgraded. Idempotent; a host with a
+     * replica answers a repeated call locally.
      *
      * @param version at least 1
-     * @return fails with {@link FlotillaException.Unsupported}, which names the hosts that are behind or run an older release
+     * @return fails with {@link FlotillaException.Unsupported}, which names the hosts that are behind or run an older
+     *     release
      */
     default CompletableFuture<@Nullable Void> requireVersion(long groupId, int version, Duration timeout) {
         throw new UnsupportedOperationException();
@@ -275,14 +284,15 @@ public interface Groups {
 
     /**
      * Lifts the quarantine of the local replica. Call this after fixing the cause. Completes when the change is
-     * durable. The failure of an in-memory state machine needs this call only while its replica stays started: any start clears it. After this call, one {@code startReplica} succeeds even if the replica already runs.
+     * durable. The failure of an in-memory state machine needs this call only while its replica stays started: any
+     * start clears it. After this call, one {@code startReplica} succeeds even if the replica already runs.
      *
      * <p>The replica becomes active at its next start, either immediately through
-     * {@link #startReplica(long, StateMachineFactory)} or {@link #startAll}, or after the host is reopened. That start creates a new state
-     * machine and reloads everything from disk. The host must be reopened if an on-disk state machine failed in
-     * {@code sync}, or if the {@link LogDb} does not implement {@link LogDb#recover recover}. The start fails if the state's
-     * index covers the command on which {@code update} threw, or one that it never read; use {@link #rebuild} or
-     * {@link StoppedHost#acceptState} then.
+     * {@link #startReplica(long, StateMachineFactory)} or {@link #startAll}, or after the host is reopened. That start
+     * creates a new state machine and reloads everything from disk. The host must be reopened if an on-disk state
+     * machine failed in {@code sync}, or if the {@link LogDb} does not implement {@link LogDb#recover recover}. The
+     * start fails if the state's index covers the command on which {@code update} threw, or one that it never read; use
+     * {@link #rebuild} or {@link StoppedHost#acceptState} then.
      *
      * @return fails with {@link FlotillaException.UnknownGroup} if this host has no replica of the group, running or
      *     stopped
@@ -292,21 +302,23 @@ public interface Groups {
     }
 
     /**
-     * Replaces the local replica with a fresh copy from its group, in the same role and under a new replica id. It works on a replica
-     * that runs, is quarantined or cannot open. Completes when the new replica can serve. Nothing is deleted before the group has
-     * committed the removal of the old replica.
+     * Replaces the local replica with a fresh copy from its group, in the same role and under a new replica id. It
+     * works on a replica that runs, is quarantined or cannot open. Completes when the new replica can serve. Nothing is
+     * deleted before the group has committed the removal of the old replica.
      *
-     * <p>A working replica needs two other full voters that can serve, and a failed one a serving quorum without it. The new state
-     * machine comes from the {@link ReplicaResolver}, or else from the factory of the last start. An on-disk state machine also needs
-     * {@link ReplicaResolver#deleteState}.
+     * <p>A working replica needs two other full voters that can serve, and a failed one a serving quorum without it.
+     * The new state machine comes from the {@link ReplicaResolver}, or else from the factory of the last start. An
+     * on-disk state machine also needs {@link ReplicaResolver#deleteState}.
      *
-     * <p>Once the removal was requested, the rebuild continues after a timeout, and after a restart when {@link #startAll} or {@code
-     * startReplica} is called. Another call meanwhile waits for the same rebuild. A call after it has ended starts a new one.
+     * <p>Once the removal was requested, the rebuild continues after a timeout, and after a restart when
+     * {@link #startAll} or {@code startReplica} is called. Another call meanwhile waits for the same rebuild. A call
+     * after it has ended starts a new one.
      *
      * @return fails with {@link FlotillaException.UnknownGroup} if no replica is recorded here, and with {@link
-     *     FlotillaException.InvalidRequest} if the group has too few voters, or the factory or {@code deleteState} is missing. Fails with
-     *     {@link FlotillaException.DeadlineExceeded}, which names the obstacle, at the timeout: its outcome is {@link Outcome#NOT_APPLIED}
-     *     if too few members could serve and nothing was changed. Fails with {@link FlotillaException.Unavailable} if the new replica fails too
+     *     FlotillaException.InvalidRequest} if the group has too few voters, or the factory or {@code deleteState} is
+     *     missing. Fails with {@link FlotillaException.DeadlineExceeded}, which names the obstacle, at the timeout: its
+     *     outcome is {@link Outcome#NOT_APPLIED} if too few members could serve and nothing was changed. Fails with
+     *     {@link FlotillaException.Unavailable} if the new replica fails too
      */
     default CompletableFuture<@Nullable Void> rebuild(long groupId, Duration timeout) {
         throw new UnsupportedOperationException();
@@ -314,7 +326,8 @@ public interface Groups {
 
     /**
      * Completes when the local replica can serve reads and writes: it is active, knows a leader that has committed
-     * an entry in its term, and has caught up since its start. Fails with {@link FlotillaException.Unavailable} if the replica fails or is removed first.
+     * an entry in its term, and has caught up since its start. Fails with {@link FlotillaException.Unavailable} if the
+     * replica fails or is removed first.
      */
     default CompletableFuture<@Nullable Void> ready(long groupId, Duration timeout) {
         throw new UnsupportedOperationException();
@@ -425,8 +438,8 @@ public interface Groups {
      * are compacted once every member has them.
      *
      * <p>Fails with {@link FlotillaException.SnapshotFailed} if {@code saveSnapshot} throws or the storage
-     * fails, for example because it is full. If nothing was applied since the newest snapshot, its file is verified, and
-     * replaced if it is missing or damaged. Fails with {@link FlotillaException.DeadlineExceeded} after
+     * fails, for example because it is full. If nothing was applied since the newest snapshot, its file is verified,
+     * and replaced if it is missing or damaged. Fails with {@link FlotillaException.DeadlineExceeded} after
      * {@code timeout}; the snapshot may still finish later.
      */
     default CompletableFuture<SnapshotInfo> snapshot(long groupId, Duration timeout) {

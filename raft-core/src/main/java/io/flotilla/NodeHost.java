@@ -388,8 +388,8 @@ public final class NodeHost implements AutoCloseable {
 
     /**
      * {@linkplain #drain Drains} for up to 2 s, then stops the replicas, workers and transport, and closes the log
-     * store. Blocks. It waits for as long as state machines keep closing, and abandons a step that makes no progress for 5 s. Idempotent: a concurrent call waits for the
-     * first one.
+     * store. Blocks. It waits for as long as state machines keep closing, and abandons a step that makes no progress
+     * for 5 s. Idempotent: a concurrent call waits for the first one.
      *
      * <p>Calls that are in flight complete, or fail with a {@link FlotillaException}. Later requests fail with
      * {@link FlotillaException.Stopped}; methods that only report state, such as {@link #health}, keep working. The

@@ -81,12 +81,12 @@ public interface Reads {
 
     /**
      * Returns a publisher of the commands that a group has executed, in log order, on any host. Each subscriber gets
-     * every such command from {@code fromIndex} once. Indexes have gaps, because internal entries, session duplicates and
-     * expired session commands are left out. The subscriber owns the entries.
+     * every such command from {@code fromIndex} once. Indexes have gaps, because internal entries, session duplicates
+     * and expired session commands are left out. The subscriber owns the entries.
      *
      * <p>A subscription reads the local replica if it can, and otherwise another member. It continues across leader
-     * changes, snapshot installs and membership changes, and waits while no member is reachable. It reads only while the
-     * subscriber has demand, and buffers at most 256 KiB or one command.
+     * changes, snapshot installs and membership changes, and waits while no member is reachable. It reads only while
+     * the subscriber has demand, and buffers at most 256 KiB or one command.
      *
      * <p>A subscriber's methods are called one at a time, on threads that only run subscribers, and may block. If one
      * throws, the exception is logged and the subscription is cancelled. {@code onComplete} is never called. A

@@ -18,8 +18,9 @@ public interface ReplicaResolver {
     StateMachineFactory factory(long groupId);
 
     /**
-     * Returns the election timeout of placement's metadata group in milliseconds. Raise it with that of the other groups on
-     * long links; a value below the default has no effect. Called on any thread, each time that group's replica starts.
+     * Returns the election timeout of placement's metadata group in milliseconds. Raise it with that of the other
+     * groups on long links; a value below the default has no effect. Called on any thread, each time that group's
+     * replica starts.
      */
     default int placementElectionTimeoutMs() {
         return GroupConfig.DEFAULT_ELECTION_TIMEOUT_MS;

@@ -18,7 +18,10 @@ public enum ReplicaRole {
     WAITING,
     /** Restoring its state machine from another member's snapshot. */
     INSTALLING,
-    /** Disabled by its own failure until it is {@linkplain Groups#resume resumed} or {@linkplain Groups#rebuild rebuilt}. */
+    /**
+     * Disabled by its own failure until it is {@linkplain Groups#resume resumed} or {@linkplain Groups#rebuild
+     * rebuilt}.
+     */
     QUARANTINED,
     /** Disabled by a failure of its host, or by a conflicting bootstrap. */
     FAILED,

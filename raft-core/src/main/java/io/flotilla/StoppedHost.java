@@ -101,8 +101,8 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * As {@link #importSnapshot}, from a state that the application supplies, such as one from its own backup. The group
-     * starts with a {@linkplain LeaderInfo#repairCount repair count} of 1.
+     * As {@link #importSnapshot}, from a state that the application supplies, such as one from its own backup. The
+     * group starts with a {@linkplain LeaderInfo#repairCount repair count} of 1.
      */
     public SnapshotInfo importState(GroupConfig founding, InitialData data) {
         return imports.importState(founding, data);

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * determinism rules of that interface apply.
  *
  * <p>If the codec fails on a command or its result, the replica is quarantined. Skipping the command would let replicas
- * with different codec versions diverge, so call {@link Groups#requireVersion} before proposing a new kind of command. If the codec
- * fails on a query, only that read fails.
+ * with different codec versions diverge, so call {@link Groups#requireVersion} before proposing a new kind of command.
+ * If the codec fails on a query, only that read fails.
  */
 public abstract class TypedStateMachine<C, Q, R> implements StateMachine {
     private final GroupCodec<C, Q, R> codec;

@@ -39,8 +39,9 @@ import org.junit.jupiter.api.TestFactory;
  *   NodeHost → host → engine → replica → { raft, rsm, request, snapshot } → spi, codec → model
  * </pre>
  *
- * <p>{@code io.flotilla} itself is two things: the entry points such as {@link NodeHost}, on top of everything, and the words that callers see (records, enums, interfaces, the
- * exception), which any package above the protocol may use. {@code config} holds settings and limits and sees only ports.
+ * <p>{@code io.flotilla} itself is two things: the entry points such as {@link NodeHost}, on top of everything, and the
+ * words that callers see (records, enums, interfaces, the exception), which any package above the protocol may use.
+ * {@code config} holds settings and limits and sees only ports.
  */
 final class ArchitectureTest {
     private static final String BASE = "io.flotilla";
@@ -284,7 +285,9 @@ final class ArchitectureTest {
                                 .anyMatch(text -> text.contains("BannedCallsCanary." + name + "("))));
     }
 
-    /** The ban on Java serialization holds for every module, and the classes of most are not on this one's class path. */
+    /**
+     * The ban on Java serialization holds for every module, and the classes of most are not on this one's class path.
+     */
     @Test
     void noModuleUsesJavaSerialization() throws IOException {
         String core = System.getProperty("project.basedir");

@@ -101,7 +101,10 @@ final class FrameBuffer {
         foreignBytes += length;
     }
 
-    /** Appends a string: u16 length in bytes, then UTF-8. @throws IllegalArgumentException if it is longer than {@code maxBytes} */
+    /**
+     * Appends a string: u16 length in bytes, then UTF-8. @throws IllegalArgumentException if it is longer than
+     * {@code maxBytes}
+     */
     void appendString(String text, int maxBytes) {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
         if (utf8.length > maxBytes) {

@@ -113,7 +113,10 @@ public final class FrameWriter {
         return true;
     }
 
-    /** Fills in length and checksum and puts the frame's pieces into {@code parts}; they are valid until the next {@link #begin}. */
+    /**
+     * Fills in length and checksum and puts the frame's pieces into {@code parts}; they are valid until the next
+     * {@link #begin}.
+     */
     public void finish(FrameParts parts) {
         frame.finish(parts);
     }

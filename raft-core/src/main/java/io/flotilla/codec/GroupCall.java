@@ -7,8 +7,8 @@ import io.flotilla.model.MembershipEntry;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operation that runs on the host of a group's leader, and is not appended to the log. See {@link GroupCallCodec} for
- * its bytes.
+ * An operation that runs on the host of a group's leader, and is not appended to the log. See {@link GroupCallCodec}
+ * for its bytes.
  *
  * @param <R> the type of its result
  */
@@ -35,6 +35,9 @@ public sealed interface GroupCall<R extends @Nullable Object> {
         public static final long IF_RESPONSIVE = -1;
     }
 
-    /** Starts to use one {@link io.flotilla.model.GroupFeatures feature}. {@code leaseMs} is the lease, for compression the codec (0 none, 1 LZ4), and for application versions the version. */
+    /**
+     * Starts to use one {@link io.flotilla.model.GroupFeatures feature}. {@code leaseMs} is the lease, for compression
+     * the codec (0 none, 1 LZ4), and for application versions the version.
+     */
     record UseFeature(long feature, int leaseMs) implements GroupCall<@Nullable Void> {}
 }

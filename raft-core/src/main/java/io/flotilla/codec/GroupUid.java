@@ -16,7 +16,8 @@ public final class GroupUid {
     private GroupUid() {}
 
     /**
-     * Hashes deployment, group id and initial membership, so hosts that bootstrap with different members form different groups. The first 8 bytes, little endian, of SHA-256 over {@code "flotilla group 1"}, i32 length and UTF-8 of
+     * Hashes deployment, group id and initial membership, so hosts that bootstrap with different members form different
+     * groups. The first 8 bytes, little endian, of SHA-256 over {@code "flotilla group 1"}, i32 length and UTF-8 of
      * deployment, i64 groupId, {@link MembershipCodec} bytes; never 0.
      */
     public static long of(String deployment, long groupId, Membership initial) {

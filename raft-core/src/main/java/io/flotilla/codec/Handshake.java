@@ -67,7 +67,9 @@ public record Handshake(
      * ({@link HostMessage.Support}, {@link HostRequest.Echo}).
      */
     public static final long SUPPORT = 8192;
-    /** Feature: accepts forwarded session commands up to {@link io.flotilla.config.Limits#MAX_SESSION_PAYLOAD_BYTES}. */
+    /**
+     * Feature: accepts forwarded session commands up to {@link io.flotilla.config.Limits#MAX_SESSION_PAYLOAD_BYTES}.
+     */
     public static final long LONG_SESSION_COMMANDS = 1L << 16;
 
     /** Feature: serves the host calls of subscriptions ({@link LogFetch}). */
@@ -82,7 +84,10 @@ public record Handshake(
     /** Feature: reports on each accepted connection that bytes arrive, and expects that on each dialled one. */
     public static final long PROGRESS_REPORTS = 1L << 28;
 
-    /** Bits 32 to 62 of the features hold the application version, so every release stores it and passes it on with them. */
+    /**
+     * Bits 32 to 62 of the features hold the application version, so every release stores it and passes it on with
+     * them.
+     */
     private static final int VERSION_SHIFT = 32;
 
     /** The only protocol version. */

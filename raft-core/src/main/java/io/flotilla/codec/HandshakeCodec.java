@@ -8,7 +8,8 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The frames that open a connection. Their frame version (1) and these fields never change. Later versions append fields, which older ones ignore.
+ * The frames that open a connection. Their frame version (1) and these fields never change. Later versions append
+ * fields, which older ones ignore.
  *
  * <pre>
  * HANDSHAKE                                   HANDSHAKE_REFUSED

@@ -18,19 +18,19 @@ import java.util.function.Consumer;
 import org.agrona.DirectBuffer;
 
 /**
- * The records of HOST frames: kind 1 {@link Pinned} {@code i64 storeIncarnation}, kind 2 {@link Liveness} {@code i64 processIncarnation}, kind 3 {@link
- * StoreAt} {@code i64 × 4 store point}, kind 4 {@link BootstrapConflict} {@code i64 groupId, i64 groupUid, u8 hasCommands, u8 isAnswer}, {@link MembershipCodec membership}, kind 5 {@link RemovalQuery} {@code i64 groupId, i64 groupUid, i64 replicaId}, kind 6
- * {@link LeaderLookup} {@code i64 groupId}, kind 7 {@link LeaderLookupResponse} {@code i64 groupId, i64 groupUid, string leaderHost},
- * kind 10 {@link HostMessage.Destroyed} {@code i64 groupId, i64 groupUid}, kind 11 {@link HostMessage.Draining} {@code u8 draining},
- * kind 12 {@link HostMessage.LeaderCount} {@code i32 leaders},
- * kind 13 {@link HostMessage.Pulse} {@code u8 worker, i64 epoch, u8 notice, i64 groupId, i32 timeoutMs},
- * kind 14 {@link HostMessage.PeerFeatures} {@code name hostId, i64 store, i64 opening, i64 features},
- * kinds 15 and 16 as in {@link InitialMemberCodec},
- * kind 17 {@link HostMessage.Support} {@code u8 step (0 offer, 1 accept, 2 withdraw), i64 groupId, i64 groupUid, i64 replicaId,
- * i64 term, u8 worker, i64 epoch},
- * kind 18 {@link HostMessage.Condition} {@code i64 flushNs, i64 commitNs, u8 slow, u8 lagging, u8 blocked},
- * kind 19 {@link HostMessage.Leaving} {@code i64 processIncarnation},
- * kind 20 {@link HostMessage.BadLinks} three lists, each {@code u8 count, name hostId × count}. Written by {@link FrameWriter}.
+ * The records of HOST frames: kind 1 {@link Pinned} {@code i64 storeIncarnation}, kind 2 {@link Liveness} {@code i64
+ * processIncarnation}, kind 3 {@link StoreAt} {@code i64 × 4 store point}, kind 4 {@link BootstrapConflict} {@code i64
+ * groupId, i64 groupUid, u8 hasCommands, u8 isAnswer}, {@link MembershipCodec membership}, kind 5 {@link RemovalQuery}
+ * {@code i64 groupId, i64 groupUid, i64 replicaId}, kind 6 {@link LeaderLookup} {@code i64 groupId}, kind 7
+ * {@link LeaderLookupResponse} {@code i64 groupId, i64 groupUid, string leaderHost}, kind 10
+ * {@link HostMessage.Destroyed} {@code i64 groupId, i64 groupUid}, kind 11 {@link HostMessage.Draining} {@code u8
+ * draining}, kind 12 {@link HostMessage.LeaderCount} {@code i32 leaders}, kind 13 {@link HostMessage.Pulse} {@code u8
+ * worker, i64 epoch, u8 notice, i64 groupId, i32 timeoutMs}, kind 14 {@link HostMessage.PeerFeatures} {@code name
+ * hostId, i64 store, i64 opening, i64 features}, kinds 15 and 16 as in {@link InitialMemberCodec}, kind 17
+ * {@link HostMessage.Support} {@code u8 step (0 offer, 1 accept, 2 withdraw), i64 groupId, i64 groupUid, i64 replicaId,
+ * i64 term, u8 worker, i64 epoch}, kind 18 {@link HostMessage.Condition} {@code i64 flushNs, i64 commitNs, u8 slow, u8
+ * lagging, u8 blocked}, kind 19 {@link HostMessage.Leaving} {@code i64 processIncarnation}, kind 20
+ * {@link HostMessage.BadLinks} three lists, each {@code u8 count, name hostId × count}. Written by {@link FrameWriter}.
  */
 public final class HostCodec {
     private static final int PINNED = 1;

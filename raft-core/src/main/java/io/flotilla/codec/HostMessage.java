@@ -82,8 +82,8 @@ public sealed interface HostMessage {
             implements HostMessage {}
 
     /**
-     * The members of the sender's groups that leaders should avoid. Sent once a second while the sender or one of its peers
-     * has any.
+     * The members of the sender's groups that leaders should avoid. Sent once a second while the sender or one of its
+     * peers has any.
      *
      * @param down the peers that the sender does not hear now
      * @param unstable the peers whose link has just been down, or keeps failing
@@ -120,7 +120,8 @@ public sealed interface HostMessage {
      *
      * @param replicaId the sender
      * @param worker the sender's step worker
-     * @param epoch the epoch of that worker's pulses; a receiver that has missed a notice ignores offers and acceptances
+     * @param epoch the epoch of that worker's pulses; a receiver that has missed a notice ignores offers and
+     *     acceptances
      */
     record Support(Step step, long groupId, long groupUid, long replicaId, long term, int worker, long epoch)
             implements HostMessage {

@@ -28,8 +28,9 @@ public sealed interface HostRequest {
     }
 
     /**
-     * A piece of a {@link Propose} or a query that does not fit in a frame. Pieces are sent in order, with the same id, and only to hosts
-     * with {@link io.flotilla.model.GroupFeatures#LARGE_COMMANDS}. The request may be refused at any piece.
+     * A piece of a {@link Propose} or a query that does not fit in a frame. Pieces are sent in order, with the same id,
+     * and only to hosts with {@link io.flotilla.model.GroupFeatures#LARGE_COMMANDS}. The request may be refused at any
+     * piece.
      */
     record RequestPiece(long requestId, long groupId, long groupUid, int timeoutMs, Content content, Piece piece)
             implements HostRequest {
@@ -168,7 +169,10 @@ public sealed interface HostRequest {
             NEEDED,
             /** To the leader: supplier {@code replicaId} cannot save a snapshot, or the sender cannot fetch from it. */
             FAILED,
-            /** Leader to member {@code replicaId}: it gets no snapshot, because the group requires application version {@code index}. */
+            /**
+             * Leader to member {@code replicaId}: it gets no snapshot, because the group requires application version
+             * {@code index}.
+             */
             TOO_OLD
         }
 

@@ -13,7 +13,9 @@ public sealed interface HostResponse {
     record ProposeOk(long requestId, long index, long term, long value, byte @Nullable [] data)
             implements HostResponse {}
 
-    /** A piece of a {@link ProposeOk} whose data does not fit in a frame. Sent like a {@link HostRequest.RequestPiece}. */
+    /**
+     * A piece of a {@link ProposeOk} whose data does not fit in a frame. Sent like a {@link HostRequest.RequestPiece}.
+     */
     record ResultPiece(long requestId, long index, long term, long value, Piece piece) implements HostResponse {}
 
     /** The leadership transfer succeeded. */

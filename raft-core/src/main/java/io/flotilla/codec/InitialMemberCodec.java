@@ -14,7 +14,8 @@ import org.agrona.DirectBuffer;
  * <pre>
  * both            i64 groupId, i64 groupUid, i64 replicaId, i64 store
  * 15 query        u8 started
- * 16 answer       u8 verdict (0 accepted, 1 rejected, 2 deleted), u8 has members, then a {@link MembershipCodec membership}
+ * 16 answer       u8 verdict (0 accepted, 1 rejected, 2 deleted), u8 has members,
+ *                 then a {@link MembershipCodec membership}
  * </pre>
  */
 final class InitialMemberCodec {

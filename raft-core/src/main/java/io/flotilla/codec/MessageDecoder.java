@@ -49,8 +49,8 @@ public final class MessageDecoder {
     }
 
     /**
-     * Hands every message of the frame of {@code length} bytes at {@code offset} to {@code sink}. Header and checksum of the
-     * frame were checked before.
+     * Hands every message of the frame of {@code length} bytes at {@code offset} to {@code sink}. Header and checksum
+     * of the frame were checked before.
      *
      * @throws BadFrameException at the first bad byte; messages before it have been handed over
      */

@@ -40,12 +40,12 @@ import org.agrona.concurrent.UnsafeBuffer;
  *                            13 MatchedByAll       40 i64 index
  *                            14 Removed            40 i64 index
  *                            15 Invite             40 i64 store
- *                            16 SnapshotOffer      40 i64 index          48 i64 indexTerm  56 i64 length  64 i64 checksum
+ *                            16 SnapshotOffer      40 i64 index  48 i64 indexTerm  56 i64 length  64 i64 checksum
  *                            17 LagReport          40 i64 index  48 i64 lagNs  56 u8 wantsReply
  * </pre>
  *
- * <p>A record of a frame holds one Replicate, or a run of messages of one other kind, back to back: the heartbeats of all
- * groups between two hosts are one record.
+ * <p>A record of a frame holds one Replicate, or a run of messages of one other kind, back to back: the heartbeats of
+ * all groups between two hosts are one record.
  */
 final class MessageLayout {
     static final int GROUP_ID = 0;

@@ -42,8 +42,8 @@ import org.agrona.concurrent.UnsafeBuffer;
  *           6 Quarantine i64 groupId, i64 replicaId, string reason
  *           7 Memberships i64 groupId, i64 groupUid, then to the end: i64 index, i64 term, i32 length, membership
  *           8 Removed    i64 groupId, i64 replicaId, i64 groupUid
- *           9 Snapshot   i64 groupId, i64 groupUid, name file, i64 index, i64 term, i64 commandIndex, i64 length, i64 checksum,
- *                      u8 installing
+ *           9 Snapshot   i64 groupId, i64 groupUid, name file, i64 index, i64 term, i64 commandIndex,
+ *                      i64 length, i64 checksum, u8 installing
  *          10 Opening    i64 × 4 store point
  *          11 Seen       name hostId, i64 × 4 store point
  *          12 Settings   i64 groupId, i64 replicaId, i32 electionTimeoutMs, i64 maxUncommittedBytes,

@@ -46,7 +46,8 @@ import org.agrona.DirectBuffer;
  *  11 Sleep        u8 step (0 offer, 1 accept, 2 wake), i64 term, i64 index, i64 epoch
  *  12 Echo         u8 is a reply
  *  13 SnapshotNotice u8 kind (0 progress, 1 needed, 2 failed, 3 too old), i64 replicaId, i64 index
- *  14 RequestPiece u8 content (0 command, 1 session entry, 2 query, 3 lease query), i32 total, i32 offset, bytes to the end
+ *  14 RequestPiece u8 content (0 command, 1 session entry, 2 query, 3 lease query), i32 total, i32 offset,
+ *                  bytes to the end
  * RESPONSE  every record: i64 requestId; then
  *   1 ProposeOk    i64 index, i64 term, i64 value, u8 has data, data to the end of the record
  *   2 Failed       u16 code, u8 outcome (0 not applied, 1 unknown, 2 applied), text

@@ -66,7 +66,8 @@ public sealed interface StoredRecord {
     record RebuildRecord(long groupUid, MemberRole role, boolean added, GroupConfig settings) implements StoredRecord {}
 
     /**
-     * Where a replica's directory state machine keeps its files. The record outlives the replica until they are deleted.
+     * Where a replica's directory state machine keeps its files. The record outlives the replica until they are
+     * deleted.
      *
      * @param hostDirectory empty if the root is inside the host's directory, else that directory's absolute path
      * @param root relative to the host's directory if it is inside it, else a URI
@@ -76,7 +77,8 @@ public sealed interface StoredRecord {
     /**
      * The replica's state machine reads its batches, so it may never skip one.
      *
-     * @param unreadIndex the first command that a failed {@code update} did not complete, if a stored state may cover it; otherwise 0
+     * @param unreadIndex the first command that a failed {@code update} did not complete, if a stored state may cover
+     *     it; otherwise 0
      */
     record ReadingRecord(long groupUid, long replicaId, long unreadIndex) implements StoredRecord {}
 
@@ -191,7 +193,9 @@ public sealed interface StoredRecord {
             return new SnapshotRecord(groupId, groupUid, NO_FILE, index, term, commandIndex, length, checksum, false);
         }
 
-        /** The record once the snapshot is restored. A download has then become the state, and is no snapshot any more. */
+        /**
+         * The record once the snapshot is restored. A download has then become the state, and is no snapshot any more.
+         */
         public SnapshotRecord restored() {
             return isDirectory() ? withoutFile() : withInstalling(false);
         }

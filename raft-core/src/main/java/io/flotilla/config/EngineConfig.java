@@ -4,8 +4,8 @@ import io.flotilla.FlotillaException;
 import java.util.function.Consumer;
 
 /**
- * The threads and limits of a host's engine. Start from {@link #forThisMachine}, and change settings with the {@code with} methods.
- * A value outside its range throws {@link FlotillaException.InvalidRequest}.
+ * The threads and limits of a host's engine. Start from {@link #forThisMachine}, and change settings with the
+ * {@code with} methods. A value outside its range throws {@link FlotillaException.InvalidRequest}.
  *
  * @param stepWorkers threads that run the Raft protocol, 1 to 64; may change between restarts
  * @param applyWorkers threads that run state machines, 1 to 256
@@ -23,15 +23,17 @@ import java.util.function.Consumer;
  * @param stuckAfterMs milliseconds, at least 1, after which a call into user code is reported as STUCK and its thread
  *     is replaced, up to {@link Limits#MAX_REPLACED_THREADS}
  * @param maxBytesInMemory the limit on bytes of unapplied proposals across all groups, at least 2 MiB; further
- *     proposals fail with {@link FlotillaException.Busy}. The limits on other log entries, received frames, snapshot chunks and
- *     results derive from it; together they take up to five times this much heap
+ *     proposals fail with {@link FlotillaException.Busy}. The limits on other log entries, received frames, snapshot
+ *     chunks and results derive from it; together they take up to five times this much heap
  * @param hibernation whether groups rely on the liveness of hosts in place of heartbeats, and sleep when idle; a
  *     group sleeps only if all its hosts allow it
  * @param maxElections the limit on concurrent elections per step worker, at least 1; other groups wait for their turn,
- *     and up to 256 that have a request go first. Retries, and groups with an unreachable quorum, each have a limit of the same size
+ *     and up to 256 that have a request go first. Retries, and groups with an unreachable quorum, each have a limit of
+ *     the same size
  * @param logBudgetBytes the disk space in bytes for the applied log of all groups, or 0 for automatic: 1 GiB plus the
  *     known size of the states, and more while a snapshot transfer needs it. Either is capped at half of the space that
- *     the log store could use. The host keeps to it by taking snapshots and compacting, and never refuses a write for it
+ *     the log store could use. The host keeps to it by taking snapshots and compacting, and never refuses a write for
+ *     it
  */
 public record EngineConfig(
         int stepWorkers,
@@ -188,8 +190,8 @@ public record EngineConfig(
     }
 
     /**
-     * Returns {@link #DEFAULT} with one step worker for every four processors (1 to 16), and one apply and one read worker
-     * for every two (2 to 32 each).
+     * Returns {@link #DEFAULT} with one step worker for every four processors (1 to 16), and one apply and one read
+     * worker for every two (2 to 32 each).
      */
     public static EngineConfig forProcessors(int processors) {
         require(processors >= 1, "processors must be at least 1, not " + processors);

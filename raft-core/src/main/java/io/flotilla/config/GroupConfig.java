@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param snapshotAfterBytes the number of applied log bytes, at least 1, after which an in-memory state machine takes
  *     its next snapshot. To stagger snapshots, each replica uses between 50% and 100% of both thresholds. It also waits
  *     until the log is half the size of its last snapshot. Thousands of busy groups take snapshots earlier, to bound
- *     the heap of their logs, unless {@code snapshotAfterEntries} is {@code Long.MAX_VALUE}. If both are {@code Long.MAX_VALUE}, snapshots are taken only
- *     on demand, as they always are for on-disk state machines
+ *     the heap of their logs, unless {@code snapshotAfterEntries} is {@code Long.MAX_VALUE}. If both are
+ *     {@code Long.MAX_VALUE}, snapshots are taken only on demand, as they always are for on-disk state machines
  * @param retainLogBytes the bytes of the most recently applied log that this replica keeps even if a snapshot or a sync
  *     covers them, so that a subscriber can be this far behind. At least 0, which is the default. A witness ignores it
  */

@@ -10,11 +10,12 @@ import java.util.function.Predicate;
 
 /**
  * Settings of the leader balancer. Use the same ones on every host: a host without a balancer is given no leaderships.
- * Once placement has a configuration, it replaces this balancer, balances only the groups that it manages, and uses only
- * {@code preferredHosts}. Placement skips groups with witnesses or permanent learners.
+ * Once placement has a configuration, it replaces this balancer, balances only the groups that it manages, and uses
+ * only {@code preferredHosts}. Placement skips groups with witnesses or permanent learners.
  *
  * @param interval the time between rounds; 1 second to 1 day
- * @param maxTransfers the most leaderships that a host gives away in one round, unless it is slow or has a bad link; at least 1
+ * @param maxTransfers the most leaderships that a host gives away in one round, unless it is slow or has a bad link; at
+ *     least 1
  * @param preferredHosts returns the hosts that should lead a group while one of them can; empty for any. It is called
  *     in every round, on the thread of the balancer or of placement, and must return the same on every host
  */

@@ -16,13 +16,16 @@ public final class Limits {
     /** The maximum handshake frame size in bytes. Small, because the peer is not identified yet. */
     public static final int MAX_HANDSHAKE_BYTES = 4096;
 
-    /** The default of {@link NodeHostConfig.Builder#maxMessageBytes}: the largest plain command that fits in one entry and frame. */
+    /**
+     * The default of {@link NodeHostConfig.Builder#maxMessageBytes}: the largest plain command that fits in one entry
+     * and frame.
+     */
     public static final int MAX_PAYLOAD_BYTES = MAX_FRAME_BYTES - 4096;
 
     /**
-     * The largest session command in bytes that fits in one entry. Leaves room for a header, such as a condition, around the
-     * largest plain payload. Hosts of release 0.3 replicate and apply such commands, but cannot be asked to propose
-     * more than {@link #MAX_PAYLOAD_BYTES}.
+     * The largest session command in bytes that fits in one entry. Leaves room for a header, such as a condition,
+     * around the largest plain payload. Hosts of release 0.3 replicate and apply such commands, but cannot be asked to
+     * propose more than {@link #MAX_PAYLOAD_BYTES}.
      */
     public static final int MAX_SESSION_PAYLOAD_BYTES = MAX_PAYLOAD_BYTES + 64;
 

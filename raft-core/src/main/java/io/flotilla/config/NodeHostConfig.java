@@ -253,7 +253,10 @@ public final class NodeHostConfig {
             this.transport = Objects.requireNonNull(transport, "transport");
         }
 
-        /** Sets the {@code host:port} on which the transport accepts peers. Port 0 picks a free one. The default is {@code 127.0.0.1:0}. */
+        /**
+         * Sets the {@code host:port} on which the transport accepts peers. Port 0 picks a free one. The default is
+         * {@code 127.0.0.1:0}.
+         */
         public Builder listenAddress(String address) {
             listenAddress = Objects.requireNonNull(address, "address");
             return this;
@@ -269,7 +272,10 @@ public final class NodeHostConfig {
             return this;
         }
 
-        /** Sets the {@code host:port} of each peer, by host id. The map is copied, and may include this host. Empty by default. */
+        /**
+         * Sets the {@code host:port} of each peer, by host id. The map is copied, and may include this host. Empty by
+         * default.
+         */
         public Builder addresses(Map<String, String> hostIdToAddress) {
             addresses = copyOf(hostIdToAddress);
             return this;
@@ -335,7 +341,10 @@ public final class NodeHostConfig {
             return this;
         }
 
-        /** Lets the host accept new replicas without {@link GroupConfig#joining}, and delete their state. Off by default. */
+        /**
+         * Lets the host accept new replicas without {@link GroupConfig#joining}, and delete their state. Off by
+         * default.
+         */
         public Builder resolver(@Nullable ReplicaResolver replicas) {
             resolver = replicas;
             return this;
@@ -348,8 +357,8 @@ public final class NodeHostConfig {
         }
 
         /**
-         * Enables {@link io.flotilla.NodeHost#placement}, which needs a {@link #resolver}. Off by default. Once it has a
-         * configuration, placement also balances leaders, and uses only the preferred hosts of
+         * Enables {@link io.flotilla.NodeHost#placement}, which needs a {@link #resolver}. Off by default. Once it has
+         * a configuration, placement also balances leaders, and uses only the preferred hosts of
          * {@link #leaderBalancing}.
          */
         public Builder placement(boolean enabled) {
@@ -358,8 +367,9 @@ public final class NodeHostConfig {
         }
 
         /**
-         * Sets the highest version of the application that this build can apply. The build must also apply all lower versions. Raise it with
-         * each new kind of command, and call {@link io.flotilla.Groups#requireVersion} before proposing one.
+         * Sets the highest version of the application that this build can apply. The build must also apply all lower
+         * versions. Raise it with each new kind of command, and call {@link io.flotilla.Groups#requireVersion} before
+         * proposing one.
          *
          * @param version at least 0, which is the default
          * @throws FlotillaException.InvalidRequest if it is negative
@@ -384,13 +394,13 @@ public final class NodeHostConfig {
         }
 
         /**
-         * Sets the largest command, forwarded query, and result or answer from another host. Use the same value on all hosts: a request
-         * must pass the limits of the caller's host and of the leader's. Committed commands are applied and delivered to subscribers
-         * whatever the setting. A command above the default fails with {@link FlotillaException.Unsupported} until all members of its
-         * group run a release that has this method.
+         * Sets the largest command, forwarded query, and result or answer from another host. Use the same value on all
+         * hosts: a request must pass the limits of the caller's host and of the leader's. Committed commands are
+         * applied and delivered to subscribers whatever the setting. A command above the default fails with
+         * {@link FlotillaException.Unsupported} until all members of its group run a release that has this method.
          *
-         * @param bytes from {@link Limits#MAX_PAYLOAD_BYTES}, the default, to {@link Limits#MAX_LARGE_MESSAGE_BYTES}, and at most half of
-         *     {@link EngineConfig#maxBytesInMemory}; checked by {@link #build}
+         * @param bytes from {@link Limits#MAX_PAYLOAD_BYTES}, the default, to {@link Limits#MAX_LARGE_MESSAGE_BYTES},
+         *     and at most half of {@link EngineConfig#maxBytesInMemory}; checked by {@link #build}
          */
         public Builder maxMessageBytes(int bytes) {
             maxMessageBytes = bytes;

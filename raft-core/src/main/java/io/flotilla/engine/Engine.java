@@ -68,7 +68,10 @@ import org.slf4j.LoggerFactory;
 public final class Engine {
     private static final Logger LOG = LoggerFactory.getLogger(Engine.class);
 
-    /** By role: why an agent from {@link #startAgent} has died. The holders exist in advance, because the heap may be full then. */
+    /**
+     * By role: why an agent from {@link #startAgent} has died. The holders exist in advance, because the heap may be
+     * full then.
+     */
     private final Map<String, AtomicReference<@Nullable Throwable>> agentFailures = new ConcurrentSkipListMap<>();
 
     private static final long SLOW_STORE_MS = 1_000;

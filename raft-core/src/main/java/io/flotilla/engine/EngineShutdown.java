@@ -21,8 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The steps of {@link Engine#close}. Every wait ends once its step makes no progress, and ignores interrupts. A step that throws is logged and the
- * next one runs, so that callers are still answered and the log store is closed. Used by the closing thread.
+ * The steps of {@link Engine#close}. Every wait ends once its step makes no progress, and ignores interrupts. A step
+ * that throws is logged and the next one runs, so that callers are still answered and the log store is closed. Used by
+ * the closing thread.
  */
 final class EngineShutdown {
     private static final Logger LOG = LoggerFactory.getLogger(EngineShutdown.class);

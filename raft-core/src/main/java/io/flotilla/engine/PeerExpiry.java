@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Forgets the peers that a host no longer needs, such as removed members and killed clients. A peer is needed if it is
- * configured, is a placement host, is a member of a running or stopped replica's group, or is connected. A forgotten peer
- * may connect again. Owned by its agent's thread.
+ * configured, is a placement host, is a member of a running or stopped replica's group, or is connected. A forgotten
+ * peer may connect again. Owned by its agent's thread.
  */
 final class PeerExpiry implements EngineAgent {
     private static final Logger LOG = LoggerFactory.getLogger(PeerExpiry.class);

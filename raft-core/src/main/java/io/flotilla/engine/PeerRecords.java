@@ -135,8 +135,8 @@ record PeerRecords(
     }
 
     /**
-     * Called when a peer reports the features of a third host. Only those of a needed host are kept. Peers repeat the report
-     * while that host is down, so any other would expire and return again and again.
+     * Called when a peer reports the features of a third host. Only those of a needed host are kept. Peers repeat the
+     * report while that host is down, so any other would expire and return again and again.
      */
     void onFeatures(HostMessage.PeerFeatures report) {
         String hostId = report.hostId();

@@ -281,7 +281,10 @@ public final class StepWorker implements EngineAgent {
         return ended;
     }
 
-    /** Handles a crash of the worker: disables its replicas and fails all pending requests. Repeat the call if it throws. */
+    /**
+     * Handles a crash of the worker: disables its replicas and fails all pending requests. Repeat the call if it
+     * throws.
+     */
     void onCrash(String reason, FlotillaException cause) {
         try {
             if (routing != null) {

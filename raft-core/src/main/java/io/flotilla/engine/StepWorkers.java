@@ -69,7 +69,9 @@ public final class StepWorkers {
         return all;
     }
 
-    /** Stores the clocks of the replicas that have a deadline. Completes when they are durable or the store has failed. */
+    /**
+     * Stores the clocks of the replicas that have a deadline. Completes when they are durable or the store has failed.
+     */
     CompletableFuture<?> saveClocks() {
         List<CompletableFuture<?>> all = new ArrayList<>();
         for (StepWorker worker : workers) {

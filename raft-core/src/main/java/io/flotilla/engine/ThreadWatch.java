@@ -12,10 +12,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Disables a host when one of its engine threads has died, and answers the callers that would otherwise wait forever. Thread safe.
+ * Disables a host when one of its engine threads has died, and answers the callers that would otherwise wait forever.
+ * Thread safe.
  *
- * <p>The cause may be a full heap. So {@link #onFailure} only sets fields, and this agent does the rest, repeating each step until it
- * succeeds. It also polls for threads that ended without a report, as the transport's event loops can.
+ * <p>The cause may be a full heap. So {@link #onFailure} only sets fields, and this agent does the rest, repeating each
+ * step until it succeeds. It also polls for threads that ended without a report, as the transport's event loops can.
  */
 final class ThreadWatch implements EngineAgent, AgentRunner.FailureListener {
     private static final Logger LOG = LoggerFactory.getLogger(ThreadWatch.class);
@@ -25,7 +26,9 @@ final class ThreadWatch implements EngineAgent, AgentRunner.FailureListener {
     private final List<StepWorker> workers;
     /** By worker number. Filled before this agent starts. */
     private final List<AgentRunner.Running> runs;
-    /** By worker number: whether it was told of the failure, and whether its callers were answered after its own death. */
+    /**
+     * By worker number: whether it was told of the failure, and whether its callers were answered after its own death.
+     */
     private final boolean[] fenced;
 
     private final boolean[] answered;
@@ -47,7 +50,10 @@ final class ThreadWatch implements EngineAgent, AgentRunner.FailureListener {
         this.answered = new boolean[workers.size()];
     }
 
-    /** Gives the watch its own thread. Without one, as under a custom runner, the failing agent's thread does the work once. */
+    /**
+     * Gives the watch its own thread. Without one, as under a custom runner, the failing agent's thread does the work
+     * once.
+     */
     void start(AgentRunner threads) {
         ownsThread = true;
         running = threads.start(this, this);

@@ -124,7 +124,10 @@ public final class HostReads implements Reads {
         return entries;
     }
 
-    /** Copies the entries {@code [low, high)}, up to {@code maxBytes} as in {@link Reads#log}. Stops before the tail of a large command. */
+    /**
+     * Copies the entries {@code [low, high)}, up to {@code maxBytes} as in {@link Reads#log}. Stops before the tail of
+     * a large command.
+     */
     public static List<LogEntry> entries(List<EntryBlock> blocks, long low, long high, int maxBytes) {
         List<LogEntry> entries = new ArrayList<>();
         EntryCursor cursor = new EntryCursor();

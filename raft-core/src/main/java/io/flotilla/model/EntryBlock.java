@@ -160,8 +160,8 @@ public final class EntryBlock {
     }
 
     /**
-     * Returns an uncompressed copy, or this block if it is not compressed. The copy may lack a checksum, so it must not be
-     * stored or sent.
+     * Returns an uncompressed copy, or this block if it is not compressed. The copy may lack a checksum, so it must not
+     * be stored or sent.
      *
      * @throws CorruptBlockException if the compressed entries are malformed, which {@link #parse} does not check
      */

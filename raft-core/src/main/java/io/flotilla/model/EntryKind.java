@@ -22,7 +22,9 @@ public final class EntryKind {
     /** A part of a {@link LargeCommand}. This kind and the tails require {@link GroupFeatures#LARGE_COMMANDS}. */
     public static final byte PART = 4;
 
-    /** Added to a command or session kind, with or without a timestamp, for the last entry of a {@link LargeCommand}. */
+    /**
+     * Added to a command or session kind, with or without a timestamp, for the last entry of a {@link LargeCommand}.
+     */
     private static final int TAIL = 8;
 
     private EntryKind() {}

@@ -30,7 +30,9 @@ public record GroupFeatures(
     /** Feature bit: application versions. It is recorded only for groups that require one. */
     public static final long APPLICATION_VERSIONS = 1L << 22;
 
-    /** Feature bit: commands, queries and results above the frame size. It is recorded at a group's first such command. */
+    /**
+     * Feature bit: commands, queries and results above the frame size. It is recorded at a group's first such command.
+     */
     public static final long LARGE_COMMANDS = 1L << 23;
 
     /** The longest lease. An election can be delayed by this long. */
@@ -38,7 +40,10 @@ public record GroupFeatures(
     /** The state of a group that has used no optional feature. */
     public static final GroupFeatures NONE = new GroupFeatures(0, 0, false);
 
-    /** @throws IllegalArgumentException if {@code leaseMs} is out of range, or {@code applicationVersion} is negative or lacks its feature bit */
+    /**
+     * @throws IllegalArgumentException if {@code leaseMs} is out of range, or {@code applicationVersion} is negative or
+     *     lacks its feature bit
+     */
     public GroupFeatures {
         if (leaseMs < 0 || leaseMs > MAX_LEASE_MS) {
             throw new IllegalArgumentException("a lease must be 0 to " + MAX_LEASE_MS + " ms, not " + leaseMs);

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Cuts a command that is too large for one entry into a <i>run</i> of adjacent entries, and joins them again. Each entry has a
- * block to itself. Numbers are little endian.
+ * Cuts a command that is too large for one entry into a <i>run</i> of adjacent entries, and joins them again. Each
+ * entry has a block to itself. Numbers are little endian.
  *
  * <pre>
  * part, kind 4                         tail: the command's kind + 8
@@ -20,19 +20,21 @@ import java.util.List;
  * <p>Safety argument. The command takes effect at the index of its tail, and parts change no state.
  *
  * <ol>
- *   <li>A leader appends a whole run in one step, so in its term no other entry lies between the first part and the tail. By log
- *       matching, a log that has the tail therefore has all parts, unless it has compacted them after applying the command.
- *   <li>A run whose tail is committed runs whole on every replica. If an entry of a later term is committed at or before the tail's
- *       index, the tail can never be committed, and every replica treats the parts as empty entries. Until then a replica waits.
- *       Both decisions depend only on committed entries, so all replicas agree.
- *   <li>One apply task takes a whole run, so the applied index never rests inside one. Snapshots, syncs and session checkpoints are
- *       taken at the applied index, and compaction stays at or below it. None of them holds part of a command, and a replay starts
- *       at a first part. A witness stores empty entries instead, and never supplies state.
- *   <li>The session header is in the tail. A session that repeats an unfinished command is thus not taken for a duplicate.
+ *   <li>A leader appends a whole run in one step, so in its term no other entry lies between the first part and the
+ *       tail. By log matching, a log that has the tail therefore has all parts, unless it has compacted them after
+ *       applying the command.
+ *   <li>A run whose tail is committed runs whole on every replica. If an entry of a later term is committed at or
+ *       before the tail's index, the tail can never be committed, and every replica treats the parts as empty entries.
+ *       Until then a replica waits. Both decisions depend only on committed entries, so all replicas agree.
+ *   <li>One apply task takes a whole run, so the applied index never rests inside one. Snapshots, syncs and session
+ *       checkpoints are taken at the applied index, and compaction stays at or below it. None of them holds part of a
+ *       command, and a replay starts at a first part. A witness stores empty entries instead, and never supplies state.
+ *   <li>The session header is in the tail. A session that repeats an unfinished command is thus not taken for a
+ *       duplicate.
  * </ol>
  *
- * <p>An instance joins one command, and is not thread safe. Methods that read a block throw {@link CorruptBlockException} if it
- * does not have this layout.
+ * <p>An instance joins one command, and is not thread safe. Methods that read a block throw
+ * {@link CorruptBlockException} if it does not have this layout.
  *
  * @hidden internal
  */
@@ -90,7 +92,10 @@ public final class LargeCommand {
         nextIndex++;
     }
 
-    /** Returns the command as one ordinary entry at the tail's index. The block has no header, so it must not be stored or sent. */
+    /**
+     * Returns the command as one ordinary entry at the tail's index. The block has no header, so it must not be stored
+     * or sent.
+     */
     public EntryBlock finish() {
         require(
                 offset == length && nextIndex == tail.firstIndex(),

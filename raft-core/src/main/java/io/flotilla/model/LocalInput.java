@@ -58,7 +58,9 @@ public sealed interface LocalInput {
      */
     record StepDown() implements LocalInput {}
 
-    /** Steps down so that another voter wins the next election, and starts none itself for several election timeouts. */
+    /**
+     * Steps down so that another voter wins the next election, and starts none itself for several election timeouts.
+     */
     record StepDownAndWait() implements LocalInput {}
 
     /**

@@ -44,7 +44,9 @@ final class Lz4Blocks {
         return decompressesTo(compressed, block, bytes) ? compressed : block;
     }
 
-    /** Tests the middle of a large block, so that little time is spent on data that is encrypted or already compressed. */
+    /**
+     * Tests the middle of a large block, so that little time is spent on data that is encrypted or already compressed.
+     */
     private static boolean hasIncompressibleSample(EntryBlock block, int size) {
         if (size < 4 * SAMPLE_BYTES) {
             return false;
@@ -53,7 +55,9 @@ final class Lz4Blocks {
         return sample.length > SAMPLE_BYTES - SAMPLE_BYTES / 32;
     }
 
-    /** Followers verify only the checksum, so damage from before it was computed would commit and stop every replica. */
+    /**
+     * Followers verify only the checksum, so damage from before it was computed would commit and stop every replica.
+     */
     private static boolean decompressesTo(EntryBlock compressed, EntryBlock plain, byte[] scratch) {
         try {
             int size = LZ4.safeDecompressor()

@@ -105,8 +105,8 @@ public sealed interface Message {
         }
 
         /**
-         * The empty append that the leader could send after this one. A follower that gets it instead rejects it, unless it has
-         * the entries already.
+         * The empty append that the leader could send after this one. A follower that gets it instead rejects it,
+         * unless it has the entries already.
          */
         public Replicate probeAfter() {
             if (blocks.isEmpty()) {
@@ -225,7 +225,8 @@ public sealed interface Message {
     }
 
     /**
-     * Tells how far the sender's state machine is behind. A member and its leader exchange these while one of them lags.
+     * Tells how far the sender's state machine is behind. A member and its leader exchange these while one of them
+     * lags.
      *
      * @param index a member's applied index, or the leader's commit index
      * @param lagNs how long committed entries wait until they are applied; {@link #UNKNOWN} if there is no bound

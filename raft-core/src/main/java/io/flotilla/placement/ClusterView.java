@@ -27,7 +27,8 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
      * @param up whether it answered
      * @param acceptsLeaders false if it is down or draining, or its log store is full or stalled
      * @param downFor for how long the metadata leader has seen it down; zero in views from other hosts
-     * @param acceptsReplicas false if it is down, its log store is full or stalled, or some group requires a newer application version
+     * @param acceptsReplicas false if it is down, its log store is full or stalled, or some group requires a newer
+     *     application version
      * @param stoppedGroups the groups whose replica it stores but does not run, in ascending order; at most the first
      *     {@value #MAX_STOPPED_GROUPS}
      * @param slow whether its commits are persistently much slower than its peers'
@@ -122,8 +123,8 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
      * @param role its role in the membership
      * @param target its role after the change in progress
      * @param lost whether its host has come back with another disk
-     * @param state what its host reported; {@link ReplicaRole#REMOVED} if the host has deleted this replica; null if the
-     *     host is down or does not run it
+     * @param state what its host reported; {@link ReplicaRole#REMOVED} if the host has deleted this replica; null if
+     *     the host is down or does not run it
      * @param appliedIndex what its host reported; otherwise 0
      * @param problem why it makes no progress although its host is up; empty if no reason is known
      * @param blockedFor for how long the metadata leader has seen a problem during the current move; zero in views from

@@ -18,9 +18,9 @@ public interface Placement {
 
     /**
      * Creates the metadata group. Call it with the same ids on each of these hosts. Does nothing on other hosts, or if
-     * this host has or had a replica of it. It is safe on a host that has replaced a lost disk, unless that host is the only
-     * one in the list: its new replica is rejected and deleted, and placement rebuilds the host. Blocks briefly. The
-     * group later adjusts itself to three or five voters.
+     * this host has or had a replica of it. It is safe on a host that has replaced a lost disk, unless that host is the
+     * only one in the list: its new replica is rejected and deleted, and placement rebuilds the host. Blocks briefly.
+     * The group later adjusts itself to three or five voters.
      */
     void bootstrap(Collection<String> hostIds);
 
@@ -37,14 +37,16 @@ public interface Placement {
      * Replaces the configuration whose version is {@code next.version()}, which is 0 at first. Hosts that {@code next}
      * omits are kept as leaving until they have no replicas.
      *
-     * @return the stored configuration, with its new version. Fails with {@link io.flotilla.FlotillaException.ConfigChanged}
-     *     if the version is stale, and with {@link io.flotilla.FlotillaException.Unsupported} if the group registry is on
-     *     and a host runs an older release
+     * @return the stored configuration, with its new version. Fails with
+     *     {@link io.flotilla.FlotillaException.ConfigChanged} if the version is stale, and with
+     *     {@link io.flotilla.FlotillaException.Unsupported} if the group registry is on and a host runs an older
+     *     release
      */
     CompletableFuture<PlacementConfig> update(PlacementConfig next, Duration timeout);
 
     /**
-     * Asks the configured hosts, and all members of their groups, where replicas are. Needs no quorum and no configuration.
+     * Asks the configured hosts, and all members of their groups, where replicas are. Needs no quorum and no
+     * configuration.
      *
      * @param timeout for each request; a host that does not answer in time is reported as down
      */

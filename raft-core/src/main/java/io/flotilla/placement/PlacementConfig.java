@@ -23,8 +23,9 @@ import java.util.TreeMap;
  * @param hosts by host id
  * @param pins the exact hosts of some groups, by group id. A pin overrides {@code replicas}, zones and replacement
  * @param balancing limits on automatic moves
- * @param registry whether the metadata group records all groups, which {@link io.flotilla.Groups#create(long, Duration)}
- *     needs. Placement then manages every group, whatever {@code firstGroup} and {@code groups} say. Once stored, it stays on
+ * @param registry whether the metadata group records all groups, which {@link io.flotilla.Groups#create(long,
+ *     Duration)} needs. Placement then manages every group, whatever {@code firstGroup} and {@code groups} say. Once
+ *     stored, it stays on
  */
 public record PlacementConfig(
         long version,
@@ -66,7 +67,8 @@ public record PlacementConfig(
      * @param maxMoves groups that change their members at the same time, up to 10,000; 0 pauses moves
      * @param maxMovesPerHost replicas that one host gains or loses at the same time, at least 1
      * @param maxTransfers leadership transfers at the same time, up to 10,000; 0 turns leader balancing off
-     * @param replaceAfter how long a host is down, or a replica has failed, before placement replaces the replicas, 1 s to 365 days; zero for never
+     * @param replaceAfter how long a host is down, or a replica has failed, before placement replaces the replicas, 1 s
+     *     to 365 days; zero for never
      */
     public record Balancing(int maxMoves, int maxMovesPerHost, int maxTransfers, Duration replaceAfter) {
         /** 128 moves, 64 per host, 4 transfers, and no replacement. */

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Computes the moves that bring a cluster in line with its configuration. It is a pure function.
  *
- * <p>It leaves alone groups that have no working leader, are already moving, or have permanent learners or witnesses. It plans
- * leadership transfers only when no replica has to move. A balanced cluster yields no move.
+ * <p>It leaves alone groups that have no working leader, are already moving, or have permanent learners or witnesses.
+ * It plans leadership transfers only when no replica has to move. A balanced cluster yields no move.
  */
 public final class Planner {
     /** A move is planned again once a replica that it needs has been down or blocked for this long. */

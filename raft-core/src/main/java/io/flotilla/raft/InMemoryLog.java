@@ -13,7 +13,8 @@ import java.util.List;
  *   firstIndex()                            durableIndex()                   lastIndex
  * </pre>
  *
- * <p>A write replaces everything from its first index on, so writeIds never decrease along the log, and the durable blocks are always a prefix. Idle blocks are kept only for followers that lag slightly.
+ * <p>A write replaces everything from its first index on, so writeIds never decrease along the log, and the durable
+ * blocks are always a prefix. Idle blocks are kept only for followers that lag slightly.
  */
 final class InMemoryLog {
     private static final int INITIAL_BLOCKS = 2;

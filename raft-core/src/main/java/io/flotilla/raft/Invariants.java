@@ -17,7 +17,7 @@ final class Invariants {
      * Checks the order of the log's indexes, after every flush.
      *
      * <pre>
-     *   first - 1 ≤ applied ≤ commit ≤ last       durable ≤ last       term of last ≤ term       applyTo ≤ commit, durable
+     *   first - 1 ≤ applied ≤ commit ≤ last    durable ≤ last    term of last ≤ term    applyTo ≤ commit, durable
      * </pre>
      */
     static void checkIndexOrder(Raft raft) {

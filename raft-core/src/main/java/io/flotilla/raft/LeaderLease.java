@@ -1,16 +1,18 @@
 package io.flotilla.raft;
 
 /**
- * The leader's side of a lease (thesis §6.4.1). It is renewed on demand by ReadIndex rounds, so idle groups pay nothing.
+ * The leader's side of a lease (thesis §6.4.1). It is renewed on demand by ReadIndex rounds, so idle groups pay
+ * nothing.
  *
  * <p>Safety argument. Let a round be sent at time T or later, and be answered by a quorum.
  *
  * <ol>
- *   <li>A voter counts only if, before T, it had durably stored both the current, committed membership and an entry of the
- *       leader's term. The membership alone is not enough: a voter obeys the last membership in its log, and uncommitted
- *       entries of an older term could follow the matching prefix and shorten the lease. No such entry can follow one of
- *       the leader's term, so the duration in force on each voter that counts is the leader's, D.
- *   <li>Each received the round after T, and votes for nobody for D after that, even across a restart ({@link LeaseClock}).
+ *   <li>A voter counts only if, before T, it had durably stored both the current, committed membership and an entry of
+ *       the leader's term. The membership alone is not enough: a voter obeys the last membership in its log, and
+ *       uncommitted entries of an older term could follow the matching prefix and shorten the lease. No such entry can
+ *       follow one of the leader's term, so the duration in force on each voter that counts is the leader's, D.
+ *   <li>Each received the round after T, and votes for nobody for D after that, even across a restart
+ *       ({@link LeaseClock}).
  *   <li>The leader votes only after stepping down, which discards this object. Any membership entry revokes the lease.
  *   <li>Every election quorum therefore contains a replica that refuses until T + D. The lease ends at T + 0.9 D, which
  *       allows clock rates to differ by 10 %.

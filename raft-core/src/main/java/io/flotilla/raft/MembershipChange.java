@@ -36,8 +36,8 @@ final class MembershipChange {
     private boolean handedOver;
 
     /**
-     * The entry that the new voters must store before the joint entry, to show that their disks work. It does not follow
-     * every membership entry, because frequent entries would keep it ahead of a slow member.
+     * The entry that the new voters must store before the joint entry, to show that their disks work. It does not
+     * follow every membership entry, because frequent entries would keep it ahead of a slow member.
      */
     private long requiredIndex;
 
@@ -143,9 +143,10 @@ final class MembershipChange {
     }
 
     /**
-     * Returns true if the leader must now append an empty entry, which becomes the required one. That is the case when the
-     * joint entry is due, but a disk may have stalled since it stored the required entry: an idle group would not notice.
-     * Each renewal doubles the permitted age up to a limit, so that slow members can join. This only delays the joint entry.
+     * Returns true if the leader must now append an empty entry, which becomes the required one. That is the case when
+     * the joint entry is due, but a disk may have stalled since it stored the required entry: an idle group would not
+     * notice. Each renewal doubles the permitted age up to a limit, so that slow members can join. This only delays the
+     * joint entry.
      */
     boolean renewRequiredEntry() {
         Membership now = raft.membership();
@@ -278,8 +279,8 @@ final class MembershipChange {
     }
 
     /**
-     * Whether a member was caught up when the required entry was appended, and that entry is still recent. A member that is
-     * too slow for a round catches up only while writes pause, and they may resume before it stores the entry.
+     * Whether a member was caught up when the required entry was appended, and that entry is still recent. A member
+     * that is too slow for a round catches up only while writes pause, and they may resume before it stores the entry.
      */
     private boolean wasCaughtUpAtRequiredEntry(Progress progress) {
         return !progress.isRestoring()

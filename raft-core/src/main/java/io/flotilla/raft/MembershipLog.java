@@ -9,7 +9,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memberships of a log by index. The newest takes effect when it is appended, committed or not, and is reverted if its entry is truncated (thesis §4.1). Never empty: the membership at the start of the log is always known.
+ * The memberships of a log by index. The newest takes effect when it is appended, committed or not, and is reverted if
+ * its entry is truncated (thesis §4.1). Never empty: the membership at the start of the log is always known.
  *
  * <pre>
  *   1 ─────────── 57 ────────── 803 ─ 804
@@ -80,8 +81,9 @@ final class MembershipLog {
     }
 
     /**
-     * The last index with the application version of the oldest membership; {@code Long.MAX_VALUE} if all have that version. A replay must
-     * know where the version changes, so only the compaction of the log may drop the memberships on either side of a change.
+     * The last index with the application version of the oldest membership; {@code Long.MAX_VALUE} if all have that
+     * version. A replay must know where the version changes, so only the compaction of the log may drop the memberships
+     * on either side of a change.
      */
     long lastIndexOfFirstVersion() {
         int first = entries.get(0).membership().features().applicationVersion();
@@ -117,7 +119,10 @@ final class MembershipLog {
         return found.index() <= index ? found : null;
     }
 
-    /** True if {@code replicaId} is a voter in any membership from the last committed one on: the group may need it to lead (thesis §4.2.2). */
+    /**
+     * True if {@code replicaId} is a voter in any membership from the last committed one on: the group may need it to
+     * lead (thesis §4.2.2).
+     */
     boolean mayLead(long replicaId, long commit) {
         for (int i = committedAt(commit); i < entries.size(); i++) {
             if (entries.get(i).membership().isVoter(replicaId)) {

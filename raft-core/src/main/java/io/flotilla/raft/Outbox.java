@@ -32,7 +32,10 @@ final class Outbox {
     /** Messages that are held until all writes issued before their {@link #flush} call are durable. */
     private final ArrayDeque<Held> heldForWrite = new ArrayDeque<>(2);
 
-    /** The earliest write that releases a held message. With {@link #hasUnflushed}, it saves reading the queues in most steps. */
+    /**
+     * The earliest write that releases a held message. With {@link #hasUnflushed}, it saves reading the queues in most
+     * steps.
+     */
     private long releasingWrite = Long.MAX_VALUE;
 
     private boolean hasUnflushed;

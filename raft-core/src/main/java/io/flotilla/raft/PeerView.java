@@ -1,6 +1,8 @@
 package io.flotilla.raft;
 
-/** What a leader's host knows about the hosts of its members. It affects only when entries are sent, and who leads next. */
+/**
+ * What a leader's host knows about the hosts of its members. It affects only when entries are sent, and who leads next.
+ */
 public interface PeerView {
     /** Links without a limit. */
     PeerView UNLIMITED = (member, bytes, lags) -> true;

@@ -293,7 +293,10 @@ final class Progress {
         return isReplicating() ? next - 1 : match;
     }
 
-    /** The highest index that the member may have got from this leader. Entries that were presumed lost may have arrived. */
+    /**
+     * The highest index that the member may have got from this leader. Entries that were presumed lost may have
+     * arrived.
+     */
     long highestPossibleIndex() {
         return Math.max(match, highestSent);
     }
@@ -411,8 +414,8 @@ final class Progress {
     }
 
     /**
-     * Starts a heartbeat round. Returns true if the member has answered two rounds but acknowledged none of the entries in
-     * flight, so that the leader should ask whether they have arrived.
+     * Starts a heartbeat round. Returns true if the member has answered two rounds but acknowledged none of the entries
+     * in flight, so that the leader should ask whether they have arrived.
      */
     boolean beginRound() {
         mayResume = true;

@@ -2,8 +2,8 @@ package io.flotilla.raft;
 
 /**
  * Majority calculations over one configuration, or two in joint consensus, which needs a majority of each (thesis
- * §4.3). A member is identified by its position in {@link IndexedMembership}, and a configuration is an array of positions. An
- * empty configuration agrees to everything, so an absent outgoing configuration has no effect.
+ * §4.3). A member is identified by its position in {@link IndexedMembership}, and a configuration is an array of
+ * positions. An empty configuration agrees to everything, so an absent outgoing configuration has no effect.
  */
 final class Quorum {
     private Quorum() {}

@@ -65,8 +65,8 @@ final class Raft {
     private IndexedMembership replicas;
 
     /**
-     * The membership instance for which {@link #replicas} was last looked up. Groups share {@code IndexedMembership} objects, so
-     * {@code replicas.membership()} may be an equal but different instance.
+     * The membership instance for which {@link #replicas} was last looked up. Groups share {@code IndexedMembership}
+     * objects, so {@code replicas.membership()} may be an equal but different instance.
      */
     private Membership indexed;
 

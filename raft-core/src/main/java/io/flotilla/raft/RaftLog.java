@@ -12,14 +12,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log as the protocol sees it: the term of every index, the blocks at its end that are in memory, and the indexes below.
+ * The log as the protocol sees it: the term of every index, the blocks at its end that are in memory, and the indexes
+ * below.
  *
  * <pre>
  *   first ............ memory first .............................. last
  *            applied ≤ commit ≤ last,   durable ≤ last,   applyTo = min(commit, durable)
  * </pre>
  *
- * <p>While writes are in flight, the store may lack entries of this log, or still hold a tail that this log has replaced.
+ * <p>While writes are in flight, the store may lack entries of this log, or still hold a tail that this log has
+ * replaced.
  */
 final class RaftLog {
     private final long groupUid;
@@ -180,7 +182,9 @@ final class RaftLog {
         }
     }
 
-    /** First index of {@code block} that this log lacks or has at another term; {@code block.lastIndex() + 1} for none. */
+    /**
+     * First index of {@code block} that this log lacks or has at another term; {@code block.lastIndex() + 1} for none.
+     */
     private long firstUnmatchedIndex(EntryBlock block) {
         long low = Math.max(block.firstIndex(), commit + 1);
         if (low > block.lastIndex() || low > lastIndex() || termAt(low) != block.term()) {

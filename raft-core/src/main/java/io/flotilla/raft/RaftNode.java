@@ -39,7 +39,8 @@ public final class RaftNode {
     }
 
     /**
-     * Processes a message from another replica. It ignores messages for another group, incarnation or receiver, and those from non-members while another leader is active.
+     * Processes a message from another replica. It ignores messages for another group, incarnation or receiver, and
+     * those from non-members while another leader is active.
      *
      * @throws ProtocolError if an invariant does not hold: the replica must not be used again
      */
@@ -85,9 +86,9 @@ public final class RaftNode {
      * Whether the group may have given the sender's id to another host or store than this replica's log records. That
      * happens if a later leader discards the uncommitted entry that added the id.
      *
-     * <p>Such a sender may be treated as a non-member, as it would be if the entry had never arrived. Only a replica that
-     * adds up votes or acknowledgements needs to know a member's store: here the id has no vote, and this replica does
-     * not lead. The discarded id never had a running replica, because only committed learners are invited.
+     * <p>Such a sender may be treated as a non-member, as it would be if the entry had never arrived. Only a replica
+     * that adds up votes or acknowledgements needs to know a member's store: here the id has no vote, and this replica
+     * does not lead. The discarded id never had a running replica, because only committed learners are invited.
      */
     public boolean mayHaveReassignedId(Message message) {
         long id = message.from();
@@ -279,8 +280,8 @@ public final class RaftNode {
     }
 
     /**
-     * Removes the durable entries from memory. They are read from the log store when they are needed. Uncommitted entries
-     * stay while a leader is committing, because they are about to be applied.
+     * Removes the durable entries from memory. They are read from the log store when they are needed. Uncommitted
+     * entries stay while a leader is committing, because they are about to be applied.
      */
     public void evictEntries() {
         // A new leader commits nothing until a quorum has its whole log, which may not fit into memory.
@@ -371,7 +372,9 @@ public final class RaftNode {
                 && raft.log().memory().bytesAbove(commitIndex()) < raft.config().maxInflightBytes();
     }
 
-    /** The size at which a new block should end. A block is sent whole, and heartbeats wait behind it on a thin link. */
+    /**
+     * The size at which a new block should end. A block is sent whole, and heartbeats wait behind it on a thin link.
+     */
     public int blockBytes() {
         return raft.role() instanceof Leader leader
                 ? Math.min(Limits.MAX_BLOCK_BYTES, leader.replication().quorumMessageBytes())

@@ -12,7 +12,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the successive memberships of a change by joint consensus (thesis §4.3). New members first catch up as learners (§4.2.1). {@link MembershipChange} decides when each entry is appended.
+ * Computes the successive memberships of a change by joint consensus (thesis §4.3). New members first catch up as
+ * learners (§4.2.1). {@link MembershipChange} decides when each entry is appended.
  *
  * <pre>
  *   {@link #begin}                 {@link #enterJoint}                   {@link #finish}

@@ -1,7 +1,9 @@
 package io.flotilla.raft;
 
 /**
- * Encodes quorum-loss repairs in the term. A repair continues a group from one replica's log. The lost replicas may return and continue from theirs, and both histories would use the same indexes and terms. Each repair therefore jumps to a term that elections do not reach:
+ * Encodes quorum-loss repairs in the term. A repair continues a group from one replica's log. The lost replicas may
+ * return and continue from theirs, and both histories would use the same indexes and terms. Each repair therefore jumps
+ * to a term that elections do not reach:
  *
  * <pre>
  *   1, 2, 3, …                  never repaired

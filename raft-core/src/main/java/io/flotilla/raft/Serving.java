@@ -11,11 +11,13 @@ import org.jspecify.annotations.Nullable;
  * Decides which members can serve, that is, would complete writes soon after they became the leader. Such a member
  * responds, has stored what was committed a short while ago, and its state machine keeps up.
  *
- * <p>Safety argument. The result only chooses or delays a leadership transfer or a step of a membership change. It decides
- * no vote and no commit, so a wrong or outdated lag can cost time, but nothing else.
+ * <p>Safety argument. The result only chooses or delays a leadership transfer or a step of a membership change. It
+ * decides no vote and no commit, so a wrong or outdated lag can cost time, but nothing else.
  */
 public final class Serving {
-    /** A congested link delays responses by up to this many election timeouts, before the leader gives up on a member. */
+    /**
+     * A congested link delays responses by up to this many election timeouts, before the leader gives up on a member.
+     */
     private static final int LATE_RESPONSE_TIMEOUTS = 4;
 
     private final Raft raft;
@@ -24,7 +26,9 @@ public final class Serving {
         this.raft = raft;
     }
 
-    /** The apply lag that is always acceptable. The rest of the election timeout is left for a transfer and its backlog. */
+    /**
+     * The apply lag that is always acceptable. The rest of the election timeout is left for a transfer and its backlog.
+     */
     public static long lagLimitNs(long electionTimeoutNs) {
         return electionTimeoutNs / 4;
     }
@@ -39,14 +43,19 @@ public final class Serving {
         raft.applyLagNs = lagNs;
     }
 
-    /** Records the apply lag that a member has reported to this leader. A member that reports none is judged by its log. */
+    /**
+     * Records the apply lag that a member has reported to this leader. A member that reports none is judged by its log.
+     */
     public void setLag(long member, long lagNs) {
         if (raft.role() instanceof Leader leader) {
             leader.onApplyLag(member, lagNs);
         }
     }
 
-    /** The other voters that can serve: those with the least lag first, then those with the longest log. Empty unless this replica leads. */
+    /**
+     * The other voters that can serve: those with the least lag first, then those with the longest log. Empty unless
+     * this replica leads.
+     */
     public List<Long> voters(long nowNs) {
         return responsiveVoters(nowNs)
                 .filter(voter -> hasRecentLog(voter, nowNs) && keepsUp(voter))
@@ -71,8 +80,9 @@ public final class Serving {
     }
 
     /**
-     * Whether {@code candidate} can serve, and the other voters would elect it if this leader stepped down. The leader's
-     * own vote does not count, because its log is longer. False if it has stepped down for them before, and they elected nobody.
+     * Whether {@code candidate} can serve, and the other voters would elect it if this leader stepped down. The
+     * leader's own vote does not count, because its log is longer. False if it has stepped down for them before, and
+     * they elected nobody.
      *
      * <p>Entries in flight may still arrive. A full voter that overtakes the candidate can win in its place. A witness
      * would refuse every candidate, so it counts only if the candidate has acknowledged all that the witness was sent.

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * The protocol's part in hibernation: when a replica's timers may be suspended, and how they resume.
  *
  * <p>Safety argument. Suspension changes no term, vote, log or commit index. It only delays or advances ticks and
- * heartbeats, and Raft is safe under any timing. A sleeping leader may be deposed without knowing it, so nothing is served
- * from its memory: ReadIndex asks a quorum after the read arrives, and leases expire on the real clock.
+ * heartbeats, and Raft is safe under any timing. A sleeping leader may be deposed without knowing it, so nothing is
+ * served from its memory: ReadIndex asks a quorum after the read arrives, and leases expire on the real clock.
  */
 public final class Suspension {
     private static final int UNRESPONSIVE_ROUNDS = 3;
@@ -23,8 +23,8 @@ public final class Suspension {
     }
 
     /**
-     * Returns the members that must agree before this leader sleeps, or null if it must stay awake. Members that are down
-     * are left out if the rest is a quorum: when they return, they ask for pre-votes, which wakes the group.
+     * Returns the members that must agree before this leader sleeps, or null if it must stay awake. Members that are
+     * down are left out if the rest is a quorum: when they return, they ask for pre-votes, which wakes the group.
      */
     public @Nullable List<Long> partners(LongPredicate isDown, long nowNs) {
         if (!(raft.role() instanceof Leader leader) || !leader.hasNothingPending() || !isSettled()) {
@@ -79,7 +79,9 @@ public final class Suspension {
         return Quorum.isQuorumActive(present, replicas.incoming(), replicas.outgoing());
     }
 
-    /** Whether the whole log is known to be committed under the current leader, and no message or transfer is pending. */
+    /**
+     * Whether the whole log is known to be committed under the current leader, and no message or transfer is pending.
+     */
     public boolean isSettled() {
         RaftLog log = raft.log();
         return raft.leaderId() != 0

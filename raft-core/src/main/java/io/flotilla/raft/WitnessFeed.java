@@ -10,15 +10,15 @@ import java.util.List;
  * What a leader sends to witnesses: membership entries whole, and only the index and term of all other entries.
  *
  * <p>Elections and commits depend only on indexes and terms, so a witness counts like any voter and Raft's safety
- * argument is unchanged. It never leads, so its log is never copied. It receives only entries that are durable on a full
- * replica. While a second full replica keeps up, it receives only entries that both have: otherwise the leader could
- * fail with the only copy of a committed payload, and nobody could be elected until it returned.
+ * argument is unchanged. It never leads, so its log is never copied. It receives only entries that are durable on a
+ * full replica. While a second full replica keeps up, it receives only entries that both have: otherwise the leader
+ * could fail with the only copy of a committed payload, and nobody could be elected until it returned.
  *
  * <p>Liveness across membership changes. A witness refuses to vote for a shorter log, so each of its entries must be on
  * a full voter that stays in the group. From the joint entry on, only copies on voters of the new configuration count,
  * and so a leader that is leaving does not count its own. Earlier entries are covered too: a group has no more
- * witnesses than voters, so the quorum that commits the joint entry includes a full voter of the new configuration. Every
- * later commit needs such a voter as well, so waiting for one blocks nothing.
+ * witnesses than voters, so the quorum that commits the joint entry includes a full voter of the new configuration.
+ * Every later commit needs such a voter as well, so waiting for one blocks nothing.
  */
 final class WitnessFeed {
     private static final byte[] NO_PAYLOAD = {};

@@ -1,6 +1,6 @@
 /**
- * Internal: the Raft protocol for one replica, as a deterministic component that turns inputs into an {@code Update}. It has no
- * threads, locks, clock, files, logger or random source of its own.
+ * Internal: the Raft protocol for one replica, as a deterministic component that turns inputs into an {@code Update}.
+ * It has no threads, locks, clock, files, logger or random source of its own.
  */
 @NullMarked
 package io.flotilla.raft;

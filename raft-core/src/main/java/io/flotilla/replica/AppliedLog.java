@@ -31,7 +31,10 @@ public final class AppliedLog {
     private static final int BLOCKS = 2;
     private static final int FIELDS = 3;
 
-    /** At least two samples, ascending. The first is at the last compacted entry, and the last at the last applied block. */
+    /**
+     * At least two samples, ascending. The first is at the last compacted entry, and the last at the last applied
+     * block.
+     */
     private long[] samples = new long[2 * FIELDS];
 
     AppliedLog(long compactedIndex) {

@@ -87,7 +87,10 @@ final class ApplyFeed {
         return applied;
     }
 
-    /** The highest index whose state the state machine has. It exceeds the applied index while committed parts wait for their tail. */
+    /**
+     * The highest index whose state the state machine has. It exceeds the applied index while committed parts wait for
+     * their tail.
+     */
     long readableIndex() {
         return run == null ? applied : run.lastCommittedPart(raft);
     }
@@ -276,8 +279,8 @@ final class ApplyFeed {
     }
 
     /**
-     * Gives the task a whole run, unless its end is not committed yet. No limit can fall inside a run, except that of a leadership whose
-     * first entry was overwritten.
+     * Gives the task a whole run, unless its end is not committed yet. No limit can fall inside a run, except that of a
+     * leadership whose first entry was overwritten.
      */
     private boolean fillTask(CommandRun next) {
         long last = next.lastIndex(raft);
@@ -322,8 +325,8 @@ final class ApplyFeed {
     }
 
     /**
-     * Trims {@code blocks} to those that start before {@code high}, stopping at a large command or at {@link #MAX_TASK_BYTES}.
-     * Returns the last index of the remaining blocks.
+     * Trims {@code blocks} to those that start before {@code high}, stopping at a large command or at
+     * {@link #MAX_TASK_BYTES}. Returns the last index of the remaining blocks.
      */
     private long limitBlocks(List<EntryBlock> blocks, long high) {
         int count = 0;

@@ -5,9 +5,9 @@ import io.flotilla.model.Message;
 /**
  * Measures how long a replica's committed entries wait until they are applied. Owned by the step worker.
  *
- * <p>A round takes the entries that are due at its start, and ends when they are applied. The lag is the length of the last
- * round, or the age of the current one if that is more. After a start or a gap in the leader's messages, the age of the due
- * entries is unknown, and so is the lag until they are applied.
+ * <p>A round takes the entries that are due at its start, and ends when they are applied. The lag is the length of the
+ * last round, or the age of the current one if that is more. After a start or a gap in the leader's messages, the age
+ * of the due entries is unknown, and so is the lag until they are applied.
  */
 final class ApplyLag {
     private final long limitNs;

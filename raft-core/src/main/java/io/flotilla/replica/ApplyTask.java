@@ -38,7 +38,10 @@ public final class ApplyTask implements ReplicaMachine.Results {
     long low;
 
     long high;
-    /** The large command that fills the range; null for none. {@link #blocks} then has only those of its entries that are in memory. */
+    /**
+     * The large command that fills the range; null for none. {@link #blocks} then has only those of its entries that
+     * are in memory.
+     */
     @Nullable
     CommandRun run;
 

@@ -13,11 +13,12 @@ import java.util.List;
 import org.agrona.collections.IntArrayList;
 
 /**
- * The entries of the {@link LargeCommand} that follows a replica's applied index. The step worker decides where they end, and
- * then one {@link ApplyTask} joins them.
+ * The entries of the {@link LargeCommand} that follows a replica's applied index. The step worker decides where they
+ * end, and then one {@link ApplyTask} joins them.
  *
- * <p>Waiting parts stay in the log, and may be evicted like any entry. The task reads those from the log store, one at a time.
- * The apply threads thus bound the number of joined commands on a host, and a stuck thread is replaced as usual.
+ * <p>Waiting parts stay in the log, and may be evicted like any entry. The task reads those from the log store, one at
+ * a time. The apply threads thus bound the number of joined commands on a host, and a stuck thread is replaced as
+ * usual.
  */
 final class CommandRun {
     private static final byte[] NO_PAYLOAD = {};
@@ -38,7 +39,10 @@ final class CommandRun {
         this.term = first.term();
     }
 
-    /** The last index of the run: its tail, or its last part if a later leader has replaced the rest; 0 while that is open. */
+    /**
+     * The last index of the run: its tail, or its last part if a later leader has replaced the rest; 0 while that is
+     * open.
+     */
     long lastIndex(RaftNode raft) {
         long index = Math.min(tailIndex, raft.applyTo());
         if (index < tailIndex && raft.termAt(index) == term) {
@@ -50,15 +54,18 @@ final class CommandRun {
         return index;
     }
 
-    /** The last index that is known to be a committed part, so that the state before the run is also the state at that index. */
+    /**
+     * The last index that is known to be a committed part, so that the state before the run is also the state at that
+     * index.
+     */
     long lastCommittedPart(RaftNode raft) {
         long last = lastIndex(raft);
         return Math.min(tailIndex - 1, last == 0 ? raft.applyTo() : last);
     }
 
     /**
-     * Returns the entries below {@code high} as the state machine sees them: an empty entry for each part, and then the command
-     * if its tail is among them. Called by the apply task.
+     * Returns the entries below {@code high} as the state machine sees them: an empty entry for each part, and then the
+     * command if its tail is among them. Called by the apply task.
      *
      * @throws CorruptBlockException if an entry is unreadable, missing or out of place
      */

@@ -2,8 +2,8 @@ package io.flotilla.replica;
 
 /**
  * The grace period between a snapshot or sync and the compaction that it allows, for a replica with subscriptions. A
- * snapshot covers entries that were applied a moment ago, which even a fast subscriber may not have read yet. The period
- * is fixed, so no subscriber can extend it. Owned by the step worker.
+ * snapshot covers entries that were applied a moment ago, which even a fast subscriber may not have read yet. The
+ * period is fixed, so no subscriber can extend it. Owned by the step worker.
  */
 final class CompactionGrace {
     private static final long PERIOD_NS = 2_000_000_000L;

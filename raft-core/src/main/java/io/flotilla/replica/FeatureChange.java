@@ -76,7 +76,10 @@ final class FeatureChange {
         return false;
     }
 
-    /** Appends a membership entry with a feature that every member supports, unless the leader cannot change its membership now. */
+    /**
+     * Appends a membership entry with a feature that every member supports, unless the leader cannot change its
+     * membership now.
+     */
     static void tryRecord(long feature, RaftNode raft, ReplicaServices services, long nowNs) {
         if (raft.canPropose()) {
             GroupFeatures current = raft.membership().features();
@@ -103,7 +106,10 @@ final class FeatureChange {
         return null;
     }
 
-    /** Returns the error that names all members that cannot apply {@code version}; null if there is none. A witness needs only the bit. */
+    /**
+     * Returns the error that names all members that cannot apply {@code version}; null if there is none. A witness
+     * needs only the bit.
+     */
     private static @Nullable FlotillaException behindError(
             long groupId, Membership membership, int version, ReplicaServices services) {
         List<String> behind = new ArrayList<>();

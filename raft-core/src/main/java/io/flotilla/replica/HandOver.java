@@ -15,16 +15,17 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands over the leadership of one replica: chooses the target, starts the transfer, and decides what follows a failure.
- * Its callers only say why, and repeat the call for as long as their reason lasts. Owned by the step worker.
+ * Hands over the leadership of one replica: chooses the target, starts the transfer, and decides what follows a
+ * failure. Its callers only say why, and repeat the call for as long as their reason lasts. Owned by the step worker.
  *
- * <p>A transfer stops proposals until its target has the whole log, for at most an election timeout (thesis §3.10). If it
- * fails, the next one goes to another successor, or to the same one after a growing pause, because each blocks writes.
+ * <p>A transfer stops proposals until its target has the whole log, for at most an election timeout (thesis §3.10). If
+ * it fails, the next one goes to another successor, or to the same one after a growing pause, because each blocks
+ * writes.
  *
  * <p>A slow or draining host cannot wait for that, because its link may never deliver the log in time. Its leader steps
- * down if the others can elect a successor, which needs no message from this host. Otherwise it keeps transferring, so that
- * the backlog only shrinks. So does a leader with a lease, whose voters would have to wait for the lease to expire. The
- * safety argument is in {@code io.flotilla.raft.WithheldCandidacy}.
+ * down if the others can elect a successor, which needs no message from this host. Otherwise it keeps transferring, so
+ * that the backlog only shrinks. So does a leader with a lease, whose voters would have to wait for the lease to
+ * expire. The safety argument is in {@code io.flotilla.raft.WithheldCandidacy}.
  */
 public final class HandOver {
     /** Why the leadership should move. */
@@ -41,7 +42,10 @@ public final class HandOver {
         STORE_STALL
     }
 
-    /** The shortest pause, in election timeouts from the start of a transfer. A failed one blocks writes for one of them. */
+    /**
+     * The shortest pause, in election timeouts from the start of a transfer. A failed one blocks writes for one of
+     * them.
+     */
     private static final int PAUSE_TIMEOUTS = 5;
 
     private static final long MAX_PAUSE_NS = 60_000_000_000L;
@@ -75,7 +79,8 @@ public final class HandOver {
     }
 
     /**
-     * Starts a transfer to the best successor, unless one is in progress, or all successors have failed a short while ago.
+     * Starts a transfer to the best successor, unless one is in progress, or all successors have failed a short while
+     * ago.
      *
      * @param chooser picks one of the hosts that are equally good
      */
@@ -129,7 +134,8 @@ public final class HandOver {
     /**
      * Steps down after a long stall of the log store. No transfer can finish if only this store has some entries.
      *
-     * @param awaitsStore whether the messages of a restarted host are dropped until the stalled store records the restart
+     * @param awaitsStore whether the messages of a restarted host are dropped until the stalled store records the
+     *     restart
      */
     public void stepDownIfStalled(long stallNs, Predicate<String> awaitsStore, long nowNs) {
         if (stallNs > STALL_STEP_DOWN_NS + 2 * replica.electionTimeoutNs()
@@ -164,7 +170,10 @@ public final class HandOver {
         cause = null;
     }
 
-    /** Follows up on a failed transfer, also that of a membership change. Call before proposals are appended. Returns whether the protocol may have work. */
+    /**
+     * Follows up on a failed transfer, also that of a membership change. Call before proposals are appended. Returns
+     * whether the protocol may have work.
+     */
     boolean process(long nowNs) {
         Cause why = failed;
         failed = null;
@@ -226,7 +235,10 @@ public final class HandOver {
         return raft.term() == term ? tried : tried.subList(tried.size() - 1, tried.size());
     }
 
-    /** The successors that were not tried, or else the one that was tried longest ago. Among those, links that are down count first, then slowness, then other bad links. */
+    /**
+     * The successors that were not tried, or else the one that was tried longest ago. Among those, links that are down
+     * count first, then slowness, then other bad links.
+     */
     private List<Long> best(List<Long> successors) {
         List<Long> recent = recentTargets();
         List<Long> untried = cheapest(successors, recent::indexOf);

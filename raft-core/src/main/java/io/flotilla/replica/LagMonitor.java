@@ -11,11 +11,14 @@ import org.jspecify.annotations.Nullable;
  * Exchanges a replica's {@link ApplyLag} with its group, and publishes its {@link ServingState}. It also hands over the
  * leadership of a replica that is far behind another voter, or is restoring a snapshot. Owned by the step worker.
  *
- * <p>A group that keeps up sends nothing. A member that lags reports so before each acknowledgement, and once when it has
- * recovered. While either side knows of a lag, it stays awake and asks for the other's report, which repairs lost ones.
+ * <p>A group that keeps up sends nothing. A member that lags reports so before each acknowledgement, and once when it
+ * has recovered. While either side knows of a lag, it stays awake and asks for the other's report, which repairs lost
+ * ones.
  */
 final class LagMonitor {
-    /** A leader hands over once its entries have waited for two election timeouts, but not for a shorter time than this. */
+    /**
+     * A leader hands over once its entries have waited for two election timeouts, but not for a shorter time than this.
+     */
     private static final long MIN_HAND_OVER_NS = 2_000_000_000L;
 
     /** A lag of this duration is {@link ServingState#BEHIND}. */

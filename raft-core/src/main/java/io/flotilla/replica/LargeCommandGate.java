@@ -15,7 +15,8 @@ final class LargeCommandGate {
     /**
      * Records the feature if it can, and otherwise fails the waiting proposals that need it.
      *
-     * @return false if all proposals must wait, which keeps their order. They could not commit before the awaited entry anyway
+     * @return false if all proposals must wait, which keeps their order. They could not commit before the awaited entry
+     *     anyway
      */
     static boolean admit(Replica leader, Collection<Proposal> waiting, ReplicaServices services, long nowNs) {
         RaftNode raft = leader.raft();
@@ -43,7 +44,9 @@ final class LargeCommandGate {
         return true;
     }
 
-    /** Whether the leader may append parts. They follow the membership entry in the log, so that need not be committed. */
+    /**
+     * Whether the leader may append parts. They follow the membership entry in the log, so that need not be committed.
+     */
     static boolean isOpen(RaftNode raft) {
         return raft.membership().features().supports(GroupFeatures.LARGE_COMMANDS);
     }

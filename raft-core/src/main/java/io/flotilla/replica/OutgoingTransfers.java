@@ -141,7 +141,10 @@ public final class OutgoingTransfers {
         }
     }
 
-    /** Frees the quota while the file counts as delivered. A file that nobody fetches makes way for other groups, and is deleted unless a quorum needs it. */
+    /**
+     * Frees the quota while the file counts as delivered. A file that nobody fetches makes way for other groups, and is
+     * deleted unless a quorum needs it.
+     */
     private void updateQuota() {
         if (quotaPeer == null) {
             return;
@@ -202,7 +205,8 @@ public final class OutgoingTransfers {
      * Advances and ends the transfers. Returns whether anything is left to watch.
      *
      * @param save the running save, if it is for a member
-     * @param lastSaveNs how long the last save took. One that has not yet run twice as long counts as advancing, or a state machine that is always silent for a long time would never keep its pin
+     * @param lastSaveNs how long the last save took. One that has not yet run twice as long counts as advancing, or a
+     *     state machine that is always silent for a long time would never keep its pin
      */
     boolean update(@Nullable SnapshotTask save, long lastSaveNs) {
         long written = save == null ? 0 : save.meter().bytes();
@@ -248,7 +252,9 @@ public final class OutgoingTransfers {
         }
     }
 
-    /** The index after which the log is pinned; {@link SnapshotTransfer#NO_PIN} for none. Only a leader sends its log. */
+    /**
+     * The index after which the log is pinned; {@link SnapshotTransfer#NO_PIN} for none. Only a leader sends its log.
+     */
     long pinnedIndex() {
         long lowest = SnapshotTransfer.NO_PIN;
         if (!leads()) {

@@ -74,7 +74,9 @@ final class PendingTransfer {
         return true;
     }
 
-    /** Answers the caller with the result of the protocol's transfer. Returns false if that transfer was another one. */
+    /**
+     * Answers the caller with the result of the protocol's transfer. Returns false if that transfer was another one.
+     */
     boolean end(Update.TransferEnded ended) {
         if (started && ended.success()) {
             services.runCallback(() -> request.answer(null));

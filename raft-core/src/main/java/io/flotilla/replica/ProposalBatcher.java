@@ -21,7 +21,9 @@ import org.jspecify.annotations.Nullable;
  * turn.
  */
 public final class ProposalBatcher {
-    /** Up to this many uncommitted blocks, proposals are appended at once. Later ones are collected into larger blocks. */
+    /**
+     * Up to this many uncommitted blocks, proposals are appended at once. Later ones are collected into larger blocks.
+     */
     private static final int EAGER_BLOCKS = 3;
 
     /** Proposals are collected for the commit latency divided by this, and for at least {@link #MIN_LINGER_NS}. */
@@ -39,8 +41,8 @@ public final class ProposalBatcher {
     private final ArrayList<Proposal> batched = new ArrayList<>();
 
     /**
-     * Appends about one block of waiting proposals, if the leader accepts them now. Proposals that no quorum could be sent
-     * stay out of the log, so they can still fail without an effect.
+     * Appends about one block of waiting proposals, if the leader accepts them now. Proposals that no quorum could be
+     * sent stay out of the log, so they can still fail without an effect.
      *
      * @return whether the caller should send the entries, and call again
      */

@@ -30,8 +30,9 @@ public final class ProposalLimit implements MemoryLimit {
     private final MemoryBudget memory;
     private final AtomicLong state = new AtomicLong();
     /**
-     * The size of the largest request above the frame size that may be in flight; 0 for none. It counts against the host's budget, but
-     * not against the group's limit or share, so that any admitted size fits and small requests pass it. Races only make it stale.
+     * The size of the largest request above the frame size that may be in flight; 0 for none. It counts against the
+     * host's budget, but not against the group's limit or share, so that any admitted size fits and small requests pass
+     * it. Races only make it stale.
      */
     private volatile long exemptBytes;
 

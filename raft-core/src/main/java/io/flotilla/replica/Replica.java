@@ -57,7 +57,10 @@ public final class Replica extends Scheduled {
     private final SleepState sleep = new SleepState();
     private RoleKind lastRole = RoleKind.FOLLOWER;
     private @Nullable String failure;
-    /** Whether the state machine is restoring a snapshot, or awaits an upgrade. Meanwhile the replica replicates its log, but serves nothing. */
+    /**
+     * Whether the state machine is restoring a snapshot, or awaits an upgrade. Meanwhile the replica replicates its
+     * log, but serves nothing.
+     */
     private boolean installing;
     /** The bytes of log that were written while {@link #installing}. */
     private long waitingLogBytes;
@@ -134,8 +137,9 @@ public final class Replica extends Scheduled {
     }
 
     /**
-     * Limits the replica to elections and replication until its host is upgraded, because a committed entry or snapshot requires a newer
-     * application. It is then treated like one that restores a snapshot. It still applies the entries before that point.
+     * Limits the replica to elections and replication until its host is upgraded, because a committed entry or snapshot
+     * requires a newer application. It is then treated like one that restores a snapshot. It still applies the entries
+     * before that point.
      */
     public void awaitUpgrade(int requiredVersion) {
         handle.publishMissingUpgrade(requiredVersion, applicationVersion());

@@ -158,7 +158,9 @@ public final class ReplicaHandle {
         return logBytes + (newest == null ? 0 : newest.length());
     }
 
-    /** Sets the size of the stored log that will not be replayed; null if it is unknown. Call before the replica starts. */
+    /**
+     * Sets the size of the stored log that will not be replayed; null if it is unknown. Call before the replica starts.
+     */
     public void restoreAppliedLogSize(@Nullable LogSize size) {
         appliedLogSize = size;
     }
@@ -300,7 +302,10 @@ public final class ReplicaHandle {
         return hangs != null ? hangs : status.text();
     }
 
-    /** Whether the group requires a newer application version than this host's, so that the replica only votes and stores. */
+    /**
+     * Whether the group requires a newer application version than this host's, so that the replica only votes and
+     * stores.
+     */
     public boolean awaitsUpgrade() {
         return missingUpgrade != null;
     }
@@ -394,7 +399,10 @@ public final class ReplicaHandle {
         retainedLog = record;
     }
 
-    /** Publishes the stored term, so that the repair count is right before the first step. Call before the replica starts. */
+    /**
+     * Publishes the stored term, so that the repair count is right before the first step. Call before the replica
+     * starts.
+     */
     public void restoreTerm(long term) {
         status = status.withLeader(new LeaderInfo(config.groupId(), 0, "", term));
     }

@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A host's budget for requests in flight, from which each group's {@link ProposalLimit} borrows. A group is
- * <i>stalled</i> if it has held memory for a second without progress. Stalled groups share half of the budget, whether or
- * not they have a replica here. Thread safe.
+ * <i>stalled</i> if it has held memory for a second without progress. Stalled groups share half of the budget, whether
+ * or not they have a replica here. Thread safe.
  */
 public final class RequestMemory {
     static final long STALLED_AFTER_NS = 1_000_000_000L;
@@ -96,7 +96,9 @@ public final class RequestMemory {
         return budget.reservedBytes() > budget.limitBytes() / 4 * 3;
     }
 
-    /** An eighth of the budget, beyond the stalled share, for the requests that find out whether a group has recovered. */
+    /**
+     * An eighth of the budget, beyond the stalled share, for the requests that find out whether a group has recovered.
+     */
     MemoryBudget probes() {
         return probes;
     }

@@ -10,11 +10,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The application versions that a replica's log requires, and how far this host can apply it. Only a group that requires a version has
- * this object. Immutable.
+ * The application versions that a replica's log requires, and how far this host can apply it. Only a group that
+ * requires a version has this object. Immutable.
  *
- * <p>Safety argument. A version takes effect at its membership entry, and only rises. A new kind of command is proposed after that entry
- * is committed. So a host that stops before the first entry above its own version never sees such a command.
+ * <p>Safety argument. A version takes effect at its membership entry, and only rises. A new kind of command is proposed
+ * after that entry is committed. So a host that stops before the first entry above its own version never sees such a
+ * command.
  */
 final class RequiredVersions {
     /** The version at the start of the log. */
@@ -47,8 +48,8 @@ final class RequiredVersions {
     }
 
     /**
-     * Whether the member has a state machine, and its host is known to be too old for the entry or snapshot at {@code index}. An index
-     * before the log counts as its start.
+     * Whether the member has a state machine, and its host is known to be too old for the entry or snapshot at
+     * {@code index}. An index before the log counts as its start.
      */
     static boolean isTooOld(RaftNode raft, PeerStatus peers, Member member, long index) {
         long features = peers.featuresOf(member.hostId());

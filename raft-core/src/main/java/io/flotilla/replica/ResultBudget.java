@@ -4,8 +4,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Limits the large results that a host sends, or those that it receives. One result for each peer is always admitted, so
- * that a slow peer cannot cost the others their results. Thread safe.
+ * Limits the large results that a host sends, or those that it receives. One result for each peer is always admitted,
+ * so that a slow peer cannot cost the others their results. Thread safe.
  */
 public final class ResultBudget {
     private final long limitBytes;

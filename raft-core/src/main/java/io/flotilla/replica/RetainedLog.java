@@ -11,11 +11,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides how much of one replica's log stays for other members, and frees log when the host's budget asks for it. Owned
- * by the step worker.
+ * Decides how much of one replica's log stays for other members, and frees log when the host's budget asks for it.
+ * Owned by the step worker.
  *
- * <p>Safety argument. {@link #compactionIndex} never exceeds the index that a snapshot or sync covers. Sizes, pins and the
- * budget only choose a lower index, so a wrong estimate costs disk space or a snapshot transfer, but no data.
+ * <p>Safety argument. {@link #compactionIndex} never exceeds the index that a snapshot or sync covers. Sizes, pins and
+ * the budget only choose a lower index, so a wrong estimate costs disk space or a snapshot transfer, but no data.
  */
 public final class RetainedLog {
     /** Why entries are still in the log. The budget frees them in this order. */
@@ -124,7 +124,9 @@ public final class RetainedLog {
         return Math.min(Math.min(covered, unneeded), owner.pinnedIndex());
     }
 
-    /** A member before this index is cheaper to send a snapshot than the log. A state of unknown size counts as large. */
+    /**
+     * A member before this index is cheaper to send a snapshot than the log. A state of unknown size counts as large.
+     */
     private long snapshotIsCheaperBefore() {
         SnapshotRecord newest = owner.newestSnapshot();
         // An on-disk state takes no regular snapshots, and may have grown to any size since an old one.

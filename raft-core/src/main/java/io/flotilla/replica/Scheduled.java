@@ -35,7 +35,10 @@ public abstract class Scheduled {
     /** The bit of {@link #marks} for snapshots and compaction. */
     static final int SNAPSHOTS = 2;
 
-    /** The parts of the replica that may have work. The others are skipped, because reading their objects misses the CPU cache. */
+    /**
+     * The parts of the replica that may have work. The others are skipped, because reading their objects misses the CPU
+     * cache.
+     */
     private byte marks = SNAPSHOTS;
 
     // The next four fields belong to the TimerWheel.

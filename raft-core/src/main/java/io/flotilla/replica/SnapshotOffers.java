@@ -22,9 +22,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Offers snapshots to members that need entries that the leader has compacted. The leader offers its own snapshot. If it
- * cannot, because it is busy, cannot save one, or the member cannot fetch it, it offers a follower's. Owned by the step
- * worker.
+ * Offers snapshots to members that need entries that the leader has compacted. The leader offers its own snapshot. If
+ * it cannot, because it is busy, cannot save one, or the member cannot fetch it, it offers a follower's. Owned by the
+ * step worker.
  *
  * <pre>
  * 1 The leader sends SnapshotWanted to a follower that is up to date, and repeats that.
@@ -52,7 +52,10 @@ public final class SnapshotOffers {
         this.neededUntilNs = services.nowNs();
     }
 
-    /** Offers a snapshot from which the log continues, or asks for one. The protocol repeats the call after each heartbeat. */
+    /**
+     * Offers a snapshot from which the log continues, or asks for one. The protocol repeats the call after each
+     * heartbeat.
+     */
     void offer(long member, long protocolNowNs) {
         String host = replica.hostOf(member);
         if (host.isEmpty()) {
@@ -101,7 +104,9 @@ public final class SnapshotOffers {
         }
     }
 
-    /** Whether the member's application is too old for the leader's snapshot, or for a new one if that is not usable. */
+    /**
+     * Whether the member's application is too old for the leader's snapshot, or for a new one if that is not usable.
+     */
     private boolean refusesEverySnapshot(long memberId) {
         Member member = raft.membership().members().get(memberId);
         SnapshotRecord newest = snapshots.readableSnapshot();

@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replica that a leader has chosen to supply one member's snapshot. The leader comes first, and then the followers in
- * turn. Owned by the step worker.
+ * The replica that a leader has chosen to supply one member's snapshot. The leader comes first, and then the followers
+ * in turn. Owned by the step worker.
  */
 final class SnapshotSupplier {
     /** Stands for the leader itself. */

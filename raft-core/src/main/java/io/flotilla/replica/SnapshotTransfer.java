@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Brings one member up to date with a snapshot. It owns all that this costs the sender: the slot, the pin on the log,
- * and the open file. Only progress holds them, so a transfer that waits or fails costs other groups nothing. Owned by the
- * step worker.
+ * and the open file. Only progress holds them, so a transfer that waits or fails costs other groups nothing. Owned by
+ * the step worker.
  *
  * <pre>
  *   phase         progress                               holds
@@ -211,7 +211,9 @@ public final class SnapshotTransfer {
         lag = -1;
     }
 
-    /** Called on the leader once the member has installed the snapshot. Its lag is judged once per {@link #STALL_NS}. */
+    /**
+     * Called on the leader once the member has installed the snapshot. Its lag is judged once per {@link #STALL_NS}.
+     */
     void onCatchingUp(long matchIndex, long commitIndex) {
         closeFile();
         fetching = false;

@@ -75,7 +75,9 @@ public final class Snapshots implements RetainedLog.Owner {
     /** How long the newest snapshot took to save; 0 if that is unknown. */
     private long saveNs;
 
-    /** Whether a lagging member needs a snapshot. The request lapses at {@link #wantedUntilNs} unless it is repeated. */
+    /**
+     * Whether a lagging member needs a snapshot. The request lapses at {@link #wantedUntilNs} unless it is repeated.
+     */
     private boolean wanted;
 
     private long wantedUntilNs;
@@ -279,7 +281,9 @@ public final class Snapshots implements RetainedLog.Owner {
         }
     }
 
-    /** The newest snapshot; null if there is none, or its file is deleted, known to be damaged, or becoming the state. */
+    /**
+     * The newest snapshot; null if there is none, or its file is deleted, known to be damaged, or becoming the state.
+     */
     public @Nullable SnapshotRecord readableSnapshot() {
         SnapshotRecord newest = handle.snapshot();
         boolean opened = newest != null && newest.isDirectory() && newest.installing();
@@ -399,8 +403,8 @@ public final class Snapshots implements RetainedLog.Owner {
     }
 
     /**
-     * An on-disk state machine keeps a file only if the application has asked for it, or for the one that it replaces. A
-     * checkpoint is never kept, because it pins the files that the state machine deletes.
+     * An on-disk state machine keeps a file only if the application has asked for it, or for the one that it replaces.
+     * A checkpoint is never kept, because it pins the files that the state machine deletes.
      */
     private boolean keepsFile() {
         SnapshotRecord newest = handle.snapshot();
@@ -410,7 +414,9 @@ public final class Snapshots implements RetainedLog.Owner {
                         || (newest != null && isDamaged() && !newest.isOnlyForTransfer()));
     }
 
-    /** Ends the name of a snapshot that the replica has only for a transfer or an export; empty if it always keeps one. */
+    /**
+     * Ends the name of a snapshot that the replica has only for a transfer or an export; empty if it always keeps one.
+     */
     public String transferSuffix() {
         return automatic
                 ? ""
@@ -604,7 +610,10 @@ public final class Snapshots implements RetainedLog.Owner {
         return retained;
     }
 
-    /** The last entry that counts against the log budget. The user has asked to keep later ones, or nothing can cover them. */
+    /**
+     * The last entry that counts against the log budget. The user has asked to keep later ones, or nothing can cover
+     * them.
+     */
     @Override
     public long lastBudgetedIndex() {
         boolean disabled = dueEntries == Long.MAX_VALUE && dueBytes == Long.MAX_VALUE;

@@ -14,7 +14,9 @@ public interface MemoryLimit {
     /** Called for a request whose local replica knows no leader. */
     default void onLeaderless() {}
 
-    /** Whether waiting requests should fail, because the group is stalled and such groups hold more than their share. */
+    /**
+     * Whether waiting requests should fail, because the group is stalled and such groups hold more than their share.
+     */
     default boolean shouldShed() {
         return false;
     }

@@ -7,7 +7,8 @@ import io.flotilla.config.Limits;
 /**
  * The sizes in bytes that a host admits. They never apply to committed entries.
  *
- * @param maxBytes the value of {@link io.flotilla.config.NodeHostConfig#maxMessageBytes}: the limit for a plain command or a query
+ * @param maxBytes the value of {@link io.flotilla.config.NodeHostConfig#maxMessageBytes}: the limit for a plain command
+ *     or a query
  */
 public record MessageLimits(int maxBytes) {
     public static final MessageLimits DEFAULT = new MessageLimits(Limits.MAX_PAYLOAD_BYTES);

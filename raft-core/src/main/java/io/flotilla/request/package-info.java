@@ -1,6 +1,6 @@
 /**
- * Internal: client requests. Each is a single object that is also its future, completed once by the first of apply, timeout,
- * leadership loss or shutdown.
+ * Internal: client requests. Each is a single object that is also its future, completed once by the first of apply,
+ * timeout, leadership loss or shutdown.
  */
 @NullMarked
 package io.flotilla.request;

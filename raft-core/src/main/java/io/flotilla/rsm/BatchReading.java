@@ -7,9 +7,10 @@ import java.util.function.LongConsumer;
 /**
  * Ensures that a state machine reads every command. Owned by the thread that applies entries.
  *
- * <p>An {@code update} that leaves commands unread fails, because they would otherwise be acknowledged. They cannot be passed again,
- * because an on-disk state machine may have stored the batch's last index. Some state machines never read a batch, on any replica. So
- * skipping is allowed until the replica's first call of {@code next}, and that call fails if a batch was skipped before it.
+ * <p>An {@code update} that leaves commands unread fails, because they would otherwise be acknowledged. They cannot be
+ * passed again, because an on-disk state machine may have stored the batch's last index. Some state machines never read
+ * a batch, on any replica. So skipping is allowed until the replica's first call of {@code next}, and that call fails
+ * if a batch was skipped before it.
  */
 final class BatchReading {
     /** Whether a state machine of this replica has ever called {@code next}. */

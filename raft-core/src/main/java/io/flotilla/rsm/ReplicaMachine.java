@@ -135,7 +135,9 @@ public final class ReplicaMachine {
         this.commandIndex = commandIndex;
     }
 
-    /** Records that the state is that of a snapshot, and so is durable if it is on disk. Call before the first apply. */
+    /**
+     * Records that the state is that of a snapshot, and so is durable if it is on disk. Call before the first apply.
+     */
     public void onRestored() {
         restoredIndex = appliedIndex;
     }
@@ -144,8 +146,8 @@ public final class ReplicaMachine {
      * Connects the state machine to the record of how its replica reads batches. Call before the first apply.
      *
      * @param hasRead whether an earlier state machine of the replica has read a batch
-     * @param recorder is called when the replica first reads a batch, and when {@code update} fails. It gets the first incomplete
-     *     command that a stored state may cover, or 0
+     * @param recorder is called when the replica first reads a batch, and when {@code update} fails. It gets the first
+     *     incomplete command that a stored state may cover, or 0
      */
     public void restoreReading(boolean hasRead, LongConsumer recorder) {
         reading.restore(hasRead, recorder);
@@ -495,12 +497,12 @@ public final class ReplicaMachine {
     }
 
     /**
-     * Returns a durable state, and syncs unless the reported durable index makes that unnecessary. Two calls in a row make
-     * all applied commands durable. Threading as for {@link #apply}.
+     * Returns a durable state, and syncs unless the reported durable index makes that unnecessary. Two calls in a row
+     * make all applied commands durable. Threading as for {@link #apply}.
      *
-     * <p>Safety argument. The session table cannot be computed for a past index, so each call captures the table, and the
-     * next call returns it together with its index, once that is durable. A stored table is thus never ahead of the durable
-     * state, and the log keeps every later change of the table.
+     * <p>Safety argument. The session table cannot be computed for a past index, so each call captures the table, and
+     * the next call returns it together with its index, once that is durable. A stored table is thus never ahead of the
+     * durable state, and the log keeps every later change of the table.
      */
     public SyncPoint advanceDurableState() throws Exception {
         SyncPoint earlier = awaitingFlush;

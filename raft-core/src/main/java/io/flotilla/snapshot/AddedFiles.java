@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The files that a state machine adds to one snapshot. Each is linked or copied into a scratch directory at once, with
- * its metadata, so the state machine may delete it. Only the ids stay in memory, and no file stays open. Not thread safe.
+ * its metadata, so the state machine may delete it. Only the ids stay in memory, and no file stays open. Not thread
+ * safe.
  */
 final class AddedFiles implements SnapshotFiles, Closeable {
     private static final int MAX_METADATA_BYTES = SnapshotWriter.MAX_BLOCK_BYTES - Long.BYTES;

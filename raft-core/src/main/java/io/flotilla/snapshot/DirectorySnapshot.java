@@ -13,8 +13,8 @@ import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
 /**
- * The snapshot file that {@link SnapshotWriter} would write for a checkpoint, without writing it. Its blocks are full and
- * uncompressed, so any position maps to a position in the checkpoint's files. Immutable.
+ * The snapshot file that {@link SnapshotWriter} would write for a checkpoint, without writing it. Its blocks are full
+ * and uncompressed, so any position maps to a position in the checkpoint's files. Immutable.
  */
 final class DirectorySnapshot {
     private static final int BLOCK_HEAD_BYTES = 2 * Integer.BYTES;

@@ -12,7 +12,9 @@ import org.jspecify.annotations.Nullable;
 public final class DurableFiles {
     private DurableFiles() {}
 
-    /** Makes the creations, renames and deletions in a directory durable. Does nothing for null, the parent of the root. */
+    /**
+     * Makes the creations, renames and deletions in a directory durable. Does nothing for null, the parent of the root.
+     */
     public static void syncDirectory(@Nullable Path directory) throws IOException {
         if (directory != null) {
             // An interrupt would close a FileChannel before the sync.

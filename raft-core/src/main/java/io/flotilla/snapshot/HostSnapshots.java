@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All snapshots of a running host, by name: the files of its storage, and the checkpoints and downloads of directory state
- * machines. A checkpoint opens like a file. It lasts only as long as the process, because no recovery needs it. Thread
- * safe.
+ * All snapshots of a running host, by name: the files of its storage, and the checkpoints and downloads of directory
+ * state machines. A checkpoint opens like a file. It lasts only as long as the process, because no recovery needs it.
+ * Thread safe.
  */
 public final class HostSnapshots implements SnapshotStorage {
     private static final Logger LOG = LoggerFactory.getLogger(HostSnapshots.class);
@@ -44,7 +44,9 @@ public final class HostSnapshots implements SnapshotStorage {
         checkpoints.put(name, new Published(snapshot, checkpoint));
     }
 
-    /** Returns the place for a snapshot from a peer: a new generation of {@code directory}, or a file if that is null. */
+    /**
+     * Returns the place for a snapshot from a peer: a new generation of {@code directory}, or a file if that is null.
+     */
     IncomingSnapshot.Target receive(String name, @Nullable ReplicaDirectory directory) throws IOException {
         if (directory == null) {
             return new ReceivedFile(files, name);

@@ -10,8 +10,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the format of {@link SnapshotWriter} as it arrives, for a snapshot without added files. It passes on each block of
- * the state once its checksum is verified, and holds at most one block. Not thread safe.
+ * Reads the format of {@link SnapshotWriter} as it arrives, for a snapshot without added files. It passes on each block
+ * of the state once its checksum is verified, and holds at most one block. Not thread safe.
  */
 final class SnapshotParser {
     private static final int START_BYTES = SnapshotWriter.MAGIC.length + Integer.BYTES;

@@ -41,7 +41,9 @@ public final class SnapshotReader {
         stateStart = position;
     }
 
-    /** Checks the magic number and the version at the start of {@code bytes}. Returns whether blocks may be compressed. */
+    /**
+     * Checks the magic number and the version at the start of {@code bytes}. Returns whether blocks may be compressed.
+     */
     static boolean isCompressed(byte[] bytes) throws CorruptSnapshotException {
         int length = SnapshotWriter.MAGIC.length;
         if (!Arrays.equals(bytes, 0, length, SnapshotWriter.MAGIC, 0, length)) {

@@ -83,8 +83,8 @@ public final class SnapshotSaver {
     }
 
     /**
-     * Finishes a checkpoint, and makes it readable under {@code name} without copying it. Blocks; runs user code. After an
-     * exception, the checkpoint is deleted.
+     * Finishes a checkpoint, and makes it readable under {@code name} without copying it. Blocks; runs user code. After
+     * an exception, the checkpoint is deleted.
      *
      * @return length of the snapshot in bytes
      */

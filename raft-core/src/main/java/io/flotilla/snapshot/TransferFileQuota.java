@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Limits the snapshots that a host's on-disk groups have saved for one peer, and not yet sent. Otherwise a peer that joins
- * many groups would make the host copy all its state at once. Saves in progress do not count, because the snapshot
- * threads limit them, and one that hangs must not block others. Thread safe.
+ * Limits the snapshots that a host's on-disk groups have saved for one peer, and not yet sent. Otherwise a peer that
+ * joins many groups would make the host copy all its state at once. Saves in progress do not count, because the
+ * snapshot threads limit them, and one that hangs must not block others. Thread safe.
  */
 public final class TransferFileQuota {
     /** A group that was refused keeps its turn for this long. It asks again after each heartbeat. */

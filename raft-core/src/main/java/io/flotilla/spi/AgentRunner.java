@@ -35,7 +35,10 @@ public interface AgentRunner {
         return future.isDone();
     }
 
-    /** Notified when an agent fails: on the agent's thread, or on a thread that could not schedule it. The agent no longer runs. */
+    /**
+     * Notified when an agent fails: on the agent's thread, or on a thread that could not schedule it. The agent no
+     * longer runs.
+     */
     @FunctionalInterface
     interface FailureListener {
         void onFailure(EngineAgent agent, Throwable cause);
@@ -52,12 +55,17 @@ public interface AgentRunner {
          */
         boolean stop(long timeoutMs);
 
-        /** Whether the agent's thread has ended without a call of the failure listener. Must neither block nor allocate. */
+        /**
+         * Whether the agent's thread has ended without a call of the failure listener. Must neither block nor allocate.
+         */
         default boolean hasEnded() {
             return false;
         }
 
-        /** Whether the agent's thread is known to use no processor now, because it sleeps or waits for a lock. Must not block. */
+        /**
+         * Whether the agent's thread is known to use no processor now, because it sleeps or waits for a lock. Must not
+         * block.
+         */
         default boolean isBlocked() {
             return false;
         }

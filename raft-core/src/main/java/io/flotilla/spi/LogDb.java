@@ -74,8 +74,8 @@ public interface LogDb extends AutoCloseable {
     StoreInfo info();
 
     /**
-     * Returns the size of a replica's stored blocks that end at or before {@code lastIndex}. Called from any thread when the
-     * replica starts, concurrently with saves of other replicas.
+     * Returns the size of a replica's stored blocks that end at or before {@code lastIndex}. Called from any thread
+     * when the replica starts, concurrently with saves of other replicas.
      *
      * @return null if the size is unknown (the default); the host then estimates it from the number of entries
      */
@@ -83,7 +83,9 @@ public interface LogDb extends AutoCloseable {
         return null;
     }
 
-    /** Returns recent figures for the log budget. Thread safe. Step workers call it, so it must neither block nor throw. */
+    /**
+     * Returns recent figures for the log budget. Thread safe. Step workers call it, so it must neither block nor throw.
+     */
     default StoreCapacity capacity() {
         return StoreCapacity.UNKNOWN;
     }

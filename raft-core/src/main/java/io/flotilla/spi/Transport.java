@@ -50,8 +50,8 @@ public interface Transport extends AutoCloseable {
     boolean send(String hostId, FrameParts frame);
 
     /**
-     * Returns how many bytes the send queue for a host can hold at present, including those in it. The engine keeps less
-     * than that in flight. The default is {@code Long.MAX_VALUE}. Thread safe; does not block.
+     * Returns how many bytes the send queue for a host can hold at present, including those in it. The engine keeps
+     * less than that in flight. The default is {@code Long.MAX_VALUE}. Thread safe; does not block.
      *
      * <p>The queue for a connected host must hold at least {@link io.flotilla.config.Limits#MAX_FRAME_BYTES} (1 MiB),
      * as one frame or as many. The engine sends frames of that size, and a smaller queue would drop them on every
@@ -86,8 +86,8 @@ public interface Transport extends AutoCloseable {
     }
 
     /**
-     * Returns why the transport has stopped working permanently, which disables its host; null while it works. Thread safe. It must
-     * neither block nor allocate, because the cause may be a full heap.
+     * Returns why the transport has stopped working permanently, which disables its host; null while it works. Thread
+     * safe. It must neither block nor allocate, because the cause may be a full heap.
      */
     default @Nullable String failure() {
         return null;

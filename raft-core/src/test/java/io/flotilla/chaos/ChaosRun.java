@@ -348,7 +348,9 @@ public final class ChaosRun {
         }
     }
 
-    /** Everything works from now on: the group must have a leader, agree, take a proposal and serve a read everywhere. */
+    /**
+     * Everything works from now on: the group must have a leader, agree, take a proposal and serve a read everywhere.
+     */
     public void peace() {
         side = 0;
         lossPercent = 0;

@@ -5,8 +5,8 @@ import io.flotilla.model.EntryCursor;
 import java.util.Arrays;
 
 /**
- * A log as one hash per index, each over its entry and everything before: two logs that agree at an index agree up to it.
- * Not thread safe.
+ * A log as one hash per index, each over its entry and everything before: two logs that agree at an index agree up to
+ * it. Not thread safe.
  */
 public final class EntryChain {
     private static final long PRIME = 0x100000001B3L;

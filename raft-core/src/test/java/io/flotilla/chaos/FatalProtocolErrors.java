@@ -50,7 +50,10 @@ final class FatalProtocolErrors {
         stops(copy, heartbeat(other), "two leaders");
     }
 
-    /** A leader has another entry at an index that is committed here, within a block that brings more ({@code Invariant.COMMITTED_STAYS}). */
+    /**
+     * A leader has another entry at an index that is committed here, within a block that brings more
+     * ({@code Invariant.COMMITTED_STAYS}).
+     */
     void committedEntryDiffers() {
         ProtocolNode copy = copy(follower.disk());
         copy.step(heartbeat(leader.id()));

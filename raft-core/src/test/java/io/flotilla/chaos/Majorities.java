@@ -5,7 +5,10 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
 
-/** The majorities that a decision of a group needs: one, or while it is joint one of each half (thesis §4.3). Counted here, not by the engine. */
+/**
+ * The majorities that a decision of a group needs: one, or while it is joint one of each half (thesis §4.3). Counted
+ * here, not by the engine.
+ */
 public final class Majorities {
     private final long[] incoming;
     private final long[] outgoing;

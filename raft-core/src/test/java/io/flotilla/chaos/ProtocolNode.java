@@ -143,7 +143,10 @@ public final class ProtocolNode {
         return true;
     }
 
-    /** The oldest range that the protocol asked for is answered with entries of a term that they do not have. Does nothing if there is none. */
+    /**
+     * The oldest range that the protocol asked for is answered with entries of a term that they do not have. Does
+     * nothing if there is none.
+     */
     public void readWrongRange() {
         Update.RangeWanted wanted = ranges.pollFirst();
         if (wanted != null) {
@@ -159,7 +162,10 @@ public final class ProtocolNode {
         }
     }
 
-    /** Loses all that is not durable and begins again from the disk, with a state machine that holds up to {@code applied}. */
+    /**
+     * Loses all that is not durable and begins again from the disk, with a state machine that holds up to
+     * {@code applied}.
+     */
     public void restart(long applied) {
         writes.clear();
         membershipWrites.clear();

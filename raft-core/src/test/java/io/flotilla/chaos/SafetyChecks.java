@@ -67,7 +67,9 @@ public final class SafetyChecks implements Checks {
         return index > memory.last() ? -1 : memory.termAt(index);
     }
 
-    /** True if {@code leader} leads {@code term}, and the log of {@code node} agrees with its own up to {@code index}. */
+    /**
+     * True if {@code leader} leads {@code term}, and the log of {@code node} agrees with its own up to {@code index}.
+     */
     public boolean followsTo(ProtocolNode node, long leader, long term, long index) {
         NodeView other = views.get(leader);
         return other != null && other.leaderTerm == term && view(node).memory.agrees(other.memory, index);

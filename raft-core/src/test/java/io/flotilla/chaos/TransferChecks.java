@@ -9,8 +9,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Leadership that is handed over (thesis §3.10): to a voter that has the whole log, by one order; nothing is proposed meanwhile; the order is
- * obeyed when it comes from the leader of the term, and only then; it succeeded when its target led. That it ends, {@link TimerChecks} sees.
+ * Leadership that is handed over (thesis §3.10): to a voter that has the whole log, by one order; nothing is proposed
+ * meanwhile; the order is obeyed when it comes from the leader of the term, and only then; it succeeded when its target
+ * led. That it ends, {@link TimerChecks} sees.
  */
 final class TransferChecks implements Checks {
     private final SafetyChecks leaders;

@@ -9,7 +9,10 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 
-/** Blocks as the bytes that a wire or a disk brings: taken as they are, refused in another incarnation of the group and when an entry does not fit. */
+/**
+ * Blocks as the bytes that a wire or a disk brings: taken as they are, refused in another incarnation of the group and
+ * when an entry does not fit.
+ */
 final class WireChecks implements Checks {
     private static final int EVERY = 32;
 

@@ -159,7 +159,10 @@ class DecoderFuzzTest {
         assertThat(second).hasSameSizeAs(read);
     }
 
-    /** The bodies of all records of known kind, one behind the other, as far as the frame is good; a new kind before the first of it. */
+    /**
+     * The bodies of all records of known kind, one behind the other, as far as the frame is good; a new kind before the
+     * first of it.
+     */
     private static byte[] bodies(byte[] frame, IntPredicate known) {
         ByteArrayOutputStream bodies = new ByteArrayOutputStream();
         RecordWalker records = new RecordWalker();

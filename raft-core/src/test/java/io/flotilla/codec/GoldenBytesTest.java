@@ -38,8 +38,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * The bytes of version 1, as released. A change here means that hosts of two versions do not understand one another, or that stored data is
- * not read any more: raise a version instead.
+ * The bytes of version 1, as released. A change here means that hosts of two versions do not understand one another, or
+ * that stored data is not read any more: raise a version instead.
  */
 class GoldenBytesTest {
     private static final long GROUP = 0x0102_0304_0506_0708L;

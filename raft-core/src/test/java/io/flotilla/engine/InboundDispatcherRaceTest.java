@@ -31,8 +31,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Test;
 
 /**
- * Frames that come on many threads at once reach their workers: each request is answered once, or its frame counted as dropped (real threads). Lincheck cannot drive it: the answers
- * come from other threads.
+ * Frames that come on many threads at once reach their workers: each request is answered once, or its frame counted as
+ * dropped (real threads). Lincheck cannot drive it: the answers come from other threads.
  */
 class InboundDispatcherRaceTest {
     private static final int THREADS = 3;

@@ -24,7 +24,9 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.TreeMap;
 
-/** A fleet whose state machines record their calls. Each command sets a timer, and each timer entry fires at most one. */
+/**
+ * A fleet whose state machines record their calls. Each command sets a timer, and each timer entry fires at most one.
+ */
 public final class Alarms {
     public static final long NO_TIMER = -1;
 

@@ -13,8 +13,8 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 
 /**
- * A scenario on a {@link Fleet}: three initial members of group 1 that commit entries and compact their logs, and a member that must catch up: a
- * fourth host, or the third after downtime.
+ * A scenario on a {@link Fleet}: three initial members of group 1 that commit entries and compact their logs, and a
+ * member that must catch up: a fourth host, or the third after downtime.
  */
 public final class CatchUpFixture {
     /** Snapshots of so many bytes take a dozen parts. */

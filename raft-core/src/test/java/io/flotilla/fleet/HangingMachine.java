@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * Counts commands. Its update (of the commands 'h' and 'f') and its lookup (of the query "hang") do not return before {@link #letGo}; that of 'f'
- * fails then.
+ * Counts commands. Its update (of the commands 'h' and 'f') and its lookup (of the query "hang") do not return before
+ * {@link #letGo}; that of 'f' fails then.
  */
 public final class HangingMachine implements NoSnapshots.InMemory, NoSnapshots.Concurrent {
     private final CountDownLatch gate = new CountDownLatch(1);

@@ -23,7 +23,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The state machines of one host, which count commands: of any kind, on a disk that outlives them, with a snapshot as large as a test wants, and with the trouble that it makes. */
+/**
+ * The state machines of one host, which count commands: of any kind, on a disk that outlives them, with a snapshot as
+ * large as a test wants, and with the trouble that it makes.
+ */
 public final class HostCounter {
     /** A hook that the state machine runs first. */
     @FunctionalInterface

@@ -40,7 +40,9 @@ public final class SoloHost implements AutoCloseable {
         this(engine, completions, logDb, locks, Path.of("in-memory"));
     }
 
-    /** @param files holds the snapshots. Test processes share the default directory, and each host that opens empties it */
+    /**
+     * @param files holds the snapshots. Test processes share the default directory, and each host that opens empties it
+     */
     public SoloHost(EngineConfig engine, LogDbFactory logDb, Path files) {
         this(engine, null, logDb, new AtomicInteger(), files);
     }

@@ -10,7 +10,10 @@ import java.util.List;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.junit.jupiter.api.Tag;
 
-/** Whatever the bytes, and with a checksum that is right: a block whose entries can be walked, or {@link CorruptBlockException}. */
+/**
+ * Whatever the bytes, and with a checksum that is right: a block whose entries can be walked, or
+ * {@link CorruptBlockException}.
+ */
 @Tag("long")
 class BlockFuzzTest {
     private static final long UID = 0x1122334455667788L;

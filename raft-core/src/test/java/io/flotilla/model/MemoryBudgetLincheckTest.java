@@ -41,7 +41,10 @@ public class MemoryBudgetLincheckTest {
         check(2, 30, 2_000);
     }
 
-    /** Fewer schedules: threads that wait for their turn spin, and where they are more than the processors each turn costs milliseconds. */
+    /**
+     * Fewer schedules: threads that wait for their turn spin, and where they are more than the processors each turn
+     * costs milliseconds.
+     */
     @Test
     void everyScheduleOfThreeThreadsIsLikeAnOrder() {
         check(3, 10, 200);

@@ -29,7 +29,10 @@ class LaggingLogTest {
         return counter;
     }
 
-    /** Group 1 has 3 MB of state, and writes 1 KB during the restart. Group 2 has no state, and keeps the log at its target. */
+    /**
+     * Group 1 has 3 MB of state, and writes 1 KB during the restart. Group 2 has no state, and keeps the log at its
+     * target.
+     */
     @Test
     void shortRestartNeedsNoSnapshotOfALargeGroupNextToABusyOne() {
         try (Deployment hosts = new Deployment(

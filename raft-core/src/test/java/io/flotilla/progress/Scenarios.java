@@ -12,7 +12,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Ordinary operations, each under a steady load of 40 % of its bottleneck. Sizes and speeds are scaled down together. */
+/**
+ * Ordinary operations, each under a steady load of 40 % of its bottleneck. Sizes and speeds are scaled down together.
+ */
 final class Scenarios {
     static final long ELECTION_MS = 1000;
 
@@ -48,7 +50,9 @@ final class Scenarios {
         }
     }
 
-    /** A host returns and lacks the log of 32 groups, twice as much as a send queue holds. The bottleneck is its line. */
+    /**
+     * A host returns and lacks the log of 32 groups, twice as much as a send queue holds. The bottleneck is its line.
+     */
     static Figures returningHost() {
         int kbit = 12_000;
         int commandBytes = 16_000;
@@ -113,8 +117,8 @@ final class Scenarios {
     }
 
     /**
-     * The leader's host freezes with its connections open. The bottleneck is the line of the client's host, which has no
-     * replica. The ideal is the longest election timeout.
+     * The leader's host freezes with its connections open. The bottleneck is the line of the client's host, which has
+     * no replica. The ideal is the longest election timeout.
      */
     static Figures frozenLeader() {
         int kbit = 5_000;

@@ -1,4 +1,6 @@
-/** Measures ordinary operations on finite links, disks and state machines against their physical limit, in virtual time. */
+/**
+ * Measures ordinary operations on finite links, disks and state machines against their physical limit, in virtual time.
+ */
 @NullMarked
 package io.flotilla.progress;
 

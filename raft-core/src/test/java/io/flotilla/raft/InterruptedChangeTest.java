@@ -33,7 +33,10 @@ class InterruptedChangeTest {
         ONE_OF_THREE_STAYS(3, ids(1), 0, ids(1, 2, 3)),
         ONE_OF_THREE_IS_EXCHANGED(3, ids(1, 2, 4), 0, ids(1, 2, 3, 4)),
         THE_LEADER_IS_EXCHANGED_AND_ITS_HEIR_FALLS(3, ids(2, 3, 4), 3, ids(2)),
-        /** The last entry may be in the log of the leader alone, which it leaves out: the others need its vote, so it has to lead once more. */
+        /**
+         * The last entry may be in the log of the leader alone, which it leaves out: the others need its vote, so it
+         * has to lead once more.
+         */
         THE_LEADER_IS_EXCHANGED_AND_FINDS_NO_HEIR(3, ids(2, 3, 4), 3, ids(1, 2, 4)),
         ALL_ARE_EXCHANGED(3, ids(4, 5, 6), 0, ids(1, 4));
 

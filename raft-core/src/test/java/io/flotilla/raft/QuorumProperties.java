@@ -8,7 +8,10 @@ import io.flotilla.testkit.SeededRandom;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** The arithmetic of majorities against one that counts subsets naively, over joint configurations of up to nine members. */
+/**
+ * The arithmetic of majorities against one that counts subsets naively, over joint configurations of up to nine
+ * members.
+ */
 class QuorumProperties {
     private static final int MEMBERS = 9;
 

@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 final class TidyRules {
     static final int MAX_FILE_LINES = 600;
     static final int MAX_METHOD_LINES = 70;
+    static final int MAX_COMMENT_COLUMNS = 120;
 
     /** The names that are allowed at the top of the repository, besides dot-files and build output. */
     static final Set<String> TOP_LEVEL = new TreeSet<>(Set.of(
@@ -25,6 +26,10 @@ final class TidyRules {
     private static final Pattern DISABLED = Pattern.compile("@Dis" + "abled\\b");
     private static final Pattern SLEEP =
             Pattern.compile("\\bThread\\s*\\.\\s*sle" + "ep\\b|\\bTimeUnit\\.\\w+\\.sle" + "ep\\b");
+    /** The formatter wraps code, but not Javadoc. */
+    private static final Pattern LONG_COMMENT =
+            Pattern.compile("^(?=.{" + (MAX_COMMENT_COLUMNS + 1) + "})\\s*(//|/\\*|\\*)");
+
     private static final Pattern MACHINE_PATH =
             Pattern.compile("(?<![\\w.])/(wo" + "rk|fa" + "rm|ro" + "ot|ho" + "me)/");
 
@@ -52,8 +57,14 @@ final class TidyRules {
                             methodLines + " lines of code, at most " + MAX_METHOD_LINES));
                 }
             }
-            matches(file, "unfinished", UNFINISHED, "leaves work unsaid; do it or open an issue", findings);
-            matches(file, "disabled-test", DISABLED, "switches a test off; mend or delete it", findings);
+            matches(
+                    file,
+                    "comment-width",
+                    LONG_COMMENT,
+                    "exceeds " + MAX_COMMENT_COLUMNS + " columns; wrap it",
+                    findings);
+            matches(file, "unfinished", UNFINISHED, "marks unfinished work; do it or open an issue", findings);
+            matches(file, "disabled-test", DISABLED, "switches a test off; fix or delete it", findings);
             if (file.isTestCode()) {
                 matches(file, "sleep-in-test", SLEEP, "sleeps; wait for a condition with a deadline", findings);
             }

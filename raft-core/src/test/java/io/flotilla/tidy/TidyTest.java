@@ -84,6 +84,15 @@ final class TidyTest {
     }
 
     @Test
+    void commentAboveTheColumnLimitIsFound() {
+        String widest = "/** " + "x".repeat(TidyRules.MAX_COMMENT_COLUMNS - 7) + " */\n";
+
+        assertThat(rules("m/src/main/java/A.java", widest + "class A {}\n")).isEmpty();
+        assertThat(rules("m/src/main/java/A.java", " " + widest + "class A {}\n"))
+                .containsExactly("comment-width");
+    }
+
+    @Test
     void machinePathIsFoundInAnyText() {
         assertThat(rules("examples/run.sh", "cd /wo" + "rk/main\n")).containsExactly("machine-path");
         assertThat(rules("README.md", "see https://example.org/wo" + "rk/ and ./ro" + "ot/x\n"))

@@ -31,9 +31,11 @@ import java.util.TreeSet;
  * Peers that do what directives say. Every directive answers with what happened because of it; see the files.
  *
  * <pre>
- *   add-nodes voters=(1,2,3) learners=(4) prevote=true checkquorum=true inflight=256 message-bytes=65536 cached-bytes=65536
+ *   add-nodes voters=(1,2,3) learners=(4) prevote=true checkquorum=true inflight=256
+ *             message-bytes=65536 cached-bytes=65536
  *   disk N terms=(1*3,4*2) term=T vote=V commit=C     before add-nodes: what the disk of N holds
- *   campaign N · propose N text... · read N id · transfer N to · unreachable N member · compact N index · heartbeat N · commit-due N
+ *   campaign N · propose N text... · read N id · transfer N to · unreachable N member
+ *   compact N index · heartbeat N · commit-due N
  *   deliver [from=] [to=] [type=] [count=]   delivers what is under way now, in order · drop: the same, and loses it
  *   cut A B... · heal                   loses all messages from and to these nodes, from now on
  *   durable N [count]                  the oldest writes of N become durable · range N · apply N · restart N
@@ -44,7 +46,8 @@ import java.util.TreeSet;
  *   add-nodes invariants=false         turns off the checks that assume one membership and no snapshots
  *   stabilize quiet=true               omits the output, for a scenario's setup
  *   join N · reconfigure N voters=(..) learners=(..) · members [N...]
- *   offer N to                         offers a snapshot at the commit index of N · install N: installs the offer that N has accepted
+ *   offer N to                         offers a snapshot at the commit index of N
+ *   install N                          installs the offer that N has accepted
  * </pre>
  */
 final class Scenario {

@@ -28,8 +28,8 @@ public final class LmdbCompaction {
     private LmdbCompaction() {}
 
     /**
-     * Copies all entries into full pages of a new file, which then replaces {@code data.mdb} atomically. Needs free space
-     * for the copy. After a crash or an exception, the environment is intact. Blocks.
+     * Copies all entries into full pages of a new file, which then replaces {@code data.mdb} atomically. Needs free
+     * space for the copy. After a crash or an exception, the environment is intact. Blocks.
      *
      * @param directory of an environment that no process has open; the caller must hold a lock that ensures this
      * @param databases the names of all its databases; empty if it uses only the unnamed one

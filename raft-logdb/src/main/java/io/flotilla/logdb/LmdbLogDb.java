@@ -33,7 +33,8 @@ public final class LmdbLogDb {
      * Returns the unused space of a stopped host's log store to the file system. Safe to kill at any point. Blocks.
      *
      * @param directory the subdirectory {@code log} of the host's data directory
-     * @throws LogDbException if the store is missing, in use or damaged, or there is no space for a copy of its live data
+     * @throws LogDbException if the store is missing, in use or damaged, or there is no space for a copy of its live
+     *     data
      */
     public static void compact(Path directory) throws LogDbException {
         if (!Files.isDirectory(directory)) {

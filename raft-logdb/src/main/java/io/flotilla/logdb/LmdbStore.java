@@ -21,8 +21,8 @@ import org.lmdbjava.Stat;
 import org.lmdbjava.Txn;
 
 /**
- * The ordered store over LMDB: the main database of one environment, in LMDB's safe mode (every commit writes and flushes the data, then
- * writes and flushes the meta page). No flag that weakens this is ever set.
+ * The ordered store over LMDB: the main database of one environment, in LMDB's safe mode (every commit writes and
+ * flushes the data, then writes and flushes the meta page). No flag that weakens this is ever set.
  */
 final class LmdbStore implements OrderedStore {
     /** Never add NOSYNC, NOMETASYNC, WRITEMAP or MAPASYNC, which weaken durability. */

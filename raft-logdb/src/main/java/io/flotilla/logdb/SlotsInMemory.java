@@ -11,7 +11,8 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps an environment's reader table in shared memory, behind a symbolic link. LMDB writes the table through a memory map. On a copy-on-write file system those writes keep needing new space, and a full disk would crash the process.
+ * Keeps an environment's reader table in shared memory, behind a symbolic link. LMDB writes the table through a memory
+ * map. On a copy-on-write file system those writes keep needing new space, and a full disk would crash the process.
  *
  * <pre>
  *   store/lock.mdb ──→ /dev/shm/flotilla-…/DEVICE-INODE, of the directory "store"

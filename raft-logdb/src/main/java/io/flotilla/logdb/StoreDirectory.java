@@ -15,7 +15,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** A store's directory, checked and locked before LMDB sees it: LMDB breaks if one process opens the same files twice. */
+/**
+ * A store's directory, checked and locked before LMDB sees it: LMDB breaks if one process opens the same files twice.
+ */
 final class StoreDirectory {
     private static final String LOCK = "store.lock";
     private static final String LMDB_DATA = "data.mdb";

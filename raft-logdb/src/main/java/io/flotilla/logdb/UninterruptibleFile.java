@@ -13,8 +13,8 @@ import java.nio.file.StandardOpenOption;
  * An open file that survives interrupts, unlike a {@link FileChannel}, which closes when a thread using it is
  * interrupted. The caller's interrupt status is preserved.
  *
- * <p>Positional reads and writes are idempotent, so an interrupted one is repeated on a new channel. An fsync must not be
- * repeated, because the kernel reports a write error only once. It uses an {@link AsynchronousFileChannel}, whose
+ * <p>Positional reads and writes are idempotent, so an interrupted one is repeated on a new channel. An fsync must not
+ * be repeated, because the kernel reports a write error only once. It uses an {@link AsynchronousFileChannel}, whose
  * {@code force} and {@code size} run on the calling thread and ignore interrupts.
  *
  * <p>Any thread may call {@link #size}. The other methods are for one thread at a time.

@@ -133,7 +133,9 @@ class BadDirectoryTest {
         assertThat(SavingChild.check(directory, 1)).isPositive();
     }
 
-    /** A refusal in this process takes nothing from the store that is open in it: not the lock that keeps others away. */
+    /**
+     * A refusal in this process takes nothing from the store that is open in it: not the lock that keeps others away.
+     */
     @Test
     @Tag("long")
     void aStoreThatWasRefusedInThisProcessIsStillRefusedToOthers() throws Exception {

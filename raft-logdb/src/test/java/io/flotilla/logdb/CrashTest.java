@@ -34,7 +34,10 @@ class CrashTest {
         assertThat(saved).isGreaterThanOrEqualTo(KILLS);
     }
 
-    /** A fault of LMDB's takes the whole process with it, in the middle of writing pages: the signal comes with such a call. */
+    /**
+     * A fault of LMDB's takes the whole process with it, in the middle of writing pages: the signal comes with such a
+     * call.
+     */
     @Test
     void crashInsideLmdbLosesNoAcknowledgedBatch(@TempDir Path directory) throws Exception {
         Strace.require(CrashTest.class);

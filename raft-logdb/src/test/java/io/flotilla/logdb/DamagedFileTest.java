@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * LMDB believes its pages, and ends the process over some that cannot be. A damaged store is read as it was, refused in words, or not at all: never as
- * something else.
+ * LMDB believes its pages, and ends the process over some that cannot be. A damaged store is read as it was, refused in
+ * words, or not at all: never as something else.
  */
 @Tag("long")
 @Tag("release")

@@ -123,7 +123,10 @@ class FullStoreTest {
         return LmdbLogDb.open(store, LmdbStore.MAP_BYTES, Compactor.Effort.DEFAULT, limits);
     }
 
-    /** Saves entries one by one until the store is full; the index of the last that it took. WriteIds are one ahead of indexes after a compaction. */
+    /**
+     * Saves entries one by one until the store is full; the index of the last that it took. WriteIds are one ahead of
+     * indexes after a compaction.
+     */
     private static long fill(LogDb db, long from, int entryBytes) throws LogDbException {
         long ahead = from == 1 ? 0 : 1;
         for (long index = from; ; index++) {

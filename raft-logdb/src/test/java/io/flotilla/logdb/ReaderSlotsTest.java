@@ -134,7 +134,10 @@ class ReaderSlotsTest {
         }
     }
 
-    /** In a container every process may have the same id; the earlier one is played by an environment that this process does not close. */
+    /**
+     * In a container every process may have the same id; the earlier one is played by an environment that this process
+     * does not close.
+     */
     @Test
     void slotsOfAnEarlierProcessWithTheSameIdAreFreeThoughAToolHasTheStoreOpen() throws Exception {
         open().close();

@@ -38,7 +38,9 @@ class ReadersTest {
         }
     }
 
-    /** Between its look at where the blocks are and its view of the store nothing is freed, however quick the writer is. */
+    /**
+     * Between its look at where the blocks are and its view of the store nothing is freed, however quick the writer is.
+     */
     @Test
     void readSucceedsWhileItsEntriesAreCompacted() throws Exception {
         InterruptedStore store = new InterruptedStore();

@@ -133,7 +133,9 @@ final class SavingChild {
         return batch;
     }
 
-    /** Last index of a group after batch {@code n}: group g gets g entries in every batch, and one more in every third. */
+    /**
+     * Last index of a group after batch {@code n}: group g gets g entries in every batch, and one more in every third.
+     */
     private static long lastIndex(long group, long n) {
         return group * n + n / 3;
     }

@@ -17,8 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The store stays small: its file is at most twice the bytes that are needed and 64 MiB. {@code -Dflotilla.logdb.size.mb=20000} writes that many
- * megabytes in each test instead of some more than the allowance.
+ * The store stays small: its file is at most twice the bytes that are needed and 64 MiB.
+ * {@code -Dflotilla.logdb.size.mb=20000} writes that many megabytes in each test instead of some more than the
+ * allowance.
  */
 class StoreSizeTest {
     private static final int MEGABYTES = Integer.getInteger("flotilla.logdb.size.mb", 160);

@@ -16,7 +16,10 @@ import java.util.regex.Pattern;
 
 /** Runs a saving process under strace, and returns its operations on the store's files. */
 final class StoreTrace {
-    /** Everything by which a file can be changed, renamed or made durable; a change by a call that is not understood here fails the test. */
+    /**
+     * Everything by which a file can be changed, renamed or made durable; a change by a call that is not understood
+     * here fails the test.
+     */
     private static final String CALLS = "trace="
             + "openat,open,creat,close,dup,dup2,dup3,lseek,write,writev,pwrite64,pwritev,pwritev2,"
             + "fsync,fdatasync,sync_file_range,ftruncate,truncate,fallocate,unlink,unlinkat,rename,renameat,renameat2,"

@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One call in the output of {@code strace -f -xx}, in which every string is written as hexadecimal bytes: {@code 17 pwrite64(47, "\x02\x00", 2, 8192) = 2}.
+ * One call in the output of {@code strace -f -xx}, in which every string is written as hexadecimal bytes: {@code 17
+ * pwrite64(47, "\x02\x00", 2, 8192) = 2}.
  *
  * @param name of the call
  * @param arguments as printed, strings as {@code "}
@@ -31,7 +32,10 @@ record TracedCall(String name, List<String> arguments, List<byte[]> strings, lon
         return calls;
     }
 
-    /** The lines with every call in one piece, behind its thread and one blank, where it returned; a close where it began. */
+    /**
+     * The lines with every call in one piece, behind its thread and one blank, where it returned; a close where it
+     * began.
+     */
     static List<String> whole(List<String> lines) {
         List<String> whole = new ArrayList<>();
         Map<String, String> unfinished = new HashMap<>();

@@ -15,7 +15,10 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
-/** An application's key manager, limited to the certificates of this host. A key store may also hold those of other services. Thread safe. */
+/**
+ * An application's key manager, limited to the certificates of this host. A key store may also hold those of other
+ * services. Thread safe.
+ */
 final class ApplicationKeys extends X509ExtendedKeyManager {
     private static final String[] KEY_TYPES = {"EC", "RSA", "EdDSA", "RSASSA-PSS"};
 

@@ -7,8 +7,10 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 
-/** An application's trust manager. An extended one gets null for the engine, because the caller holds the engine's lock. It is still
- * called through the overloads for an engine, which may be the only ones that check. Thread safe. */
+/**
+ * An application's trust manager. An extended one gets null for the engine, because the caller holds the engine's lock.
+ * It is still called through the overloads for an engine, which may be the only ones that check. Thread safe.
+ */
 final class ApplicationTrust extends X509ExtendedTrustManager {
     private final X509TrustManager manager;
     private final ManagerCalls calls;
@@ -66,7 +68,9 @@ final class ApplicationTrust extends X509ExtendedTrustManager {
         checkServerTrusted(chain, authType);
     }
 
-    /** Names no CA to clients, because BoringSSL reads this list only once, and the manager may trust more CAs later. */
+    /**
+     * Names no CA to clients, because BoringSSL reads this list only once, and the manager may trust more CAs later.
+     */
     @Override
     public X509Certificate[] getAcceptedIssuers() {
         return new X509Certificate[0];

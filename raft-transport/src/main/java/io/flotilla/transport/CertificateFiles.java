@@ -77,8 +77,8 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
     }
 
     /**
-     * Returns when the CA that issued this host's chain expires; empty if it is not among the authorities. Other CAs are
-     * ignored, because a file may still hold one that was replaced.
+     * Returns when the CA that issued this host's chain expires; empty if it is not among the authorities. Other CAs
+     * are ignored, because a file may still hold one that was replaced.
      */
     Optional<Instant> caExpiry() {
         return Arrays.stream(authorities)

@@ -20,8 +20,8 @@ public final class CertificateNames {
     }
 
     /**
-     * Checks that a certificate is for a DNS name. Case and a trailing dot are ignored, and a wildcard stands for the first
-     * label. The caller must validate the certificate's chain.
+     * Checks that a certificate is for a DNS name. Case and a trailing dot are ignored, and a wildcard stands for the
+     * first label. The caller must validate the certificate's chain.
      *
      * @throws CertificateException if no subject alternative name matches
      */

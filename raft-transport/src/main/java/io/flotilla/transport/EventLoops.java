@@ -58,7 +58,10 @@ final class EventLoops {
         return isNative;
     }
 
-    /** Whether the thread of some loop has ended. Netty ends a loop that throws, for example on a full heap, and only logs that. */
+    /**
+     * Whether the thread of some loop has ended. Netty ends a loop that throws, for example on a full heap, and only
+     * logs that.
+     */
     boolean hasEndedThread() {
         return anyEnded;
     }

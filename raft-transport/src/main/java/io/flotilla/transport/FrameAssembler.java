@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Splits a connection's byte stream into frames. Complete frames are delivered in place from the read buffer. A frame
- * that spans several reads is accumulated in a buffer. That buffer starts at the size of the largest frame that the peer has completed, and beyond it grows only as data arrives. Owned by
- * the event loop.
+ * that spans several reads is accumulated in a buffer. That buffer starts at the size of the largest frame that the
+ * peer has completed, and beyond it grows only as data arrives. Owned by the event loop.
  */
 final class FrameAssembler {
     /** Receives frames whose header and checksum are valid. The buffer is valid only during the call. */

@@ -37,7 +37,9 @@ final class InboundHandler extends ConnectionHandler {
         return fromHostId;
     }
 
-    /** Checks the timeouts, and reports progress if any bytes have arrived, even a part of a frame. Called periodically. */
+    /**
+     * Checks the timeouts, and reports progress if any bytes have arrived, even a part of a frame. Called periodically.
+     */
     void sweep(long nowNs) {
         checkTimeouts(nowNs);
         if (isAccepted() && hasProgressReports() && silentNs() == 0) {

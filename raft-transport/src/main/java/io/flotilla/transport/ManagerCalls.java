@@ -14,9 +14,9 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the calls of an application's key and trust managers, which may block, on threads of their own. A handshake step holds its
- * engine's lock, which the event loop needs to close the connection. So the step only waits here, and an interrupt ends that wait.
- * Thread safe.
+ * Runs the calls of an application's key and trust managers, which may block, on threads of their own. A handshake step
+ * holds its engine's lock, which the event loop needs to close the connection. So the step only waits here, and an
+ * interrupt ends that wait. Thread safe.
  */
 final class ManagerCalls implements AutoCloseable {
     /** This many calls can hang before all handshakes fail. */

@@ -40,14 +40,16 @@ public record NettyTransportConfig(
     public record TlsFiles(Path ca, Path certificate, Path key) {}
 
     /**
-     * An application's own credentials. The managers are asked at each handshake, with null for the {@code SSLEngine}, so they can renew
-     * certificates by themselves. A call that blocks delays other handshakes, for the handshake timeout at most. The transport gives no warning before they expire.
+     * An application's own credentials. The managers are asked at each handshake, with null for the {@code SSLEngine},
+     * so they can renew certificates by themselves. A call that blocks delays other handshakes, for the handshake
+     * timeout at most. The transport gives no warning before they expire.
      *
-     * @param keyManager supplies this host's key and certificate chain, for both directions. Certificates of other hosts are ignored
-     * @param trustManager validates the chains of peers. The dialled address is not compared with the certificate, because the host
-     *     id is
-     * @param hostIdOf returns the host id of a trusted certificate. Return null for every certificate that is not one of this
-     *     deployment's hosts; null or an exception refuses the peer. Must be thread safe, and must not block
+     * @param keyManager supplies this host's key and certificate chain, for both directions. Certificates of other
+     *     hosts are ignored
+     * @param trustManager validates the chains of peers. The dialled address is not compared with the certificate,
+     *     because the host id is
+     * @param hostIdOf returns the host id of a trusted certificate. Return null for every certificate that is not one
+     *     of this deployment's hosts; null or an exception refuses the peer. Must be thread safe, and must not block
      * @since 0.6
      */
     public record TlsManagers(
@@ -99,8 +101,8 @@ public record NettyTransportConfig(
     /**
      * Mutual TLS with the application's own managers, for example from a key store; see {@link TlsManagers}.
      *
-     * @throws IllegalArgumentException unless the managers are an {@link X509ExtendedKeyManager} and an {@link X509TrustManager},
-     *     as those of the JDK's factories are
+     * @throws IllegalArgumentException unless the managers are an {@link X509ExtendedKeyManager} and an
+     *     {@link X509TrustManager}, as those of the JDK's factories are
      * @since 0.6
      */
     public static NettyTransportConfig mutualTls(

@@ -15,7 +15,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one ordered connection from this host to another: its send queue, and reconnection with one {@link DialRound} per attempt. Any thread may queue frames; the rest runs on the event loop.
+ * The one ordered connection from this host to another: its send queue, and reconnection with one {@link DialRound} per
+ * attempt. Any thread may queue frames; the rest runs on the event loop.
  *
  * <pre>
  *  WAITING ──pause over──▶ DIALLING ──handshake accepted──▶ UP

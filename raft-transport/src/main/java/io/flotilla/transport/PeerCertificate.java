@@ -57,7 +57,10 @@ final class PeerCertificate {
         };
     }
 
-    /** The rule for PEM files: a URI subject alternative name of exactly the form {@code flotilla://<deployment>/<hostId>}. */
+    /**
+     * The rule for PEM files: a URI subject alternative name of exactly the form
+     * {@code flotilla://<deployment>/<hostId>}.
+     */
     static String hostId(X509Certificate certificate, String deployment) throws SSLPeerUnverifiedException {
         String prefix = SCHEME + deployment + "/";
         String found = null;

@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
  * Decides whether an outbound connection is dead, from the progress reports of its receiver. Owned by the event loop.
  *
  * <p>A paused process sends no reports either, and a new connection would not help it. It can be recognized: its kernel
- * still acknowledges packets, and it sends nothing on its own connection. Such time counts only towards the longer frame
- * timeout, which also covers a TCP proxy that has lost both connections.
+ * still acknowledges packets, and it sends nothing on its own connection. Such time counts only towards the longer
+ * frame timeout, which also covers a TCP proxy that has lost both connections.
  */
 final class ProgressWatch {
     private final TransportContext context;
@@ -39,7 +39,9 @@ final class ProgressWatch {
         return stalledNs >= context.listener().progressTimeoutNs() || connection.silentNs() > context.frameTimeoutNs;
     }
 
-    /** Whether the peer's kernel has acknowledged everything, or something recently. False without the native transport. */
+    /**
+     * Whether the peer's kernel has acknowledged everything, or something recently. False without the native transport.
+     */
     private static boolean isAcknowledged(Channel channel, long withinNs) {
         if (!(channel instanceof EpollSocketChannel socket)) {
             return false;

@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Creates a host's client and server TLS handlers from its current credentials, and owns the handshake thread. Thread safe. */
+/**
+ * Creates a host's client and server TLS handlers from its current credentials, and owns the handshake thread. Thread
+ * safe.
+ */
 final class TlsContexts implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TlsContexts.class);
 

@@ -15,8 +15,8 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * The server and client contexts for one set of credentials. They may own native memory, which is freed once this object is
- * {@linkplain #release released} and its last connection has closed.
+ * The server and client contexts for one set of credentials. They may own native memory, which is freed once this
+ * object is {@linkplain #release released} and its last connection has closed.
  *
  * @param provider names the implementation, for the log
  * @param checksAddress whether a server's certificate must be valid for the dialled address

@@ -12,8 +12,8 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 
 /**
- * Chooses the implementation of TLS. BoringSSL copies less than the JDK's provider, but supports fewer algorithms and parses
- * certificates more strictly. So it runs only if it completes a handshake with the host's own credentials.
+ * Chooses the implementation of TLS. BoringSSL copies less than the JDK's provider, but supports fewer algorithms and
+ * parses certificates more strictly. So it runs only if it completes a handshake with the host's own credentials.
  */
 final class TlsProvider {
     private static final String NATIVE_NAME = "BoringSSL";

@@ -28,8 +28,8 @@ final class TransportContext {
     final long handshakeTimeoutNs;
     final long frameTimeoutNs;
     /**
-     * The interval between keepalives to a peer without progress reports. A few keepalives may be late before {@link #frameTimeoutNs} closes the
-     * connection.
+     * The interval between keepalives to a peer without progress reports. A few keepalives may be late before
+     * {@link #frameTimeoutNs} closes the connection.
      */
     final long keepaliveIntervalNs;
     /** The interval at which timeouts are checked, and keepalives and progress reports are sent. */

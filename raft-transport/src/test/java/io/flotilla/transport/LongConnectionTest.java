@@ -80,7 +80,10 @@ class LongConnectionTest {
         }
     }
 
-    /** Each read ends in the middle of a frame, for longer than one frame may take. Where nothing arrives only the look at all connections asks the time. */
+    /**
+     * Each read ends in the middle of a frame, for longer than one frame may take. Where nothing arrives only the look
+     * at all connections asks the time.
+     */
     @Test
     void framesThatFollowOneAnotherAreNoStall() throws IOException, TransportException {
         AtomicLong nowNs = new AtomicLong();

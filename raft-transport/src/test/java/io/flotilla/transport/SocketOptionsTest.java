@@ -37,7 +37,9 @@ class SocketOptionsTest {
                 .isEqualTo(Integer.MAX_VALUE);
     }
 
-    /** A backlog that stays in the socket is invisible to the engine. Netty's default for this allocator is one read. */
+    /**
+     * A backlog that stays in the socket is invisible to the engine. Netty's default for this allocator is one read.
+     */
     @Test
     void onePollReadsSeveralMegabytesOfABacklog() {
         ServerBootstrap server = new ServerBootstrap();

@@ -27,8 +27,9 @@ public interface Command {
     }
 
     /**
-     * The application version that the group required at this command's index; 0 if it required none. It is the same on every replica, never
-     * decreases within a log, and is at most the version of this host. All commands of a batch have the same one.
+     * The application version that the group required at this command's index; 0 if it required none. It is the same on
+     * every replica, never decreases within a log, and is at most the version of this host. All commands of a batch
+     * have the same one.
      */
     default int applicationVersion() {
         return 0;

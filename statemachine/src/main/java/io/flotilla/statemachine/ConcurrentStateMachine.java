@@ -24,7 +24,10 @@ public interface ConcurrentStateMachine<C> extends AutoCloseable {
     @Nullable
     Object lookup(Object query) throws Exception;
 
-    /** Captures a point-in-time view of the state. Blocks updates, so it should be fast. An exception fails only this snapshot. */
+    /**
+     * Captures a point-in-time view of the state. Blocks updates, so it should be fast. An exception fails only this
+     * snapshot.
+     */
     C prepareSnapshot() throws Exception;
 
     /**

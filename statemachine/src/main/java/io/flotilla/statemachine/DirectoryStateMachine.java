@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * {@code open} and {@link #close}.
  *
  * <p><b>Errors.</b> An exception from {@code update} or {@code sync} quarantines this replica, except for a
- * {@link StorageFullException} from {@code sync}. One from {@code open} fails the start, and one from a checkpoint fails
- * only that snapshot.
+ * {@link StorageFullException} from {@code sync}. One from {@code open} fails the start, and one from a checkpoint
+ * fails only that snapshot.
  */
 public interface DirectoryStateMachine extends AutoCloseable {
     /**
@@ -68,13 +68,18 @@ public interface DirectoryStateMachine extends AutoCloseable {
 
     /**
      * Completes a checkpoint while updates continue, and frees its view. It follows every {@link #checkpoint} that has
-     * returned normally, and comes before the next. If the snapshot was abandoned, {@code stop} is already raised. Check it every few seconds: each check counts as progress, and after 30 s without any, another replica is asked for the snapshot.
+     * returned normally, and comes before the next. If the snapshot was abandoned, {@code stop} is already raised.
+     * Check it every few seconds: each check counts as progress, and after 30 s without any, another replica is asked
+     * for the snapshot.
      *
      * @throws StoppedException if {@code stop} was signalled
      */
     default void finishCheckpoint(Path target, StopSignal stop) throws Exception {}
 
-    /** Releases resources. Called once, after all other calls have returned, and also if {@link #open} failed or never ran. */
+    /**
+     * Releases resources. Called once, after all other calls have returned, and also if {@link #open} failed or never
+     * ran.
+     */
     @Override
     default void close() throws Exception {}
 }

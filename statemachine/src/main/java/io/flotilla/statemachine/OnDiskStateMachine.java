@@ -64,29 +64,29 @@ public interface OnDiskStateMachine<C> extends AutoCloseable {
 
     /**
      * Reports the index of the last command that would survive a power failure now: 0 if none is known to, or -1 (the
-     * default) if this state machine does not report one. Implement it if many groups share a database, so that one flush
-     * serves them all. The engine then calls {@link #sync} only for commands that no flush has covered for a whole round of
-     * syncs, which is about 5 s.
+     * default) if this state machine does not report one. Implement it if many groups share a database, so that one
+     * flush serves them all. The engine then calls {@link #sync} only for commands that no flush has covered for a
+     * whole round of syncs, which is about 5 s.
      *
-     * <p>Called in place of {@code sync}, with the same threading, and must not block. Any thread may advance the value,
-     * for example in a volatile field. Read the applied index <em>before</em> a flush begins, and report it once the flush
-     * has succeeded. The state that {@link #open} found counts only after a flush. A value from before {@link
-     * #recoverFromSnapshot} is ignored. An exception quarantines the replica.
+     * <p>Called in place of {@code sync}, with the same threading, and must not block. Any thread may advance the
+     * value, for example in a volatile field. Read the applied index <em>before</em> a flush begins, and report it once
+     * the flush has succeeded. The state that {@link #open} found counts only after a flush. A value from before
+     * {@link #recoverFromSnapshot} is ignored. An exception quarantines the replica.
      */
     default long durableIndex() {
         return -1;
     }
 
     /**
-     * Captures a point-in-time view of the state. Blocks updates, so it should be fast. It may sync, so an exception other
-     * than {@link StorageFullException} and {@link SnapshotAbortedException} quarantines the replica.
+     * Captures a point-in-time view of the state. Blocks updates, so it should be fast. It may sync, so an exception
+     * other than {@link StorageFullException} and {@link SnapshotAbortedException} quarantines the replica.
      */
     C prepareSnapshot() throws Exception;
 
     /**
-     * Streams the state that {@code context} captured, for a lagging member or a backup. Free the view in a {@code finally}
-     * block: this call follows every {@link #prepareSnapshot}, even if the snapshot was abandoned. Then {@code stop} is
-     * raised and {@code out} fails. Whatever it throws fails only this snapshot.
+     * Streams the state that {@code context} captured, for a lagging member or a backup. Free the view in a
+     * {@code finally} block: this call follows every {@link #prepareSnapshot}, even if the snapshot was abandoned. Then
+     * {@code stop} is raised and {@code out} fails. Whatever it throws fails only this snapshot.
      */
     void saveSnapshot(C context, OutputStream out, StopSignal stop) throws Exception;
 

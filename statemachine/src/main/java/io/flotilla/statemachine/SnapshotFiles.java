@@ -9,7 +9,8 @@ import java.nio.file.Path;
 public interface SnapshotFiles {
     /**
      * Adds a file. The caller may delete or replace it once this call returns, but must not write to it: it may be
-     * hard-linked now, and copied after {@code saveSnapshot} returns. A file on another file system than the host's directory is first copied there, into at most half of the free space.
+     * hard-linked now, and copied after {@code saveSnapshot} returns. A file on another file system than the host's
+     * directory is first copied there, into at most half of the free space.
      *
      * @param fileId an id that is unique within the snapshot
      * @param file a regular file

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The engine takes snapshots on request and as the group's settings specify. It then compacts the log, keeping a
  * tail for lagging members.
  *
- * <p>An exception from {@code update} quarantines this replica until its next start. One from {@code saveSnapshot} fails only that snapshot,
- * and one from {@code recoverFromSnapshot} only that attempt to start. Other groups are unaffected.
- * Modelled on dragonboat's {@code IStateMachine}.
+ * <p>An exception from {@code update} quarantines this replica until its next start. One from {@code saveSnapshot}
+ * fails only that snapshot, and one from {@code recoverFromSnapshot} only that attempt to start. Other groups are
+ * unaffected. Modelled on dragonboat's {@code IStateMachine}.
  */
 public interface StateMachine extends AutoCloseable {
     /** Applies one committed command. Do not retain {@code command} or its buffer. */

@@ -16,7 +16,9 @@ import java.util.Deque;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Which types a program can get hold of: those it starts from, and whatever their public and protected members name. */
+/**
+ * Which types a program can get hold of: those it starts from, and whatever their public and protected members name.
+ */
 final class Exposure {
     private final String prefix;
     private final SortedSet<Class<?>> found = new TreeSet<>(Comparator.comparing(Class::getName));

@@ -163,7 +163,9 @@ abstract class ReleasedDigest implements TimedStateMachine {
         }
     }
 
-    /** Writes its file after each batch, and reports that in {@link #durableIndex}. Not safe against a power failure. */
+    /**
+     * Writes its file after each batch, and reports that in {@link #durableIndex}. Not safe against a power failure.
+     */
     static final class OnDisk extends ReleasedDigest implements OnDiskStateMachine<byte[]> {
         private final Path file;
         private volatile long durableIndex;

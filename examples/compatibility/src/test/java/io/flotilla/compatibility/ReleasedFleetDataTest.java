@@ -39,7 +39,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Opens the data of four library hosts of a30804b1, with sessions, a lease, a witness, destroyed groups and placement. */
+/**
+ * Opens the data of four library hosts of a30804b1, with sessions, a lease, a witness, destroyed groups and placement.
+ */
 @Tag("long")
 class ReleasedFleetDataTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -90,7 +92,10 @@ class ReleasedFleetDataTest {
                 .isTrue();
     }
 
-    /** The release applied "early" before its snapshot and "late" after it, closed the session of "expired", and only prepared "unsent". */
+    /**
+     * The release applied "early" before its snapshot and "late" after it, closed the session of "expired", and only
+     * prepared "unsent".
+     */
     @Test
     void sessionsApplyEachPreparedCommandAtMostOnce() throws Exception {
         start();

@@ -169,7 +169,9 @@ enum Surface {
                 .toList();
     }
 
-    /** The public types of a package, nested ones included, in the directory or jar that {@code neighbour} comes from. */
+    /**
+     * The public types of a package, nested ones included, in the directory or jar that {@code neighbour} comes from.
+     */
     private static List<Class<?>> publicTypes(Class<?> neighbour, String packageName) throws IOException {
         Path place = placeOf(neighbour);
         if (Files.isDirectory(place)) {

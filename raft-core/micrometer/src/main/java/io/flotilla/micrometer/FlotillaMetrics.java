@@ -80,8 +80,8 @@ public final class FlotillaMetrics implements HostMetrics, AutoCloseable {
     }
 
     /**
-     * Registers the meters that come from {@link NodeHost#info()}: elections, queue depths, lag, snapshots and disk use.
-     * They share one call, made on the scraping thread and cached for 500 ms.
+     * Registers the meters that come from {@link NodeHost#info()}: elections, queue depths, lag, snapshots and disk
+     * use. They share one call, made on the scraping thread and cached for 500 ms.
      *
      * @throws FlotillaException.InvalidRequest if called twice, or after {@link #close}
      */

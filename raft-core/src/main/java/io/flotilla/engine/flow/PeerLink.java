@@ -154,7 +154,9 @@ public final class PeerLink {
 
     // ---- frames and receipts ----------------------------------------------------------------------------------------
 
-    /** Passes a data frame to the transport, and releases the bytes that were reserved for it. False if it was dropped. */
+    /**
+     * Passes a data frame to the transport, and releases the bytes that were reserved for it. False if it was dropped.
+     */
     synchronized boolean send(FrameParts frame, long freshBytes, long bulkBytes, long nowNs) {
         fresh.reserved -= freshBytes;
         bulk.reserved -= bulkBytes;

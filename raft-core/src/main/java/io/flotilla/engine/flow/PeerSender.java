@@ -47,7 +47,10 @@ public final class PeerSender {
     private volatile long ranNs;
     private volatile int waitingCount;
 
-    /** Creates a sender for a worker whose iteration began at the time of {@code clock}. Any thread may run {@code wake}. */
+    /**
+     * Creates a sender for a worker whose iteration began at the time of {@code clock}. Any thread may run
+     * {@code wake}.
+     */
     public PeerSender(PeerLink link, LongSupplier clock, Runnable wake) {
         this.link = link;
         this.clock = clock;

@@ -94,7 +94,9 @@ final class SendWindow {
         size.add((long) (inFlightBytes * growth), Math.max(targetNs, roundTripNs) + EXTRA_DELAY_NS, nowNs);
     }
 
-    /** Records how long a step worker has run without a break. Receipts that are late for that reason show no full link. */
+    /**
+     * Records how long a step worker has run without a break. Receipts that are late for that reason show no full link.
+     */
     void onBusy(long durationNs, long nowNs) {
         iterations.add(durationNs, nowNs);
     }
@@ -108,8 +110,8 @@ final class SendWindow {
     }
 
     /**
-     * How long the link had been carrying unconfirmed bytes when a receipt was requested. That is part of their delivery
-     * time: a request behind a large frame that has almost arrived returns quickly, however thin the link is.
+     * How long the link had been carrying unconfirmed bytes when a receipt was requested. That is part of their
+     * delivery time: a request behind a large frame that has almost arrived returns quickly, however thin the link is.
      */
     private long headStartNs(long requestedNs) {
         long startNs = requestedNs;

@@ -9,7 +9,10 @@ import java.util.concurrent.atomic.AtomicLong;
  * the measured round trip. Thread safe.
  */
 public final class Timings {
-    /** After a log store stall of this length, a host gives up its leaderships and is not ready. A slow disk stays below it. */
+    /**
+     * After a log store stall of this length, a host gives up its leaderships and is not ready. A slow disk stays below
+     * it.
+     */
     public static final long STORE_STALL_NS = 5_000_000_000L;
 
     private static final long DEFAULT_ELECTION_NS = GroupConfig.DEFAULT_ELECTION_TIMEOUT_MS * 1_000_000L;
@@ -27,16 +30,18 @@ public final class Timings {
         longestRoundTripNs = ns;
     }
 
-    /** The shortest election timeout of the replicas that this host has started, or the default if it has started none. */
+    /**
+     * The shortest election timeout of the replicas that this host has started, or the default if it has started none.
+     */
     public long electionTimeoutNs() {
         long shortest = shortestElectionNs.get();
         return shortest == Long.MAX_VALUE ? DEFAULT_ELECTION_NS : shortest;
     }
 
     /**
-     * The time for a peer to answer by itself. A short election timeout does not lower it below the default, because the
-     * answer may wait for a connection or an apply thread. A round trip counts only up to the election timeout, so one
-     * faulty peer cannot stretch it without limit.
+     * The time for a peer to answer by itself. A short election timeout does not lower it below the default, because
+     * the answer may wait for a connection or an apply thread. A round trip counts only up to the election timeout, so
+     * one faulty peer cannot stretch it without limit.
      */
     public long responseTimeoutNs() {
         long electionNs = electionTimeoutNs();
@@ -76,7 +81,10 @@ public final class Timings {
         return electionTimeoutNs() / 3;
     }
 
-    /** The time that an attempt gets on top of its usual timeout: a second for each whole MiB, because a retry starts from the first byte. */
+    /**
+     * The time that an attempt gets on top of its usual timeout: a second for each whole MiB, because a retry starts
+     * from the first byte.
+     */
     public static long transferAllowanceNs(int bytes) {
         return bytes / Limits.MAX_FRAME_BYTES * 1_000_000_000L;
     }

@@ -313,8 +313,8 @@ public final class Hibernation implements ReplicaHooks {
     }
 
     /**
-     * Once a minute, wakes the leaders whose member on a connected host may never have been started. Their messages can be
-     * lost while the connection stays open, and then {@link #onReachable} is not called.
+     * Once a minute, wakes the leaders whose member on a connected host may never have been started. Their messages can
+     * be lost while the connection stays open, and then {@link #onReachable} is not called.
      */
     public void retryUnstartedMembers(Transport transport) {
         if (timers.nowNs() - membersRetriedNs < MEMBER_RETRY_NS) {

@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A new address passed to {@link #setConfiguredAddresses} replaces the first three. A host is dialled only if it is
  * configured or placed, was a member of a local group, or has connected since this host was opened; in the last two
- * cases, until it is forgotten. Other stored addresses are unused until then. The transport is notified only of changes. Thread safe.
+ * cases, until it is forgotten. Other stored addresses are unused until then. The transport is notified only of
+ * changes. Thread safe.
  */
 public final class AddressBook {
     private static final Logger LOG = LoggerFactory.getLogger(AddressBook.class);

@@ -10,15 +10,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The links that this host and its peers have announced as bad. A link is bad if either of its ends says so. All hosts judge
- * by the same announcements, so none returns a leadership that another has moved. A host that keeps restarting
+ * The links that this host and its peers have announced as bad. A link is bad if either of its ends says so. All hosts
+ * judge by the same announcements, so none returns a leadership that another has moved. A host that keeps restarting
  * has a bad link to itself if any host says so: that counts against it in all its groups, and against no other host.
  * Thread safe.
  */
 public final class BadLinks {
     /**
-     * The time by which two hosts may differ in announcing the same event, such as the crash of a third. They last heard it
-     * up to a second apart, check once a second, and the announcement may be queued.
+     * The time by which two hosts may differ in announcing the same event, such as the crash of a third. They last
+     * heard it up to a second apart, check once a second, and the announcement may be queued.
      */
     private static final long SKEW_NS = 3_000_000_000L;
 
@@ -104,7 +104,10 @@ public final class BadLinks {
                 members.stream().filter(member -> isBad(hostId, member, nowNs)).count();
     }
 
-    /** Whether {@code one} reaches more of {@code members} than {@code other}, and not just because an announcement is late. */
+    /**
+     * Whether {@code one} reaches more of {@code members} than {@code other}, and not just because an announcement is
+     * late.
+     */
     public synchronized boolean reachesMore(String one, String other, Collection<String> members, long nowNs) {
         int margin = 0;
         for (String member : members) {

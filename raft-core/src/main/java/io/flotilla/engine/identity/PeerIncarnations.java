@@ -179,8 +179,8 @@ public final class PeerIncarnations {
 
     /**
      * The store incarnations that a replica may record in its membership. The result omits the
-     * {@link #unconfirmedHosts}. It also omits hosts that lack the group's features or its application version, so that they are never invited.
-     * Call on the thread that owns {@code raft}.
+     * {@link #unconfirmedHosts}. It also omits hosts that lack the group's features or its application version, so that
+     * they are never invited. Call on the thread that owns {@code raft}.
      */
     public KnownStores storesFor(RaftNode raft, Membership membership) {
         long required = membership.features().supported();

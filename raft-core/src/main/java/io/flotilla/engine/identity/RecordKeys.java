@@ -149,7 +149,10 @@ public final class RecordKeys {
         return key.startsWith(CLEANUP_PREFIX);
     }
 
-    /** Key of the record of an unfinished rebuild. It is not among the {@link #replicaKeys}, because it outlives the replica. */
+    /**
+     * Key of the record of an unfinished rebuild. It is not among the {@link #replicaKeys}, because it outlives the
+     * replica.
+     */
     public static String rebuildKey(long groupId) {
         return REBUILD_PREFIX + groupId;
     }
@@ -158,7 +161,10 @@ public final class RecordKeys {
         return key.startsWith(REBUILD_PREFIX);
     }
 
-    /** Key of the record of a replica's directory. It is not among the {@link #replicaKeys}, because it outlives the replica. */
+    /**
+     * Key of the record of a replica's directory. It is not among the {@link #replicaKeys}, because it outlives the
+     * replica.
+     */
     public static String directoryKey(ReplicaKey replica) {
         return DIRECTORY_PREFIX + replica.groupId() + "/" + replica.replicaId();
     }

@@ -82,8 +82,8 @@ public final class StoreHistory {
     }
 
     /**
-     * Whether a position that a peer reports is in this store's history. Also true if that cannot be checked: the position
-     * is unknown, belongs to another store, or predates the oldest retained opening.
+     * Whether a position that a peer reports is in this store's history. Also true if that cannot be checked: the
+     * position is unknown, belongs to another store, or predates the oldest retained opening.
      */
     public boolean contains(StorePoint seen) {
         if (!seen.isKnown() || seen.store() != beginning.store()) {

@@ -127,8 +127,8 @@ public final class Drainer {
     }
 
     /**
-     * Stepping down is not enough: until another voter has won, the group may need this replica's log. With a witness, any voter may
-     * hold the only copy of an entry, so each counts until it follows a leader.
+     * Stepping down is not enough: until another voter has won, the group may need this replica's log. With a witness,
+     * any voter may hold the only copy of an entry, so each counts until it follows a leader.
      */
     private static boolean isNotHandedOver(Replica replica, Map<String, ConnectionInfo> connections) {
         Membership members = replica.raft().membership();

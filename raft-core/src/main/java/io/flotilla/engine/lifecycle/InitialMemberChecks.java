@@ -124,9 +124,9 @@ public final class InitialMemberChecks {
     }
 
     /**
-     * Invites a member in place of the leader, whose election may need that member's vote. This is as safe as the leader's
-     * invitation: a committed membership records the store, and the store has never had the replica. Term 0 makes a replica
-     * that has started in the meantime ignore the message.
+     * Invites a member in place of the leader, whose election may need that member's vote. This is as safe as the
+     * leader's invitation: a committed membership records the store, and the store has never had the replica. Term 0
+     * makes a replica that has started in the meantime ignore the message.
      */
     private void invite(Replica replica, InitialMemberQuery query, String host) {
         outbound.send(

@@ -57,8 +57,8 @@ public final class LapseQueue {
     }
 
     /**
-     * Queues a lapse for pulses that have timed out. If few of many replicas are awake, applies it to those at once and to
-     * the rest a little later. Requests wait only at awake replicas, and the long pass would slow their elections.
+     * Queues a lapse for pulses that have timed out. If few of many replicas are awake, applies it to those at once and
+     * to the rest a little later. Requests wait only at awake replicas, and the long pass would slow their elections.
      */
     public void addTimeout(Lapse lapse) {
         if (!groups.areManyAwake() && groups.suspendedCount() > replicasPerIteration) {

@@ -84,7 +84,9 @@ public final class AppendFlow {
                 groups.memory());
     }
 
-    /** Delivers the result of a read. One that has far outgrown its credit is discarded, and waits for its turn again. */
+    /**
+     * Delivers the result of a read. One that has far outgrown its credit is discarded, and waits for its turn again.
+     */
     public void onRead(WorkerEvent.Range result) {
         if (result.member() == 0) {
             groups.onRange(result);

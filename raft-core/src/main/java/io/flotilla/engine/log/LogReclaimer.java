@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps one step worker's logs within the {@link LogBudget}. Measuring visits every replica, including sleeping ones, so
- * it is frequent only when the log may have reached its target. Owned by the step worker.
+ * Keeps one step worker's logs within the {@link LogBudget}. Measuring visits every replica, including sleeping ones,
+ * so it is frequent only when the log may have reached its target. Owned by the step worker.
  */
 public final class LogReclaimer {
     /** A host counts as down after it has been silent for this long. */
@@ -36,7 +36,10 @@ public final class LogReclaimer {
     /** Growth causes a measurement only once it reaches this fraction of the target. */
     private static final int GROWTH_STEPS = 16;
 
-    /** A replica is not made to take or send a snapshot, or to sync, for less than this fraction of its share of the target. */
+    /**
+     * A replica is not made to take or send a snapshot, or to sync, for less than this fraction of its share of the
+     * target.
+     */
     private static final int MIN_SHARE = 8;
 
     /** The fixed cost of a snapshot, as bytes of state. */
@@ -183,7 +186,10 @@ public final class LogReclaimer {
         return logs;
     }
 
-    /** Frees this worker's share of the excess that is kept for {@code reason}. Returns whether a log was compacted at once. */
+    /**
+     * Frees this worker's share of the excess that is kept for {@code reason}. Returns whether a log was compacted at
+     * once.
+     */
     private boolean free(List<Measured> logs, LogUsage host, Reason reason, Unit unit) {
         double left = (double) budget.excess(host, reason, unit)
                 * published.size(reason, unit)

@@ -105,7 +105,9 @@ public final class LogWriter implements EngineAgent {
         return saving ? Math.max(0, clock.nanoTime() - since) : 0;
     }
 
-    /** The duration of the fastest commit since the last call; {@code Long.MAX_VALUE} if none has ended. Thread safe. */
+    /**
+     * The duration of the fastest commit since the last call; {@code Long.MAX_VALUE} if none has ended. Thread safe.
+     */
     public long takeShortestCommitNs() {
         return shortestCommitNs.getAndSet(Long.MAX_VALUE);
     }

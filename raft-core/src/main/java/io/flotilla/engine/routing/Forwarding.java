@@ -92,7 +92,10 @@ final class Forwarding {
                 : null;
     }
 
-    /** Whether the request is an attempt that has extra time for a large transfer, and that its caller can safely repeat. */
+    /**
+     * Whether the request is an attempt that has extra time for a large transfer, and that its caller can safely
+     * repeat.
+     */
     static boolean hasAllowance(Request request) {
         if (request instanceof HostCallRequest call) {
             return call.hasAllowance();

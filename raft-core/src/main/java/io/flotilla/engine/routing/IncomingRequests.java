@@ -18,8 +18,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Joins the pieces of the large commands and queries that other hosts forward. A request counts against its group's memory limit
- * from its first piece on, and has no effect before its last. Owned by the step worker.
+ * Joins the pieces of the large commands and queries that other hosts forward. A request counts against its group's
+ * memory limit from its first piece on, and has no effect before its last. Owned by the step worker.
  */
 final class IncomingRequests {
     /** A request is dropped if its next piece takes this long, whatever its timeout. */

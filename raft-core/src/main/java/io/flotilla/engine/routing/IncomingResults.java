@@ -33,7 +33,10 @@ final class IncomingResults {
         return byRequestId.isEmpty();
     }
 
-    /** Takes a piece of the result of {@code request}. Returns the whole response or a failure; null if more pieces must follow. */
+    /**
+     * Takes a piece of the result of {@code request}. Returns the whole response or a failure; null if more pieces must
+     * follow.
+     */
     @Nullable
     HostResponse add(ResultPiece next, Request request, String fromHost) {
         long requestId = next.requestId();

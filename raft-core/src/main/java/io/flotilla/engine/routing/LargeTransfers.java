@@ -20,7 +20,10 @@ import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** Sends the router's large requests in pieces, joins their large results, and ends the transfers with silent peers. Owned by the step worker. */
+/**
+ * Sends the router's large requests in pieces, joins their large results, and ends the transfers with silent peers.
+ * Owned by the step worker.
+ */
 final class LargeTransfers {
     private static final class LargeTransfer {
         final long startNs;
@@ -112,7 +115,10 @@ final class LargeTransfers {
         return table.first(FORWARDED, requestId) != null;
     }
 
-    /** Ends the large transfers whose peer has fallen silent: the extra time for a transfer lasts only while the peer is heard. */
+    /**
+     * Ends the large transfers whose peer has fallen silent: the extra time for a transfer lasts only while the peer is
+     * heard.
+     */
     private void watchLargeTransfers() {
         for (long requestId : List.copyOf(largeTransfers.keySet())) {
             Entry entry = table.first(FORWARDED, requestId);

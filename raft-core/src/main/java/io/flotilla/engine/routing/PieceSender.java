@@ -7,7 +7,10 @@ import io.flotilla.engine.flow.Priority;
 import io.flotilla.engine.flow.Waiter;
 import java.util.Arrays;
 
-/** Sends a large request or result one piece per turn, as bulk data, so that small messages pass it. Owned by the step worker. */
+/**
+ * Sends a large request or result one piece per turn, as bulk data, so that small messages pass it. Owned by the step
+ * worker.
+ */
 abstract class PieceSender implements Waiter {
     private final PeerSender sender;
     private final long groupId;

@@ -263,7 +263,10 @@ public final class RequestRouter {
         return request instanceof TransferRequest && replica.raft().role() == RoleKind.LEADER;
     }
 
-    /** Forwards or queues a request, because the local replica restores a snapshot or awaits an upgrade, and cannot serve it. */
+    /**
+     * Forwards or queues a request, because the local replica restores a snapshot or awaits an upgrade, and cannot
+     * serve it.
+     */
     private void dispatchDuringInstall(Request request, Replica replica) {
         if (request instanceof RoutedRequest<?> routed
                 && routed.routing() != Routing.LOCAL_ONLY

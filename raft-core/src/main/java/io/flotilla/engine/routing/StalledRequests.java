@@ -11,8 +11,8 @@ import java.util.function.Predicate;
 import org.agrona.collections.LongHashSet;
 
 /**
- * Takes memory back from groups without a leader. Their limits refuse new requests only once the groups count as stalled,
- * and a burst can fill the host's budget before that. Owned by the step worker.
+ * Takes memory back from groups without a leader. Their limits refuse new requests only once the groups count as
+ * stalled, and a burst can fill the host's budget before that. Owned by the step worker.
  */
 final class StalledRequests {
     private static final long INTERVAL_NS = 250_000_000L;

@@ -86,7 +86,9 @@ public final class ApplyPool {
         this(role, count, stuckNs, clock, taskName, Limits.MAX_REPLACED_THREADS);
     }
 
-    /** A pool for tasks with a {@link MeteredWork#meter}. {@code taskName} says what they do, as in "saving a snapshot". */
+    /**
+     * A pool for tasks with a {@link MeteredWork#meter}. {@code taskName} says what they do, as in "saving a snapshot".
+     */
     public static ApplyPool forSnapshots(String role, int count, Clock clock, String taskName) {
         return new ApplyPool(role, count, SNAPSHOT_STUCK_NS, clock, taskName, MAX_REPLACED_SNAPSHOT_THREADS);
     }
@@ -122,7 +124,9 @@ public final class ApplyPool {
         return true;
     }
 
-    /** Moves as many tasks as fit from {@code batch} to the queue, and wakes one thread for all of them. Thread safe. */
+    /**
+     * Moves as many tasks as fit from {@code batch} to the queue, and wakes one thread for all of them. Thread safe.
+     */
     void offerAll(ArrayDeque<Runnable> batch) {
         int before = batch.size();
         while (!batch.isEmpty() && !stopped && queue.offer(batch.getFirst())) {
@@ -224,9 +228,9 @@ public final class ApplyPool {
     }
 
     /**
-     * Replaces the threads whose save or restore keeps others waiting without loading the disk, which the size of the pool
-     * protects. Such a task may be using a processor instead, so the delay doubles with each pool-full of replaced ones that do not hang.
-     * Called by step workers, several times a second. Returns whether a thread was replaced.
+     * Replaces the threads whose save or restore keeps others waiting without loading the disk, which the size of the
+     * pool protects. Such a task may be using a processor instead, so the delay doubles with each pool-full of replaced
+     * ones that do not hang. Called by step workers, several times a second. Returns whether a thread was replaced.
      *
      * @param othersWait whether tasks wait outside the pool's queue
      */
@@ -260,7 +264,10 @@ public final class ApplyPool {
         return false;
     }
 
-    /** Describes each save or restore that has made no progress for {@code stalledNs}, but is not stuck yet. Thread safe. */
+    /**
+     * Describes each save or restore that has made no progress for {@code stalledNs}, but is not stuck yet. Thread
+     * safe.
+     */
     public synchronized List<String> describeStalledTasks(long stalledNs) {
         List<String> text = new ArrayList<>(0);
         for (ApplyWorker worker : workers) {

@@ -19,10 +19,12 @@ import org.jspecify.annotations.Nullable;
  *     batches
  * @param logBlocks a further limit on the applied log blocks of a host, beside the heap that their index takes
  * @param maxLogBytes a further limit on {@link MemoryShares#logEntries}
- * @param laggingLogBytes the fixed cost of a snapshot transfer: sending this much log is cheaper, however small the state
+ * @param laggingLogBytes the fixed cost of a snapshot transfer: sending this much log is cheaper, however small the
+ *     state
  * @param support whether awake groups may rely on pulses; without it, a host behaves like release 0.3
  * @param maxResultBytes a further limit on {@link MemoryShares#sessionResults}
- * @param maxPartBytes a further limit on the parts of large commands. A command above it is cut if its group can apply parts
+ * @param maxPartBytes a further limit on the parts of large commands. A command above it is cut if its group can apply
+ *     parts
  */
 public record InternalLimits(
         int maxMessageBytes,

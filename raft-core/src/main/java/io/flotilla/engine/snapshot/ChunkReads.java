@@ -4,8 +4,8 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the reads for one member's transfer in order, on one file thread at a time. A storage that hangs on one file thus
- * blocks only one thread. Thread safe.
+ * Runs the reads for one member's transfer in order, on one file thread at a time. A storage that hangs on one file
+ * thus blocks only one thread. Thread safe.
  */
 final class ChunkReads {
     private final SnapshotTransfers transfers;

@@ -42,8 +42,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The temporary replica votes and accepts entries, which the group may need if other members fail. It applies no
- * entries and takes no snapshots. It leads only if no other voter can, and then hands over. After a crash before step 2, the replica restarts from its old log. After a later
- * crash, the snapshot is restored again, regardless of the state machine's own data.
+ * entries and takes no snapshots. It leads only if no other voter can, and then hands over. After a crash before step
+ * 2, the replica restarts from its old log. After a later crash, the snapshot is restored again, regardless of the
+ * state machine's own data.
  */
 public final class SnapshotInstaller {
     /** The pause after a failed restore; doubled each time. */

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and sends the chunks that other hosts request of one step worker's replicas. Their {@link SnapshotTransfer}
- * admits each request. A chunk is read only when the link has credit for it, so waiting chunks take no memory, and groups
- * take turns. Owned by the step worker.
+ * admits each request. A chunk is read only when the link has credit for it, so waiting chunks take no memory, and
+ * groups take turns. Owned by the step worker.
  */
 public final class SnapshotSender {
     /** A read that takes this long gives its credit back, because all groups share the link. */
@@ -119,7 +119,10 @@ public final class SnapshotSender {
         scheduleNext(requests);
     }
 
-    /** The requested snapshot; null if it is not offered. A transfer can finish after a newer snapshot has replaced its file. */
+    /**
+     * The requested snapshot; null if it is not offered. A transfer can finish after a newer snapshot has replaced its
+     * file.
+     */
     private static @Nullable SnapshotRecord find(SnapshotChunk request, String toHost, Replica replica) {
         if (replica.failure() != null
                 || request.source() != replica.key().replicaId()

@@ -19,7 +19,8 @@ import org.agrona.IoUtil;
 
 /**
  * The resources shared by a host's snapshot transfers: storage, concurrency and rate limits, and the threads that read,
- * write and restore snapshots. Replicas without a snapshot open on threads of their own, so they never wait for a restore. Thread safe.
+ * write and restore snapshots. Replicas without a snapshot open on threads of their own, so they never wait for a
+ * restore. Thread safe.
  */
 public final class SnapshotTransfers {
     /** A task counts as stuck after this long. The limit is high because a large file is slow to verify. */
@@ -93,7 +94,9 @@ public final class SnapshotTransfers {
         return rate;
     }
 
-    /** Queues file I/O for chunks, or the verification of one file; false if the queue is full or the host is closing. */
+    /**
+     * Queues file I/O for chunks, or the verification of one file; false if the queue is full or the host is closing.
+     */
     boolean submitFileIo(Runnable work) {
         return files.offer(work);
     }

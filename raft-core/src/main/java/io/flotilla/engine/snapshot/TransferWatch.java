@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Checks the outgoing transfers of one step worker's replicas, and deletes the snapshot files that on-disk state machines
- * have only for a transfer or an export. Owned by the step worker.
+ * Checks the outgoing transfers of one step worker's replicas, and deletes the snapshot files that on-disk state
+ * machines have only for a transfer or an export. Owned by the step worker.
  */
 public final class TransferWatch {
     private final ActiveReplicas groups;
@@ -77,7 +77,10 @@ public final class TransferWatch {
         return hasTransfers;
     }
 
-    /** Returns whether an export still reads the file. A start corrects the record, which may belong to a successor by now. */
+    /**
+     * Returns whether an export still reads the file. A start corrects the record, which may belong to a successor by
+     * now.
+     */
     private boolean deleteFileOfGoneReplica(Replica replica) {
         SnapshotRecord record = replica.handle().snapshot();
         if (record == null

@@ -46,7 +46,9 @@ public final class ChunkWindow {
         this.fileBytes = fileBytes;
     }
 
-    /** The next chunk to request; null if there is none, or the window is full. One chunk may exceed {@code maxBytes}. */
+    /**
+     * The next chunk to request; null if there is none, or the window is full. One chunk may exceed {@code maxBytes}.
+     */
     public @Nullable Chunk next(long maxBytes, long nowNs) {
         long held = (long) requested.size() + storing;
         if (failure != null
@@ -94,7 +96,9 @@ public final class ChunkWindow {
         return failure;
     }
 
-    /** Removes the chunks that can be stored now, in order. Unless there are none, call {@link #onStored} afterwards. */
+    /**
+     * Removes the chunks that can be stored now, in order. Unless there are none, call {@link #onStored} afterwards.
+     */
     public List<byte[]> takeArrived() {
         List<byte[]> arrived = new ArrayList<>();
         while (storing == 0 && !requested.isEmpty() && requested.element().bytes != null) {

@@ -43,7 +43,10 @@ public sealed interface Control {
      */
     record Released(ReplicaHandle handle) implements Control {}
 
-    /** Writes a metadata record, or only waits for earlier writes if it is null. {@code durable} is completed on the step worker. */
+    /**
+     * Writes a metadata record, or only waits for earlier writes if it is null. {@code durable} is completed on the
+     * step worker.
+     */
     record Save(WriteBatch.@Nullable RecordWrite write, CompletableFuture<@Nullable Void> durable) implements Control {}
 
     /**

@@ -116,8 +116,8 @@ public final class Download {
     }
 
     /**
-     * Whether it is too early for another attempt. The pause stays short while the group has no quorum, and for the first
-     * other suppliers, which may not share the fault.
+     * Whether it is too early for another attempt. The pause stays short while the group has no quorum, and for the
+     * first other suppliers, which may not share the fault.
      */
     public boolean isBackingOff(SnapshotOffer next, long nowNs) {
         boolean hurries =

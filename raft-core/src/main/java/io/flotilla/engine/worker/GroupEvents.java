@@ -75,10 +75,16 @@ public interface GroupEvents {
      */
     default void onStoreAccepted() {}
 
-    /** Reports a removal notice or an invitation for a group whose replica has failed or is not running. Called on the step worker. */
+    /**
+     * Reports a removal notice or an invitation for a group whose replica has failed or is not running. Called on the
+     * step worker.
+     */
     default void onMessageForInactive(Message message) {}
 
-    /** Reports the destruction of a group that has no active replica here. The uid may be {@code ANY_UID}. Called on the step worker. */
+    /**
+     * Reports the destruction of a group that has no active replica here. The uid may be {@code ANY_UID}. Called on the
+     * step worker.
+     */
     default void onDestroyedWhileInactive(HostMessage.Destroyed group) {}
 
     /** Starts a group call for the local leader. Called on the step worker; must not block. */

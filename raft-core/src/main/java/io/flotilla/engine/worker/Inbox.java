@@ -33,8 +33,8 @@ public final class Inbox {
     private final MemoryBudget networkBytes = new MemoryBudget(MAX_NETWORK_BYTES);
 
     /**
-     * Above this many bytes, entries are refused. Their leader then waits for the answer to a probe, which queues behind
-     * the backlog.
+     * Above this many bytes, entries are refused. Their leader then waits for the answer to a probe, which queues
+     * behind the backlog.
      */
     private final long maxAppendBytes;
 

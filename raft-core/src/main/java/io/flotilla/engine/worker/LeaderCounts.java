@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The number of leaderships on each host during a drain. All step workers share it, so that they spread theirs evenly. Thread safe. */
+/**
+ * The number of leaderships on each host during a drain. All step workers share it, so that they spread theirs evenly.
+ * Thread safe.
+ */
 public final class LeaderCounts {
     private final Map<String, Integer> counts;
 

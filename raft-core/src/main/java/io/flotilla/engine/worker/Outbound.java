@@ -71,7 +71,10 @@ public final class Outbound {
      */
     private @Nullable Thread writing;
 
-    /** Creates the output of a worker whose iteration began at the time of {@code clock}. Any thread may run {@code wake}. */
+    /**
+     * Creates the output of a worker whose iteration began at the time of {@code clock}. Any thread may run
+     * {@code wake}.
+     */
     public Outbound(PeerLinks links, LongSupplier clock, Runnable wake) {
         this.transport = links.transport();
         this.links = links;

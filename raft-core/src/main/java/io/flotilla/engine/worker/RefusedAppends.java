@@ -63,7 +63,9 @@ public final class RefusedAppends {
         return append.blocks().isEmpty() ? null : append.probeAfter();
     }
 
-    /** Invites as many leaders as there is memory for, by passing their probes to {@code deliver}. Call it periodically. */
+    /**
+     * Invites as many leaders as there is memory for, by passing their probes to {@code deliver}. Call it periodically.
+     */
     public void invite(BiConsumer<Replica, Message> deliver) {
         LogMemory memory = groups.memory();
         long spareBytes = Math.max(memory.spareBytes(), memory.mayExceedLimit(timers.nowNs()) ? 1 : 0);

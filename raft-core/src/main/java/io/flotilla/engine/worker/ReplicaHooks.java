@@ -41,7 +41,9 @@ public interface ReplicaHooks {
         return false;
     }
 
-    /** Called when the member on that host has reported that it knows no leader. The leader must wait for its response. */
+    /**
+     * Called when the member on that host has reported that it knows no leader. The leader must wait for its response.
+     */
     default void onLeaderlessMember(Replica leader, String host) {}
 
     /** Called when a leader is about to send heartbeats. */

@@ -143,7 +143,10 @@ public final class LeaderBalancer implements EngineAgent {
         }
     }
 
-    /** Whether the host has missed announcements in a silence that is not judged yet, so its link may turn out to be bad. */
+    /**
+     * Whether the host has missed announcements in a silence that is not judged yet, so its link may turn out to be
+     * bad.
+     */
     private boolean hasJustReturned(String host) {
         return engine.links().silences(host).pendingNs() > 3 * ANNOUNCE_NS;
     }

@@ -22,12 +22,14 @@ import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 
 /**
- * Moves leaderships off this host while it is slow, or reaches fewer members of a group than another voter. The host does
- * that itself, also under placement, because a driver on another host would depend on the bad link. Owned by the
+ * Moves leaderships off this host while it is slow, or reaches fewer members of a group than another voter. The host
+ * does that itself, also under placement, because a driver on another host would depend on the bad link. Owned by the
  * {@link LeaderBalancer}.
  */
 final class LeaderEviction {
-    /** The limit on transfers in flight. Clients are waiting, so it is half of a drain's, and not the pace of balancing. */
+    /**
+     * The limit on transfers in flight. Clients are waiting, so it is half of a drain's, and not the pace of balancing.
+     */
     private static final int MAX_TRANSFERS = 256;
 
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(5);
@@ -43,7 +45,10 @@ final class LeaderEviction {
     private final String self;
     /** The transfers of the last batch, and the earlier ones that are in flight, by group. */
     private final Map<Long, Transfer> transfers = new TreeMap<>();
-    /** The position in the list of groups at which the next batch continues, so that refused transfers hold up no others. */
+    /**
+     * The position in the list of groups at which the next batch continues, so that refused transfers hold up no
+     * others.
+     */
     private int offset;
 
     LeaderEviction(LeaderBalancing settings, Engine engine, RequestIntake requests) {
@@ -103,8 +108,8 @@ final class LeaderEviction {
     }
 
     /**
-     * Whether that host has no more bad links to the group's members than this one, so that it may get the leadership. A
-     * bad link to that host is no tie, because the reports on its other links may be in flight.
+     * Whether that host has no more bad links to the group's members than this one, so that it may get the leadership.
+     * A bad link to that host is no tie, because the reports on its other links may be in flight.
      */
     boolean reachesAsMany(String host, Membership membership, long nowNs) {
         Collection<String> members = membership.all().values();
@@ -114,8 +119,8 @@ final class LeaderEviction {
     }
 
     /**
-     * The hosts that should lead the group instead of this one; empty if it may stay. Links that are down count first, then
-     * slowness, then links in their wait: a slow host fails writes now, and a link in its wait only may.
+     * The hosts that should lead the group instead of this one; empty if it may stay. Links that are down count first,
+     * then slowness, then links in their wait: a slow host fails writes now, and a link in its wait only may.
      */
     private List<String> betterHosts(long groupId, Membership membership, Predicate<String> takesLeaders, long nowNs) {
         List<String> voters = membership.voters().values().stream()
@@ -136,7 +141,10 @@ final class LeaderEviction {
         return best.contains(self) ? List.of() : candidates(groupId, best, nowNs);
     }
 
-    /** Drops the hosts that are worse than this one while it is among them, and if all announce, those that are worse than another. */
+    /**
+     * Drops the hosts that are worse than this one while it is among them, and if all announce, those that are worse
+     * than another.
+     */
     private List<String> bestConnected(
             BadLinks bad, List<String> hosts, Membership membership, boolean allAnnounce, long nowNs) {
         Collection<String> members = membership.all().values();

@@ -27,8 +27,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks all known hosts about the facts that a wiped host has lost: whether the registry is on, and whether a group id is
- * in use. Thread safe.
+ * Asks all known hosts about the facts that a wiped host has lost: whether the registry is on, and whether a group id
+ * is in use. Thread safe.
  *
  * <p>A request is a group id. The answer is a {@link Report}: one byte for each flag, then one host id per line.
  */

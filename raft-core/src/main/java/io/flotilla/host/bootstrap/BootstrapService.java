@@ -65,7 +65,9 @@ public final class BootstrapService {
     private final ReplicaCatalog catalog;
     private final ReplicaLifecycle lifecycle;
     private final @Nullable ReplicaResolver resolver;
-    /** The starts in progress, by group id. A repeated request joins the first, so that retries do not fill the queue. */
+    /**
+     * The starts in progress, by group id. A repeated request joins the first, so that retries do not fill the queue.
+     */
     private final Map<Long, CompletableFuture<@Nullable Void>> starting = new ConcurrentSkipListMap<>();
 
     public BootstrapService(

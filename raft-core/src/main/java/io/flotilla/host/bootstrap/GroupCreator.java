@@ -149,8 +149,8 @@ public record GroupCreator(
     }
 
     /**
-     * Starts the initial members. The future does not fail. The member that campaigns at once is started last, because its
-     * vote requests would otherwise arrive too early and be dropped.
+     * Starts the initial members. The future does not fail. The member that campaigns at once is started last, because
+     * its vote requests would otherwise arrive too early and be dropped.
      */
     public CompletableFuture<Answers> start(long groupId, Membership members, Deadline deadline) {
         var request = new BootstrapService.Call(groupId, uidOf(groupId, members), members);

@@ -55,7 +55,9 @@ public final class HostCallRouter implements HostCalls {
         return call(hostId, service, request, timeout, 0);
     }
 
-    /** Makes an internal call that gets {@code allowanceNs} more for a large response, while that host is not silent. */
+    /**
+     * Makes an internal call that gets {@code allowanceNs} more for a large response, while that host is not silent.
+     */
     public <Q, R> CompletableFuture<R> call(
             String hostId, HostService<Q, R> service, Q request, Duration timeout, long allowanceNs) {
         if (engine.incarnations().lacksFeature(hostId, service.feature())) {

@@ -119,7 +119,8 @@ public final class RequestIntake {
     }
 
     /**
-     * Makes the copy of a large command under a permit, so that many callers at once cannot fill the heap with copies that are then refused.
+     * Makes the copy of a large command under a permit, so that many callers at once cannot fill the heap with copies
+     * that are then refused.
      *
      * @throws FlotillaException if the group has no memory for it, or its replica is stopping
      */

@@ -6,8 +6,8 @@ import io.flotilla.request.RoutedRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The retry policy for a request that is safe to repeat until its deadline.  Every attempt is a new request, because an attempt that has
- * timed out may still be in the log.
+ * The retry policy for a request that is safe to repeat until its deadline.  Every attempt is a new request, because an
+ * attempt that has timed out may still be in the log.
  */
 public abstract class RetriedRequest<T extends @Nullable Object> extends RetryLoop<T> {
 

@@ -9,7 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** The wire format of a request or response of a {@link HostService}. Numbers are big endian unless stated otherwise. */
+/**
+ * The wire format of a request or response of a {@link HostService}. Numbers are big endian unless stated otherwise.
+ */
 public record ServiceCodec<T>(Function<T, byte[]> encoder, Function<ByteBuffer, T> decoder) {
     public static final ServiceCodec<byte[]> BYTES = new ServiceCodec<>(bytes -> bytes, ServiceCodec::remaining);
     public static final ServiceCodec<Long> LONG = new ServiceCodec<>(value -> longs(value), ByteBuffer::getLong);

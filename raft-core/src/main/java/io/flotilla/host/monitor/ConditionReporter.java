@@ -19,8 +19,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Estimates how long this host's commits would take, compares that with its peers, and announces its
- * {@link HostMessage.Condition}. The estimate uses flush times and round trips, so it does not depend on which groups the
- * host leads. It also announces the bad links. An idle, healthy host sends nothing. Runs on its own thread.
+ * {@link HostMessage.Condition}. The estimate uses flush times and round trips, so it does not depend on which groups
+ * the host leads. It also announces the bad links. An idle, healthy host sends nothing. Runs on its own thread.
  */
 public final class ConditionReporter implements EngineAgent {
     private static final long PERIOD_NS = 1_000_000_000L;

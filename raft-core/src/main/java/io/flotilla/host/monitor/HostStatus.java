@@ -88,7 +88,10 @@ public final class HostStatus {
         return self != null && (self.role() != MemberRole.LEARNER || self.target() == MemberRole.LEARNER);
     }
 
-    /** Whether at least half of the voters are on hosts without any lag. Otherwise an overload could make all hosts unready. */
+    /**
+     * Whether at least half of the voters are on hosts without any lag. Otherwise an overload could make all hosts
+     * unready.
+     */
     private boolean peersKeepUp(ReplicaHandle handle) {
         long nowNs = engine.clock().nanoTime();
         long timeoutNs = engine.links().timings().attemptTimeoutNs();

@@ -20,7 +20,10 @@ import org.slf4j.LoggerFactory;
 /** Watches the {@link Outages} of each peer, and announces the bad links. Owned by the {@link ConditionReporter}. */
 final class LinkReporter {
     private static final Logger LOG = LoggerFactory.getLogger(LinkReporter.class);
-    /** Most peers send something every second. The others are probed after this time, and answer before they count as down. */
+    /**
+     * Most peers send something every second. The others are probed after this time, and answer before they count as
+     * down.
+     */
     private static final long PROBE_AFTER_NS = Outages.DOWN_NS / 3;
 
     /** While all links are good, the memberships are searched for unknown hosts once in this many reports. */

@@ -1,12 +1,15 @@
 package io.flotilla.host.monitor;
 
 /**
- * Decides for how long leaders avoid a peer or its link after outages. An outage that ends with a new process counts against
- * the peer, and any other against the link. It gets one observation a second. Not thread safe.
+ * Decides for how long leaders avoid a peer or its link after outages. An outage that ends with a new process counts
+ * against the peer, and any other against the link. It gets one observation a second. Not thread safe.
  */
 final class Outages {
     private static final long SECOND_NS = 1_000_000_000L;
-    /** A silence of this length makes a link bad. It does not depend on local settings, so that all hosts agree on a crash. */
+    /**
+     * A silence of this length makes a link bad. It does not depend on local settings, so that all hosts agree on a
+     * crash.
+     */
     static final long DOWN_NS = Slowness.SECONDS_TO_BECOME_SLOW * SECOND_NS;
 
     private static final long RECOVERY_NS = Slowness.SECONDS_TO_RECOVER * SECOND_NS;

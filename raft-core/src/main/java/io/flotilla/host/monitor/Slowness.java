@@ -1,6 +1,9 @@
 package io.flotilla.host.monitor;
 
-/** Decides whether a host's commits are persistently much slower than its peers'. It gets one comparison a second. Not thread safe. */
+/**
+ * Decides whether a host's commits are persistently much slower than its peers'. It gets one comparison a second. Not
+ * thread safe.
+ */
 final class Slowness {
     /** A smaller difference is not worth a leadership transfer. */
     private static final long FLOOR_NS = 20_000_000L;
@@ -13,8 +16,8 @@ final class Slowness {
 
     static final int SECONDS_TO_RECOVER = 20;
     /**
-     * A thin link may look fast until its host leads again. So a host that becomes slow within this time of its recovery needs
-     * twice as long for the next one.
+     * A thin link may look fast until its host leads again. So a host that becomes slow within this time of its
+     * recovery needs twice as long for the next one.
      */
     private static final int RELAPSE_SECONDS = 60;
 

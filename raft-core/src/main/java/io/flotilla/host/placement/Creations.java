@@ -19,8 +19,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out creations on the host of the metadata leader: records the initial members, starts them, and marks the group
- * as active. Every step is idempotent, so a deposed leader and its successor may work on the same group. Thread safe.
+ * Carries out creations on the host of the metadata leader: records the initial members, starts them, and marks the
+ * group as active. Every step is idempotent, so a deposed leader and its successor may work on the same group. Thread
+ * safe.
  */
 final class Creations {
     /** The service that makes one attempt to create a group. The request is a group id, and the answer its record. */

@@ -14,8 +14,8 @@ import java.util.concurrent.CompletableFuture;
 /** Records in the registry the groups that a host has or had, and the host's store incarnation. Thread safe. */
 record HostRegistration(PlacementContext host, HostPlacement placement, RegistryRequests registry) {
     /**
-     * The service that lists a host's groups. The request is the first group id. The answer is the host's store incarnation
-     * and a page of records.
+     * The service that lists a host's groups. The request is the first group id. The answer is the host's store
+     * incarnation and a page of records.
      */
     static final HostService<Long, Page> SERVICE = new HostService<>(
             "flotilla.registry.existing",

@@ -29,7 +29,8 @@ import java.util.TreeMap;
 /**
  * What one host reports about its replicas. The report is fetched in pages. A page has the {@link #acceptsLeaders}
  * flag, then rows that each start with the byte 1, then the byte 0, and a flag for whether more pages follow. The last
- * page ends with the host's problems, which release 0.3 neither writes nor reads. Then come the host's application version and the highest that one of its groups requires, unless both are 0.
+ * page ends with the host's problems, which release 0.3 neither writes nor reads. Then come the host's application
+ * version and the highest that one of its groups requires, unless both are 0.
  */
 final class HostReport {
     private static final int PAGE_BYTES = 512 << 10;

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * The state machine of the metadata group: one encoded configuration, and the {@link RegistryState}. A command that
  * holds a configuration is stored if it has the next version number, and its result is the previous version.
  *
- * <p>While the registry is empty, a snapshot is just the configuration. Otherwise it is the byte -1, the i32 length and bytes
- * of the configuration, and the registry.
+ * <p>While the registry is empty, a snapshot is just the configuration. Otherwise it is the byte -1, the i32 length and
+ * bytes of the configuration, and the registry.
  */
 public final class MetadataMachine implements StateMachine {
     static final StateMachineFactory FACTORY = StateMachineFactory.inMemory((group, replica) -> new MetadataMachine());

@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 import org.agrona.collections.LongHashSet;
 
 /**
- * Compares the registry with the hosts' replicas in each round of the placement driver, and finishes the work of callers
- * that have failed. A request that fails is repeated in a later round. Owned by the driver's thread.
+ * Compares the registry with the hosts' replicas in each round of the placement driver, and finishes the work of
+ * callers that have failed. A request that fails is repeated in a later round. Owned by the driver's thread.
  */
 final class RegistryReconciler {
     /** The limit on the groups per round, for each kind of work. */
@@ -97,7 +97,10 @@ final class RegistryReconciler {
                 .toList();
     }
 
-    /** Describes the destroyed groups that had replicas in two rounds, for example stopped, quarantined or imported ones. */
+    /**
+     * Describes the destroyed groups that had replicas in two rounds, for example stopped, quarantined or imported
+     * ones.
+     */
     private List<String> describeUndeleted(RegistryState state, ClusterView view) {
         Map<Long, Set<String>> undeleted = new TreeMap<>();
         BiConsumer<Long, String> check = (groupId, hostId) -> {
@@ -117,7 +120,10 @@ final class RegistryReconciler {
         return lines;
     }
 
-    /** The hosts that must be registered. Until the registry opens, they include reachable hosts outside the configuration. */
+    /**
+     * The hosts that must be registered. Until the registry opens, they include reachable hosts outside the
+     * configuration.
+     */
     private static Set<String> requiredHosts(PlacementConfig config, RegistryState state, ClusterView view) {
         Set<String> hosts = new TreeSet<>(config.hosts().keySet());
         if (!state.open) {
@@ -126,7 +132,9 @@ final class RegistryReconciler {
         return hosts;
     }
 
-    /** Registers new and wiped hosts, and hosts that have a group without a record, for example after an offline import. */
+    /**
+     * Registers new and wiped hosts, and hosts that have a group without a record, for example after an offline import.
+     */
     private void registerHosts(PlacementConfig config, RegistryState state, ClusterView view) {
         KnownStores stores = host.engine().incarnations().stores();
         Set<String> due = requiredHosts(config, state, view);
@@ -195,7 +203,10 @@ final class RegistryReconciler {
         return Futures.allSettled(work);
     }
 
-    /** Returns up to {@link #MAX_GROUPS} of the records. The choice rotates, so that stuck groups do not starve the others. */
+    /**
+     * Returns up to {@link #MAX_GROUPS} of the records. The choice rotates, so that stuck groups do not starve the
+     * others.
+     */
     private List<RegistryRecord> batch(Stream<RegistryRecord> records) {
         List<RegistryRecord> all = records.toList();
         return IntStream.range(0, Math.min(MAX_GROUPS, all.size()))

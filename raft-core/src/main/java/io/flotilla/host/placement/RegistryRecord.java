@@ -12,8 +12,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The registry's record of one group. Encoded big-endian as i64 group id, i64 group uid, u8 state, and the i32 length and
- * bytes of the membership.
+ * The registry's record of one group. Encoded big-endian as i64 group id, i64 group uid, u8 state, and the i32 length
+ * and bytes of the membership.
  *
  * @param members the initial members with their store incarnations while the group is being created; otherwise null
  */

@@ -16,16 +16,19 @@ import java.util.stream.Stream;
 /**
  * The group registry, which is part of the metadata group's state.
  *
- * <p>Safety argument: an id is bootstrapped at most once. A record is never deleted, and its initial members never change.
- * They are named by store incarnation, and a store keeps a tombstone of each replica that it deletes, so no member can start
- * twice with an empty log. Groups from before the registry are recorded first: it accepts no creation until every
- * configured host has durably stopped bootstrapping groups itself and has reported the groups that it has or had.
+ * <p>Safety argument: an id is bootstrapped at most once. A record is never deleted, and its initial members never
+ * change. They are named by store incarnation, and a store keeps a tombstone of each replica that it deletes, so no
+ * member can start twice with an empty log. Groups from before the registry are recorded first: it accepts no creation
+ * until every configured host has durably stopped bootstrapping groups itself and has reported the groups that it has
+ * or had.
  *
- * <p>A command is an operation code, an i64 argument and a body. The codes are negative, so that they differ from the first
- * byte of a configuration.
+ * <p>A command is an operation code, an i64 argument and a body. The codes are negative, so that they differ from the
+ * first byte of a configuration.
  */
 final class RegistryState {
-    /** Adds a record, unless the id has one. The argument is the configuration version for which the hosts were chosen. */
+    /**
+     * Adds a record, unless the id has one. The argument is the configuration version for which the hosts were chosen.
+     */
     static final byte CREATE = -1;
     /** Moves a record to a later state. */
     static final byte ADVANCE = -2;
@@ -92,7 +95,10 @@ final class RegistryState {
         return groups.values().stream().filter(record -> record.state() == state);
     }
 
-    /** Encodes up to {@code limit} records from that group id on. Only the first includes its members, which can be large. */
+    /**
+     * Encodes up to {@code limit} records from that group id on. Only the first includes its members, which can be
+     * large.
+     */
     byte[] page(long firstGroup, int limit) {
         List<RegistryRecord> page = new ArrayList<>();
         for (RegistryRecord record : groups.tailMap(firstGroup).values()) {

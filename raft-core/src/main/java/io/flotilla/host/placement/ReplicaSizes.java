@@ -15,7 +15,9 @@ import java.util.concurrent.ConcurrentSkipListMap;
 
 /** Asks the leaders of groups how many bytes a new member would have to receive. */
 final class ReplicaSizes {
-    /** The request holds group ids, and the answer a size for each, negative if it is unknown. All are big-endian i64. */
+    /**
+     * The request holds group ids, and the answer a size for each, negative if it is unknown. All are big-endian i64.
+     */
     static final HostService<List<Long>, List<Long>> SERVICE =
             new HostService<>("flotilla.placement.sizes", ServiceCodec.LONG.repeated(), ServiceCodec.LONG.repeated());
 

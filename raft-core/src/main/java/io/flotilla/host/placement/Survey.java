@@ -40,7 +40,8 @@ final class Survey {
 
     /**
      * The service that tells whether replicas were deleted. The request holds pairs of a group id and a replica id.
-     * The answer has one byte per pair: 1 if the host has deleted that replica, 2 if the replica has been inactive for too long, otherwise 0.
+     * The answer has one byte per pair: 1 if the host has deleted that replica, 2 if the replica has been inactive for
+     * too long, otherwise 0.
      */
     static final HostService<List<ReplicaKey>, List<Absence>> DELETED_SERVICE = new HostService<>(
             "flotilla.placement.deleted",
@@ -48,7 +49,10 @@ final class Survey {
             ServiceCodec.oneOf(List.of(Absence.TEMPORARY, Absence.DELETED, Absence.OVERDUE))
                     .repeated());
 
-    /** As {@link #DELETED_SERVICE}, with 3 for a replica that has been failed for too long. Older callers cannot read that value. */
+    /**
+     * As {@link #DELETED_SERVICE}, with 3 for a replica that has been failed for too long. Older callers cannot read
+     * that value.
+     */
     static final HostService<List<ReplicaKey>, List<Absence>> ABSENT_SERVICE = new HostService<>(
             "flotilla.placement.absent",
             ServiceCodec.REPLICA.repeated(),
@@ -247,7 +251,10 @@ final class Survey {
                 && row.state() != ReplicaRole.FAILED;
     }
 
-    /** Whether a majority of the voters can serve. Otherwise a failed replica may hold needed data, or all fail on one command. */
+    /**
+     * Whether a majority of the voters can serve. Otherwise a failed replica may hold needed data, or all fail on one
+     * command.
+     */
     private boolean hasServingQuorum(long groupId, HostReport.Row best) {
         int margin = 0;
         for (HostReport.Peer member : best.members()) {

@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches the replicas that are quarantined or cannot open. They process no messages, so this class asks the peers whether the group
- * has removed them or was destroyed, and deletes them if so. It also tells placement which of them to replace, and restarts a replica that has waited for an upgrade that it no longer needs. Thread safe.
+ * Watches the replicas that are quarantined or cannot open. They process no messages, so this class asks the peers
+ * whether the group has removed them or was destroyed, and deletes them if so. It also tells placement which of them to
+ * replace, and restarts a replica that has waited for an upgrade that it no longer needs. Thread safe.
  */
 public final class FailedReplicas {
     private static final Logger LOG = LoggerFactory.getLogger(FailedReplicas.class);
@@ -146,8 +147,8 @@ public final class FailedReplicas {
     }
 
     /**
-     * Whether placement should replace a replica, because it has been failed for {@code replaceAfter}. That time doubles with each
-     * replacement of the group's replica on this host.
+     * Whether placement should replace a replica, because it has been failed for {@code replaceAfter}. That time
+     * doubles with each replacement of the group's replica on this host.
      *
      * @param replaceAfter zero for never
      */

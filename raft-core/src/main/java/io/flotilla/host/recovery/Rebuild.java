@@ -28,13 +28,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replacement of one local replica by a fresh copy from its group. The recovery thread runs one step at a time. Each step derives
- * its work from the group's membership and the local records, so it can be repeated after any failure or crash.
+ * The replacement of one local replica by a fresh copy from its group. The recovery thread runs one step at a time.
+ * Each step derives its work from the group's membership and the local records, so it can be repeated after any failure
+ * or crash.
  *
  * <pre>
- *   1 Check the membership with the {@link RebuildGuard}, store the intent, and remove the replica if the membership is unchanged.
+ *   1 Check the membership with the {@link RebuildGuard}, store the intent, and remove the replica
+ *     if the membership is unchanged.
  *   2 Wait until the replica is deleted. Only a removal notice does that, as for any removed replica.
- *   3 Wait for an invitation, and add this host in its former role. This happens once: a later removal ends the rebuild.
+ *   3 Wait for an invitation, and add this host in its former role.
+ *     This happens once: a later removal ends the rebuild.
  *   4 Delete the intent once the new replica is recorded, and wait until it can serve.
  * </pre>
  */
@@ -49,7 +52,10 @@ final class Rebuild {
     private final FailedReplicas failed;
     private final GroupConfig settings;
 
-    /** The role of the new replica. Null until the intent is stored; from then on the rebuild continues without a caller. */
+    /**
+     * The role of the new replica. Null until the intent is stored; from then on the rebuild continues without a
+     * caller.
+     */
     private volatile @Nullable MemberRole role;
     /** Null until the resolver has been asked, or after a restart until the application starts its replicas. */
     private volatile @Nullable StateMachineFactory factory;
@@ -114,7 +120,9 @@ final class Rebuild {
         return role == null;
     }
 
-    /** Takes the next step. The result is true if the rebuild is done. A {@code Busy} failure says what it waits for. */
+    /**
+     * Takes the next step. The result is true if the rebuild is done. A {@code Busy} failure says what it waits for.
+     */
     CompletableFuture<Boolean> step() {
         long groupId = old.groupId();
         ReplicaCatalog.Entry entry = host.lifecycle().recorded(groupId);

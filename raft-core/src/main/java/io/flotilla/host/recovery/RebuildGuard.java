@@ -23,9 +23,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides whether a group can do without a local replica. Thread safe.
  *
- * <p>A rebuild must never leave a single copy that was not single before. So a working replica needs two other full voters that can
- * serve. A failed replica is no copy, and needs only a serving quorum without it. A working learner is a copy. The caller makes the removal conditional on the
- * membership that was checked, so concurrent rebuilds cannot count on each other.
+ * <p>A rebuild must never leave a single copy that was not single before. So a working replica needs two other full
+ * voters that can serve. A failed replica is no copy, and needs only a serving quorum without it. A working learner is
+ * a copy. The caller makes the removal conditional on the membership that was checked, so concurrent rebuilds cannot
+ * count on each other.
  */
 final class RebuildGuard {
     /** Request: a group id and a group uid. Answer: the id of the host's replica if it can serve, otherwise 0. */
@@ -60,8 +61,9 @@ final class RebuildGuard {
     }
 
     /**
-     * Completes if the replica may be removed from {@code membership}, which is not joint. Fails with {@code InvalidRequest} if the
-     * group has too few members, and with a temporary error if too few of them can serve now.
+     * Completes if the replica may be removed from {@code membership}, which is not joint. Fails with
+     * {@code InvalidRequest} if the group has too few members, and with a temporary error if too few of them can serve
+     * now.
      */
     CompletableFuture<?> check(ReplicaKey key, long groupUid, Membership membership, boolean failed) {
         SortedMap<Long, Member> others = new TreeMap<>(membership.members());

@@ -22,7 +22,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Implements {@link io.flotilla.Groups#rebuild}: paces the steps of each {@link Rebuild}, and answers its callers. Thread safe. */
+/**
+ * Implements {@link io.flotilla.Groups#rebuild}: paces the steps of each {@link Rebuild}, and answers its callers.
+ * Thread safe.
+ */
 public final class Rebuilds {
     private static final Logger LOG = LoggerFactory.getLogger(Rebuilds.class);
     private static final long FIRST_PAUSE_NS = 25_000_000L;
@@ -129,7 +132,10 @@ public final class Rebuilds {
         return run != null && isUnfinished(run) && host.lifecycle().recorded(groupId) == null;
     }
 
-    /** Ends a rebuild that {@link #awaitsSuccessor}. The result completes when that is durable; null if there is no such rebuild. */
+    /**
+     * Ends a rebuild that {@link #awaitsSuccessor}. The result completes when that is durable; null if there is no such
+     * rebuild.
+     */
     public @Nullable CompletableFuture<@Nullable Void> cancel(long groupId) {
         List<Runnable> answers = new ArrayList<>();
         CompletableFuture<?> ended;
@@ -171,7 +177,9 @@ public final class Rebuilds {
         return runs.isEmpty();
     }
 
-    /** Advances the rebuilds, and answers their callers. Once the host is closed or disabled, it only fails the callers. */
+    /**
+     * Advances the rebuilds, and answers their callers. Once the host is closed or disabled, it only fails the callers.
+     */
     void poll() {
         List<Runnable> answers = new ArrayList<>(0);
         synchronized (this) {

@@ -42,7 +42,10 @@ public record RecoveryContext(
                 || lifecycle.failures().hasFailedToOpen(groupId);
     }
 
-    /** Whether a successor of this replica would start empty. An on-disk state machine needs {@code deleteState} for that, unless it is in a directory. */
+    /**
+     * Whether a successor of this replica would start empty. An on-disk state machine needs {@code deleteState} for
+     * that, unless it is in a directory.
+     */
     boolean canDeleteState(ReplicaCatalog.Entry entry) {
         return deletesState
                 || lifecycle.directories.has(entry.key())

@@ -6,8 +6,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the {@link FailedReplicas} and the {@link Rebuilds} of a host. Its thread starts at the first failure or rebuild, so a healthy
- * host has none. Thread safe.
+ * Runs the {@link FailedReplicas} and the {@link Rebuilds} of a host. Its thread starts at the first failure or
+ * rebuild, so a healthy host has none. Thread safe.
  */
 public final class ReplicaRecovery implements EngineAgent {
     private static final long FAILURE_TICK_NS = 500_000_000L;
@@ -58,7 +58,9 @@ public final class ReplicaRecovery implements EngineAgent {
         return "recovery";
     }
 
-    /** Stops the thread, and fails the calls that wait for a rebuild. Call after the host has begun to refuse requests. */
+    /**
+     * Stops the thread, and fails the calls that wait for a rebuild. Call after the host has begun to refuse requests.
+     */
     public void close(long timeoutMs) {
         AgentRunner.Running agent;
         synchronized (this) {

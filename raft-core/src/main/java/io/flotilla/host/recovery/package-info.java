@@ -1,4 +1,7 @@
-/** Internal: ways back for local replicas that have failed: honouring their removal, and rebuilding them from their group. */
+/**
+ * Internal: ways back for local replicas that have failed: honouring their removal, and rebuilding them from their
+ * group.
+ */
 @NullMarked
 package io.flotilla.host.recovery;
 

@@ -78,7 +78,10 @@ public final class ReplicaCatalog {
         RetainedLogRecord retainedLog;
         /** The latest record of the group clock. */
         StoredRecord.@Nullable ClockRecord clock;
-        /** Whether a state machine of this replica has read a batch. {@link UnreadCommands} keeps this and the next field. */
+        /**
+         * Whether a state machine of this replica has read a batch. {@link UnreadCommands} keeps this and the next
+         * field.
+         */
         volatile boolean readsBatches;
         /** See {@link StoredRecord.ReadingRecord#unreadIndex}. */
         volatile long unreadIndex;
@@ -203,7 +206,9 @@ public final class ReplicaCatalog {
         return !record.initialMembership().voters().containsKey(record.replicaId());
     }
 
-    /** Whether the registry chose the group's initial members. Only then does the initial membership name their stores. */
+    /**
+     * Whether the registry chose the group's initial members. Only then does the initial membership name their stores.
+     */
     static boolean isFromRegistry(GroupRecord record) {
         return !hasJoined(record) && !record.initialMembership().isPlain();
     }

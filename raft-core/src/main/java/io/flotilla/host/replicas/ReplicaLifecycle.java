@@ -107,7 +107,9 @@ public final class ReplicaLifecycle {
         start(group, factory, null, null);
     }
 
-    /** Starts an initial member. {@code registered} is the initial membership from the registry, which names the stores. */
+    /**
+     * Starts an initial member. {@code registered} is the initial membership from the registry, which names the stores.
+     */
     public void startRegistered(GroupConfig group, StateMachineFactory factory, Membership registered) {
         start(group, factory, null, registered);
     }
@@ -250,7 +252,9 @@ public final class ReplicaLifecycle {
         }
     }
 
-    /** The group's recorded replica; null for none. Its records are written before any that the caller saves afterwards. */
+    /**
+     * The group's recorded replica; null for none. Its records are written before any that the caller saves afterwards.
+     */
     public ReplicaCatalog.@Nullable Entry recorded(long groupId) {
         synchronized (lock) {
             return catalog.get(groupId);
@@ -552,7 +556,10 @@ public final class ReplicaLifecycle {
         return handle.isRemoved() && !workerStopped.isCompletedExceptionally() && engine.failure() == null;
     }
 
-    /** Deletes a failed or stopped replica whose removal is committed. A replica that runs learns of its removal by itself. */
+    /**
+     * Deletes a failed or stopped replica whose removal is committed. A replica that runs learns of its removal by
+     * itself.
+     */
     public CompletableFuture<@Nullable Void> deleteRemoved(ReplicaKey key) {
         long groupId = key.groupId();
         CompletableFuture<@Nullable Void> stopped;

@@ -26,7 +26,10 @@ public final class ReplicaRegistry {
     private final LongConsumer watcher = this::onChange;
     private volatile LongConsumer failureListener = groupId -> {};
 
-    /** Sets the callback for a group whose replica has failed, or must be restarted to open its state machine. It may be called repeatedly, on any thread, and must not block. */
+    /**
+     * Sets the callback for a group whose replica has failed, or must be restarted to open its state machine. It may be
+     * called repeatedly, on any thread, and must not block.
+     */
     public void setFailureListener(LongConsumer listener) {
         failureListener = listener;
     }

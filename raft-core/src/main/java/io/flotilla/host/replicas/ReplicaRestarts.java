@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Starts recorded replicas again: after a stop, after a quarantine, or once they can open their state machine. Thread safe. */
+/**
+ * Starts recorded replicas again: after a stop, after a quarantine, or once they can open their state machine. Thread
+ * safe.
+ */
 public final class ReplicaRestarts {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaRestarts.class);
 
@@ -30,8 +33,8 @@ public final class ReplicaRestarts {
     }
 
     /**
-     * Returns true for the first {@code startReplica} after a {@link ReplicaLifecycle#resume}, if the replica already runs. Programs written for
-     * earlier releases make both calls, although a start may now have cleared the failure.
+     * Returns true for the first {@code startReplica} after a {@link ReplicaLifecycle#resume}, if the replica already
+     * runs. Programs written for earlier releases make both calls, although a start may now have cleared the failure.
      */
     public boolean absorbStartAfterResume(GroupConfig group, StateMachineFactory factory) {
         ReplicaCatalog.Entry entry = catalog.get(group.groupId());
@@ -92,7 +95,10 @@ public final class ReplicaRestarts {
         }
     }
 
-    /** Queues the restart of a replica that was started without its state machine, and can now open it; false if the queue is full. */
+    /**
+     * Queues the restart of a replica that was started without its state machine, and can now open it; false if the
+     * queue is full.
+     */
     public boolean reopen(long groupId) {
         StartQueue queue = new StartQueue(engine);
         var unused = queue.add(meter -> reopen(groupId, meter));

@@ -320,7 +320,9 @@ public final class ReplicaStarter {
                 entry, createHandle(group, entry.group, machine), state.withAppliedIndex(machine.appliedIndex()), null);
     }
 
-    /** Prepares a replica that only votes and stores, because this build may not understand its state or its snapshot. */
+    /**
+     * Prepares a replica that only votes and stores, because this build may not understand its state or its snapshot.
+     */
     private Prepared withoutStateMachine(
             ReplicaCatalog.Entry entry, GroupConfig group, InitialState state, int requiredVersion) {
         String reason = ReplicaHandle.describeMissingUpgrade(requiredVersion, config.applicationVersion());
@@ -410,8 +412,9 @@ public final class ReplicaStarter {
     }
 
     /**
-     * Whether {@code group} describes an earlier replica on this host, which the recorded one has replaced. A program repeats its
-     * first configuration after a rebuild. The initial members are no longer stored, and give the uid only for some groups.
+     * Whether {@code group} describes an earlier replica on this host, which the recorded one has replaced. A program
+     * repeats its first configuration after a rebuild. The initial members are no longer stored, and give the uid only
+     * for some groups.
      */
     private boolean namesPredecessor(GroupRecord record, GroupConfig group) {
         if (!ReplicaCatalog.hasJoined(record) || group.replicaId() >= record.replicaId()) {

@@ -83,7 +83,10 @@ public final class StartFailures {
         openFailureListener.accept(groupId);
     }
 
-    /** Sets the callback for a group whose recorded replica has no state machine. It runs under locks, and must not block. */
+    /**
+     * Sets the callback for a group whose recorded replica has no state machine. It runs under locks, and must not
+     * block.
+     */
     public synchronized void setOpenFailureListener(LongConsumer listener) {
         openFailureListener = listener;
     }

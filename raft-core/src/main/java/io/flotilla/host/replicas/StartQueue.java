@@ -12,8 +12,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts replicas on the threads for restores, where one that is slow or hangs gives up its place. It keeps one task in the pool's
- * queue, so that the installs of snapshots do not wait behind thousands of starts. Thread safe.
+ * Starts replicas on the threads for restores, where one that is slow or hangs gives up its place. It keeps one task in
+ * the pool's queue, so that the installs of snapshots do not wait behind thousands of starts. Thread safe.
  */
 public final class StartQueue {
     private record Waiting(Consumer<SnapshotMeter> start, CompletableFuture<@Nullable Void> done) {}
@@ -32,7 +32,9 @@ public final class StartQueue {
         return added.done;
     }
 
-    /** Begins to run the starts. Returns false, and fails those that wait, if the pool is full or the host is closing. */
+    /**
+     * Begins to run the starts. Returns false, and fails those that wait, if the pool is full or the host is closing.
+     */
     public boolean submit() {
         if (waiting.isEmpty() || engine.runRestore(new Task())) {
             return true;

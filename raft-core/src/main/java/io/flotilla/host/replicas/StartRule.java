@@ -3,8 +3,8 @@ package io.flotilla.host.replicas;
 import io.flotilla.config.GroupConfig;
 
 /**
- * Decides whether a host starts a replica, waits for an invitation, or refuses. A replica must never start empty twice on
- * one store, because it would have forgotten its votes.
+ * Decides whether a host starts a replica, waits for an invitation, or refuses. A replica must never start empty twice
+ * on one store, because it would have forgotten its votes.
  */
 public final class StartRule {
     /** The reason for a start. */

@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Knows where directory state machines keep their files, and deletes those of deleted replicas. The record of a directory
- * outlives its replica until that is done, so a restart repeats the deletion. Thread safe.
+ * Knows where directory state machines keep their files, and deletes those of deleted replicas. The record of a
+ * directory outlives its replica until that is done, so a restart repeats the deletion. Thread safe.
  */
 public final class StateDirectories {
     private static final Logger LOG = LoggerFactory.getLogger(StateDirectories.class);
@@ -76,8 +76,9 @@ public final class StateDirectories {
     }
 
     /**
-     * The directory that a record names; null if it may belong to another host. A root outside the host's directory counts
-     * only for the path at which it was recorded, because a copy of that directory must not delete the original's state.
+     * The directory that a record names; null if it may belong to another host. A root outside the host's directory
+     * counts only for the path at which it was recorded, because a copy of that directory must not delete the
+     * original's state.
      */
     public static @Nullable ReplicaDirectory resolve(Path hostDirectory, DirectoryRecord record) {
         Path host = hostDirectory.toAbsolutePath().normalize();
@@ -104,7 +105,11 @@ public final class StateDirectories {
                         root.toUri().toString().replaceFirst("(?<=[^/])/$", ""));
     }
 
-    /** Called before a replica's state machine opens. Blocks while an earlier replica's directory is being deleted, and for an import until the record of the new directory is durable. A directory that this host has not created is recorded only once a replica has started on it. */
+    /**
+     * Called before a replica's state machine opens. Blocks while an earlier replica's directory is being deleted, and
+     * for an import until the record of the new directory is durable. A directory that this host has not created is
+     * recorded only once a replica has started on it.
+     */
     ReplicaDirectory claim(ReplicaKey key, Path root, boolean imports) {
         onStartFailed(key);
         Location earlier = locations.get(key);
@@ -135,7 +140,10 @@ public final class StateDirectories {
         return directory;
     }
 
-    /** Deletes the directory if it was created for a replica that has never started. Its state machine must be closed. Blocks. */
+    /**
+     * Deletes the directory if it was created for a replica that has never started. Its state machine must be closed.
+     * Blocks.
+     */
     void onStartFailed(ReplicaKey key) {
         Location location = locations.get(key);
         if (location != null && location.created && !isRecorded(key)) {
@@ -155,7 +163,10 @@ public final class StateDirectories {
         return locations.containsKey(key);
     }
 
-    /** Deletes the directory of a deleted replica, if it has one. Blocks. A failure is retried when the host is next opened. */
+    /**
+     * Deletes the directory of a deleted replica, if it has one. Blocks. A failure is retried when the host is next
+     * opened.
+     */
     void delete(ReplicaKey key) {
         Location location = locations.get(key);
         if (location != null) {

@@ -17,9 +17,10 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a replica from starting behind commands that its state machine did not complete: those that it never read, and the one on which
- * it threw. The record of such commands is separate from the quarantine, so {@code resume} does not clear it. A start whose state ends
- * before them does, and so does {@link io.flotilla.StoppedHost#acceptState}. Thread safe.
+ * Keeps a replica from starting behind commands that its state machine did not complete: those that it never read, and
+ * the one on which it threw. The record of such commands is separate from the quarantine, so {@code resume} does not
+ * clear it. A start whose state ends before them does, and so does {@link io.flotilla.StoppedHost#acceptState}. Thread
+ * safe.
  */
 public final class UnreadCommands {
     private static final Duration RECORD_TIMEOUT = Duration.ofSeconds(30);
@@ -63,7 +64,10 @@ public final class UnreadCommands {
                 + "; or, if the state is correct or no better copy exists, call StoppedHost.acceptState";
     }
 
-    /** Records what the state machine reads. The apply thread writes the record, so a stop of the replica cannot lose it. */
+    /**
+     * Records what the state machine reads. The apply thread writes the record, so a stop of the replica cannot lose
+     * it.
+     */
     void watch(ReplicaCatalog.Entry entry, ReplicaMachine machine) {
         machine.restoreReading(entry.readsBatches, unreadIndex -> {
             entry.readsBatches = true;

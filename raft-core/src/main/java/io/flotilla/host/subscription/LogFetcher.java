@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  * Keeps one subscription's position, and finds a replica that has its next commands. Any full replica will do, because
  * all execute the same commands. Owned by the {@link FetchLoop}.
  *
- * <p>A round tries the local replica, and then each other member. When all have failed, the fetcher reads the membership
- * and tries the new members. It then gives up, or starts another round after a pause.
+ * <p>A round tries the local replica, and then each other member. When all have failed, the fetcher reads the
+ * membership and tries the new members. It then gives up, or starts another round after a pause.
  */
 final class LogFetcher {
     static final HostService<LogFetch, LogFetch.Batch> SERVICE = new HostService<>(
@@ -271,7 +271,9 @@ final class LogFetcher {
                         || failure instanceof FlotillaException.LogCompacted);
     }
 
-    /** If all replicas were lost before the group was destroyed, no host has a tombstone, and only the registry knows. */
+    /**
+     * If all replicas were lost before the group was destroyed, no host has a tombstone, and only the registry knows.
+     */
     private void askRegistry() {
         host.loop()
                 .whenComplete(

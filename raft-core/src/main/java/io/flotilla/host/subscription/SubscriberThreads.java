@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The threads that call subscribers. Subscribers may block, so a supervisor adds a thread whenever a task waits
- * too long. Threads start on demand, and exit when they have been idle for a minute. Thread safe: all state is guarded by
- * {@link #lock}.
+ * too long. Threads start on demand, and exit when they have been idle for a minute. Thread safe: all state is guarded
+ * by {@link #lock}.
  */
 final class SubscriberThreads {
     private static final int MAX_THREADS = 256;

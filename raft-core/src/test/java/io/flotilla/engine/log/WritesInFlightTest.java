@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** Silence is counted from the last answer of the store, or from when it was given something after it had nothing to do. */
+/**
+ * Silence is counted from the last answer of the store, or from when it was given something after it had nothing to do.
+ */
 class WritesInFlightTest {
     private final WritesInFlight writes = new WritesInFlight();
 

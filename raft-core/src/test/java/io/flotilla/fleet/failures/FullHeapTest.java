@@ -27,7 +27,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** An engine thread meets a full heap, and so does each step of the reaction to that. The host must still fail visibly. */
+/**
+ * An engine thread meets a full heap, and so does each step of the reaction to that. The host must still fail visibly.
+ */
 class FullHeapTest {
     private static final Duration LONG = Duration.ofHours(1);
 

@@ -4,6 +4,7 @@ import static io.flotilla.fleet.Fleet.COMMAND;
 import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
@@ -93,6 +94,17 @@ class CloseTest {
 
         // No follower can take over, so the drain lasts until the leader has lost its quorum or the time is up.
         assertThat(fleet.stage.nowMs() - startMs).isGreaterThan(500);
+    }
+
+    @Test
+    void drainThatIsCutShortByCloseFails() {
+        fleet.stage.setDelays(3_000); // no transfer finishes within the drain of close
+        CompletableFuture<List<Long>> drain = host.drain(TIMEOUT);
+
+        host.close();
+
+        assertThat(drain).isDone();
+        assertThatThrownBy(drain::join).hasCauseInstanceOf(FlotillaException.Stopped.class);
     }
 
     @Test

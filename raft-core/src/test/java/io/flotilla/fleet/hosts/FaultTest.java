@@ -233,7 +233,10 @@ public class FaultTest {
         return StateMachineFactory.inMemory((g, r) -> new Poisoned((byte) (g == 1 ? 'p' : 0)));
     }
 
-    /** Three hosts with two groups. The machine of group 1 on host 1 has thrown at its first command, which the others have applied. */
+    /**
+     * Three hosts with two groups. The machine of group 1 on host 1 has thrown at its first command, which the others
+     * have applied.
+     */
     public static Fleet withPoisonedReplica(long seed) {
         Fleet sim = Fleet.unstarted(seed, 2, true);
         sim.startHost(1, poisonedInGroup1());

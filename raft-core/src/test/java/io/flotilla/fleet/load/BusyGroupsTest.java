@@ -133,7 +133,9 @@ class BusyGroupsTest {
         assertThat(read.handle((value, cause) -> cause).join()).hasMessageContaining("timed out in the queue");
     }
 
-    /** One iteration reads a proposal while all slots are taken, then answers that free a slot, then a second proposal. */
+    /**
+     * One iteration reads a proposal while all slots are taken, then answers that free a slot, then a second proposal.
+     */
     @Test
     void forwardedProposalsKeepTheirOrder() {
         Fleet groups = Fleet.manyGroups(3_300, PRODUCTION);

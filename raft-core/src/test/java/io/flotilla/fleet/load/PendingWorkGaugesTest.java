@@ -119,7 +119,10 @@ class PendingWorkGaugesTest {
         assertThat(of(sim.host(1))).doesNotContainKey("memory_lent_bytes");
     }
 
-    /** One more than the inbox of a worker takes; and so many that a machine is given them in pieces which do not end where blocks do. */
+    /**
+     * One more than the inbox of a worker takes; and so many that a machine is given them in pieces which do not end
+     * where blocks do.
+     */
     @Test
     void rejectedAndSplitBatchesReleaseMemoryOnce() {
         Fleet sim = Fleet.ready(93, 1);

@@ -48,7 +48,10 @@ class BusyMachineTest {
         }
     }
 
-    /** Starts all, with machines on host 1 that are busy for as long as {@code busy} runs, and makes host 1 the leader of all groups. */
+    /**
+     * Starts all, with machines on host 1 that are busy for as long as {@code busy} runs, and makes host 1 the leader
+     * of all groups.
+     */
     private static Fleet led(long seed, int groups, Consumer<Fleet> busy) {
         Fleet sim = Fleet.unstarted(seed, groups, false);
         sim.startHost(1, StateMachineFactory.inMemory((group, replica) -> new Busy(() -> busy.accept(sim))));

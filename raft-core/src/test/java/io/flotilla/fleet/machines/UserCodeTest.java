@@ -187,7 +187,9 @@ class UserCodeTest {
                 .withCauseInstanceOf(FlotillaException.Stopped.class);
     }
 
-    /** State machines are closed when the step workers have ended; the closing of one lets the update of another go on. */
+    /**
+     * State machines are closed when the step workers have ended; the closing of one lets the update of another go on.
+     */
     @Test
     void updateThatFailsDuringCloseFailsItsProposals() {
         HangingMachine fails = new HangingMachine();

@@ -105,7 +105,9 @@ class AddressesTest {
         assertThat(sim.host(1).addresses()).containsEntry("h4", "elsewhere:4");
     }
 
-    /** The replica that was away has no address of those whose leader needs its vote: it learns it from their handshake. */
+    /**
+     * The replica that was away has no address of those whose leader needs its vote: it learns it from their handshake.
+     */
     @Test
     void returningMemberAnswersMembersAddedInItsAbsence() {
         started();

@@ -22,7 +22,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A preferred host that cannot lead must not block writes. Group 1 runs on h1 to h3, and starts with its leader on h1. */
+/**
+ * A preferred host that cannot lead must not block writes. Group 1 runs on h1 to h3, and starts with its leader on h1.
+ */
 class PreferredHostFaultsTest {
     private Supplier<Set<String>> preferred = Set::of;
 

@@ -60,7 +60,10 @@ class BadNetworkTest {
         }
     }
 
-    /** Deadlines of callers are on real time, questions to the leader on protocol time, which stands still while the process does. */
+    /**
+     * Deadlines of callers are on real time, questions to the leader on protocol time, which stands still while the
+     * process does.
+     */
     @Test
     void readsAreServedAfterAPauseAsBefore() {
         // Among five voters each question takes a round, and so is counted.
@@ -146,7 +149,10 @@ class BadNetworkTest {
         assertThat(sim.leaderOf(1, asker)).isNotEqualTo(leader);
     }
 
-    /** Each direction has a connection of its own: the one on which the answer was to come can break while the other lasts. */
+    /**
+     * Each direction has a connection of its own: the one on which the answer was to come can break while the other
+     * lasts.
+     */
     @Test
     void forwardedRequestFailsEarlyWhenItsResponseIsLost() {
         Fleet sim = Fleet.ready(77, 1);

@@ -213,7 +213,10 @@ class CompactionTest {
         assertThat(turnsThatSynced).as("one for each replica").hasSize(3);
     }
 
-    /** A machine takes no updates while it syncs: all in one turn would stop every group of the host for as long as all of them take. */
+    /**
+     * A machine takes no updates while it syncs: all in one turn would stop every group of the host for as long as all
+     * of them take.
+     */
     @Test
     @OneStepWorker
     void machinesOfOneHostSyncOneAfterAnother() {

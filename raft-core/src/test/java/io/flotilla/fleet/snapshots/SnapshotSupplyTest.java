@@ -71,7 +71,9 @@ class SnapshotSupplyTest {
         assertThat(fleet.count(4)).isEqualTo(1L);
     }
 
-    /** A transfer of ten minutes has the only slot of the sender, and if {@code added} is h3, also that of the receiver. */
+    /**
+     * A transfer of ten minutes has the only slot of the sender, and if {@code added} is h3, also that of the receiver.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"h3", "h4"})
     void memberNeededForAQuorumGoesFirst(String added) {

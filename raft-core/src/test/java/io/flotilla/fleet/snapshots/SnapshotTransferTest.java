@@ -197,7 +197,10 @@ class SnapshotTransferTest {
         assertThat(late.stage.nowMs() - begun).isBetween(groups * 1_000L - 500, groups * 3_000L);
     }
 
-    /** The first host has so many groups more, whose logs have forgotten, and a fourth becomes a member of each. @return when */
+    /**
+     * The first host has so many groups more, whose logs have forgotten, and a fourth becomes a member of each. @return
+     * when
+     */
     private long groupsMoveToTheFourthHost(int groups, HostCounter copies) {
         late.stage.crash("h3");
         HostCounter machines = new HostCounter(StateMachineKind.IN_MEMORY, 1 << 20);

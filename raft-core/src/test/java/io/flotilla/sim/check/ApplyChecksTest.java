@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Test;
 
 /** {@link StateMachineSafety}: the commands that state machines apply, and their results. */
 class ApplyChecksTest {
-    /** Committed: the bootstrap entry, an empty one, commands "a" at 3 and "b" at 4, an empty one, "c" at 6. Replica 3 has up to 4 durably. */
+    /**
+     * Committed: the bootstrap entry, an empty one, commands "a" at 3 and "b" at 4, an empty one, "c" at 6. Replica 3
+     * has up to 4 durably.
+     */
     private static FactsDriver committed() {
         FactsDriver tap = FactsDriver.led();
         for (long replica = 1; replica <= 3; replica++) {

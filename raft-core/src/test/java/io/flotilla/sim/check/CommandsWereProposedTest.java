@@ -8,7 +8,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-/** {@link CommandsWereProposed}: committed commands were proposed, and were forwarded only by the host that received them. */
+/**
+ * {@link CommandsWereProposed}: committed commands were proposed, and were forwarded only by the host that received
+ * them.
+ */
 class CommandsWereProposedTest {
     private static final byte[] COMMAND = "a".getBytes(StandardCharsets.UTF_8);
 

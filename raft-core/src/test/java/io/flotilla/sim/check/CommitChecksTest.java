@@ -76,7 +76,10 @@ class CommitChecksTest {
         assertThat(legal.group.committed().last()).isEqualTo(2);
     }
 
-    /** Three replicas; entry 2 of term 2 is on a quorum, its leader is gone, and 2 leads term 4 with nothing of its own yet (thesis Figure 3.7). */
+    /**
+     * Three replicas; entry 2 of term 2 is on a quorum, its leader is gone, and 2 leads term 4 with nothing of its own
+     * yet (thesis Figure 3.7).
+     */
     private static FactsDriver figure37() {
         FactsDriver tap = FactsDriver.founded(3);
         tap.elects(1, 2);

@@ -13,7 +13,10 @@ import io.flotilla.model.Message;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** {@link OneLeaderPerTerm}, {@link OneVotePerTerm}, {@link TermsNeverFall} and {@link LeaderCompleteness}: violations and near misses. */
+/**
+ * {@link OneLeaderPerTerm}, {@link OneVotePerTerm}, {@link TermsNeverFall} and {@link LeaderCompleteness}: violations
+ * and near misses.
+ */
 class ElectionChecksTest {
     private static Message.PreVoteResponse preVote(long voter, long term, boolean granted) {
         return new Message.PreVoteResponse(GROUP, UID, voter, FactsDriver.other(voter), term, granted);

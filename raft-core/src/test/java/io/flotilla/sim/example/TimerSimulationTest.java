@@ -24,7 +24,9 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** The simulator runs the timers and leader callbacks of a user's state machine, and compares replicas after each timer. */
+/**
+ * The simulator runs the timers and leader callbacks of a user's state machine, and compares replicas after each timer.
+ */
 class TimerSimulationTest {
     private final AtomicLong fired = new AtomicLong();
     private final AtomicLong stops = new AtomicLong();

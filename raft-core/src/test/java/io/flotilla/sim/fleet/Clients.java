@@ -50,7 +50,10 @@ final class Clients {
         });
     }
 
-    /** Subscribers start over, as the manual requires. Lost sessions stay in use, because their ids may be assigned again. */
+    /**
+     * Subscribers start over, as the manual requires. Lost sessions stay in use, because their ids may be assigned
+     * again.
+     */
     void onRepair(GroupModel group, long lostSinceMs) {
         subscribers.cancelAll();
         sessions.getOrDefault(group.id, List.of()).stream()

@@ -58,7 +58,9 @@ final class Commands {
         }
     }
 
-    /** The id, then short runs of equal bytes. They can be compressed, and differ between commands and between parts. */
+    /**
+     * The id, then short runs of equal bytes. They can be compressed, and differ between commands and between parts.
+     */
     private static byte[] bytesOf(long commandId, int length) {
         byte[] bytes = ByteBuffer.allocate(length).putLong(commandId).array();
         for (int i = Long.BYTES; i < length; i++) {

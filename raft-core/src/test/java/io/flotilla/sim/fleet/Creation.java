@@ -47,7 +47,10 @@ final class Creation {
         }
     }
 
-    /** Leaves the creation to concurrent callers of {@code create}. No new call is made once a host has stored a replica. */
+    /**
+     * Leaves the creation to concurrent callers of {@code create}. No new call is made once a host has stored a
+     * replica.
+     */
     void useCreateCalls(Calls calls) {
         byRegistry = cluster.hasRegistry;
         members.clear();

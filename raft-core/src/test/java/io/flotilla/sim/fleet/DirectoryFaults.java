@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Directory state machines join, fall behind, leave and are rebuilt under load, while a fault strikes at a random step of
- * their file systems. Every write must count once on every replica, and no file may be left over.
+ * Directory state machines join, fall behind, leave and are rebuilt under load, while a fault strikes at a random step
+ * of their file systems. Every write must count once on every replica, and no file may be left over.
  */
 final class DirectoryFaults {
     static final long LOG_BUDGET_BYTES = 1 << 20;

@@ -21,7 +21,9 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
-/** The hosts of an episode, each with a file system that loses unsynced data, and one group of directory state machines. */
+/**
+ * The hosts of an episode, each with a file system that loses unsynced data, and one group of directory state machines.
+ */
 final class DirectoryHosts {
     static final long GROUP = 1;
     /** The pause after a failed snapshot grows to five minutes. */

@@ -5,8 +5,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
 
 /**
- * The situations that a campaign's fleet seeds have yet to reach. A generator that stops reaching a situation would pass
- * every seed without testing it. Thread safe.
+ * The situations that a campaign's fleet seeds have yet to reach. A generator that stops reaching a situation would
+ * pass every seed without testing it. Thread safe.
  */
 public final class FleetCoverage {
     private final Set<String> missing = new ConcurrentSkipListSet<>(List.of(

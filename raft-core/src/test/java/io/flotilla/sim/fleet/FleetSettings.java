@@ -159,8 +159,8 @@ record FleetSettings(
     }
 
     /**
-     * The round trips that a long command needs to reach a member, beyond the first. Each part is a block, and a round trip carries
-     * one window of messages. Zero if the command is not cut, or fits the window.
+     * The round trips that a long command needs to reach a member, beyond the first. Each part is a block, and a round
+     * trip carries one window of messages. Zero if the command is not cut, or fits the window.
      */
     int extraRoundTrips() {
         long blocksPerMessage =
@@ -208,7 +208,10 @@ record FleetSettings(
                 : null;
     }
 
-    /** Whether links, disks and state machines have a finite speed. Commands and snapshots are then large enough to fill a link. */
+    /**
+     * Whether links, disks and state machines have a finite speed. Commands and snapshots are then large enough to fill
+     * a link.
+     */
     boolean isFinite() {
         return shape.is(Setting.LINK_KBIT);
     }

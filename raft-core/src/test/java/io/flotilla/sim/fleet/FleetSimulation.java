@@ -123,7 +123,10 @@ public final class FleetSimulation {
         }
     }
 
-    /** Two of four consecutive seeds are fleet seeds. A quarter of those take the kinds in turn, so that few seeds reach them all. */
+    /**
+     * Two of four consecutive seeds are fleet seeds. A quarter of those take the kinds in turn, so that few seeds reach
+     * them all.
+     */
     private void runLongEpisode() {
         long turn = 2 * Math.floorDiv(seed, 4) + (seed & 1);
         if (Math.floorMod(turn, 4) == 0) {
@@ -174,7 +177,9 @@ public final class FleetSimulation {
         return Collections.unmodifiableSortedMap(cluster.reached);
     }
 
-    /** Returns how many of the clients' commands were committed, and how many of those in parts. Episodes do not count. */
+    /**
+     * Returns how many of the clients' commands were committed, and how many of those in parts. Episodes do not count.
+     */
     public CutShare cutShare() {
         return cluster.commands.cutShare();
     }

@@ -11,8 +11,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * A client is killed and a member leaves, while the remaining hosts restart and lose their links and disks for longer than
- * it takes to forget a peer. They have no configured addresses, so only their memberships tell which peers they need.
+ * A client is killed and a member leaves, while the remaining hosts restart and lose their links and disks for longer
+ * than it takes to forget a peer. They have no configured addresses, so only their memberships tell which peers they
+ * need.
  */
 final class ForgottenPeers {
     private static final List<String> SERVERS = List.of("h1", "h2", "h4");

@@ -63,7 +63,10 @@ final class GroupOperations {
         return GroupModel.add(cluster, managed ? ++lastManagedId : ++lastOtherId, hosts, kind, initial);
     }
 
-    /** Creates a group whose initial members start at different times. One of them may be left to its resolver, or all to {@code create}. */
+    /**
+     * Creates a group whose initial members start at different times. One of them may be left to its resolver, or all
+     * to {@code create}.
+     */
     GroupModel createSlowly() {
         GroupModel group = create();
         if (cluster.hasRegistry

@@ -18,7 +18,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 
-/** Gives a group or a host an unusual past, which must not keep it from serving, changing its members or being destroyed. */
+/**
+ * Gives a group or a host an unusual past, which must not keep it from serving, changing its members or being
+ * destroyed.
+ */
 final class Histories {
     enum Kind {
         CREATED_WHILE_DOWN,

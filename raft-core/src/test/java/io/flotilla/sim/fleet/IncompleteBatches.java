@@ -22,8 +22,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * An on-disk state machine stores the index of a batch that it has not completed, under load and while another host restarts. The
- * replica must refuse to start until the operator rebuilds it or accepts its state, and no replica may ever answer with a wrong state.
+ * An on-disk state machine stores the index of a batch that it has not completed, under load and while another host
+ * restarts. The replica must refuse to start until the operator rebuilds it or accepts its state, and no replica may
+ * ever answer with a wrong state.
  */
 final class IncompleteBatches {
     enum Kind {

@@ -74,7 +74,9 @@ final class JoinUnderLoad {
         }
     }
 
-    /** A sole voter commits without a round trip, and could outpace a window of one message. Parts take further trips. */
+    /**
+     * A sole voter commits without a round trip, and could outpace a window of one message. Parts take further trips.
+     */
     private long pauseMs(GroupModel group) {
         GroupInfo leader = cluster.leaderInfo(group);
         boolean soleVoter = leader != null && leader.membership().voters().size() == 1;

@@ -27,8 +27,9 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands, results, queries and answers above the frame size travel in pieces, while a fault strikes in the middle. Each must arrive
- * whole or not at all, no command may run twice, and the memory for such messages must be free again afterwards.
+ * Commands, results, queries and answers above the frame size travel in pieces, while a fault strikes in the middle.
+ * Each must arrive whole or not at all, no command may run twice, and the memory for such messages must be free again
+ * afterwards.
  */
 final class LargeMessages {
     private enum Fault {

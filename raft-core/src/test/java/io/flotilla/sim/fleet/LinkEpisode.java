@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 
 /**
- * Checks {@link Invariant#LEADERS_AVOID_BAD_LINKS}: three hosts with a balancer or placement serve a steady load while the
- * links of one stay bad.
+ * Checks {@link Invariant#LEADERS_AVOID_BAD_LINKS}: three hosts with a balancer or placement serve a steady load while
+ * the links of one stay bad.
  */
 final class LinkEpisode {
     enum Kind {
@@ -42,7 +42,9 @@ final class LinkEpisode {
     private static final long LATE_MS = 800;
 
     private static final long WRITE_PERIOD_MS = 100;
-    /** A leadership may move by a transfer or an election, and once more if that vote splits or the counts are uneven. */
+    /**
+     * A leadership may move by a transfer or an election, and once more if that vote splits or the counts are uneven.
+     */
     private static final int TERMS_PER_MOVE = 2;
 
     private final Episode episode;
@@ -157,7 +159,10 @@ final class LinkEpisode {
         }
     }
 
-    /** Requires that the leaders have left {@code avoided} in few terms, and that none moves and no write is late during {@code time}. */
+    /**
+     * Requires that the leaders have left {@code avoided} in few terms, and that none moves and no write is late during
+     * {@code time}.
+     */
     private void requireStable(List<String> healthy, List<String> avoided, long termsBefore, int moves, Runnable time) {
         avoided.forEach(
                 host -> episode.require(ledBy(host) == 0, () -> host + " still leads " + ledBy(host) + " groups"));

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Some groups are dead, slow or hung, and under load. A healthy group must keep serving, and every call must end in time. */
+/**
+ * Some groups are dead, slow or hung, and under load. A healthy group must keep serving, and every call must end in
+ * time.
+ */
 final class Neighbours {
     enum Kind {
         NO_QUORUM,

@@ -3,7 +3,9 @@ package io.flotilla.sim.fleet;
 import io.flotilla.sim.check.Invariant;
 import java.util.List;
 
-/** Some hosts of a converged fleet stay down. The groups that still have a quorum must elect leaders without a request. */
+/**
+ * Some hosts of a converged fleet stay down. The groups that still have a quorum must elect leaders without a request.
+ */
 final class Outage {
     private Outage() {}
 

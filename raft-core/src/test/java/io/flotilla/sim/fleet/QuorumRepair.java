@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Repairs a group of a converged fleet from a replica that has missed writes. Hosts that are not members keep running. */
+/**
+ * Repairs a group of a converged fleet from a replica that has missed writes. Hosts that are not members keep running.
+ */
 final class QuorumRepair {
     /** Longer than the timeout of any request. */
     private static final long SETTLE_MS = 8000;

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * A series of partitions around a group's leader, each long enough for a lease to expire and for an election. The quorum
- * moves from one step to the next, so replicas keep uncommitted entries across several leaders.
+ * A series of partitions around a group's leader, each long enough for a lease to expire and for an election. The
+ * quorum moves from one step to the next, so replicas keep uncommitted entries across several leaders.
  */
 final class QuorumShifts {
     private static final long BARRIER_MS = 50;

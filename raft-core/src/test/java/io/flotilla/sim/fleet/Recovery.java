@@ -98,7 +98,9 @@ final class Recovery {
         }
     }
 
-    /** If a command's parts do not fit the replication window, each entry that a replica lacks may take a round trip. */
+    /**
+     * If a command's parts do not fit the replication window, each entry that a replica lacks may take a round trip.
+     */
     private long backlogMs() {
         if (cluster.settings.extraRoundTrips() == 0) {
             return 0;
@@ -115,7 +117,10 @@ final class Recovery {
         return entries * cluster.settings.roundTripMs();
     }
 
-    /** Does what the manual asks of an operator for groups outside placement: replaces wiped members and removes deleted ones. */
+    /**
+     * Does what the manual asks of an operator for groups outside placement: replaces wiped members and removes deleted
+     * ones.
+     */
     private void repair(GroupModel group) {
         GroupInfo leader = cluster.leaderInfo(group);
         if (leader == null || !cluster.host(leader.leader().hostId()).pending.isEmpty()) {

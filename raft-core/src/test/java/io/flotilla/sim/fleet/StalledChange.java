@@ -26,7 +26,9 @@ final class StalledChange {
         this.clients = clients;
     }
 
-    /** Blocks. The stall lasts until the next recovery phase. Returns false, and does nothing, if no group is suitable. */
+    /**
+     * Blocks. The stall lasts until the next recovery phase. Returns false, and does nothing, if no group is suitable.
+     */
     boolean run() {
         for (GroupModel group : cluster.liveGroups()) {
             GroupInfo leader = cluster.leaderInfo(group);

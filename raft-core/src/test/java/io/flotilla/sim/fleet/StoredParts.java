@@ -6,7 +6,9 @@ import io.flotilla.model.LogWrite;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** The parts of commands in one replica's durable log. Counts the events that fall between a first part and its tail. */
+/**
+ * The parts of commands in one replica's durable log. Counts the events that fall between a first part and its tail.
+ */
 final class StoredParts {
     /** The term of each part, by index. */
     private final NavigableMap<Long, Long> terms = new TreeMap<>();

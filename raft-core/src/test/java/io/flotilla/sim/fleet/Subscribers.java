@@ -85,7 +85,10 @@ final class Subscribers {
         }
     }
 
-    /** A command in parts is fetched by itself, and each of its blocks is read by itself. So each entry may take a round trip. */
+    /**
+     * A command in parts is fetched by itself, and each of its blocks is read by itself. So each entry may take a round
+     * trip.
+     */
     private long catchUpMs(CheckedSubscriber subscriber) {
         long entries = Math.max(0, subscriber.group.history.latest().index() - subscriber.nextIndex + 1);
         return CATCH_UP_MS + (cluster.settings.cutsCommands() ? entries * cluster.settings.roundTripMs() : 0);

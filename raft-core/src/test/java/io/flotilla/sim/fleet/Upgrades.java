@@ -57,7 +57,10 @@ final class Upgrades {
         cluster.hosts.forEach(host -> informed.add(host.id));
     }
 
-    /** A host changes its release and stops while another is down. That one must learn of it from its peers, and remember it. Blocks. */
+    /**
+     * A host changes its release and stops while another is down. That one must learn of it from its peers, and
+     * remember it. Blocks.
+     */
     void changeReleaseUnseen() {
         List<FleetHost> pair = cluster.sample(cluster.hosts, 2);
         FleetHost absent = pair.get(0);

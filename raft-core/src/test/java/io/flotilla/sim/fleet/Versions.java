@@ -6,7 +6,10 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
-/** Checks the application versions of one group's commands against the calls of {@code requireVersion} and the hosts' builds. */
+/**
+ * Checks the application versions of one group's commands against the calls of {@code requireVersion} and the hosts'
+ * builds.
+ */
 final class Versions {
     static final int NEWEST = 3;
 

@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 
 /**
- * Checks {@link Invariant#DRAINED_HOST_NOT_NEEDED} with the voters h1 and h2 and a witness on h3. The leader h1 drains under
- * load while its entries reach h2 late, so that the witness may get ahead of h2.
+ * Checks {@link Invariant#DRAINED_HOST_NOT_NEEDED} with the voters h1 and h2 and a witness on h3. The leader h1 drains
+ * under load while its entries reach h2 late, so that the witness may get ahead of h2.
  */
 final class WitnessDrain {
     private static final long WRITE_PERIOD_MS = 100;

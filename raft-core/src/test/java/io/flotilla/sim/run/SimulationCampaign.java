@@ -20,7 +20,8 @@ import org.junit.jupiter.api.Test;
  * The long campaign, run only by {@code -Psim}. It runs the requested number of seeds or minutes, from {@code
  * -Dsim.first} on. The default first seed comes from the clock, so that campaigns differ. It prints its totals even if
  * seeds fail. Half of the seeds run the fleet simulation. With {@code -Dsim.coverage}, further fleet seeds run until
- * every situation of {@link FleetCoverage} was reached. The fleet runs together must cut most of their commands into parts.
+ * every situation of {@link FleetCoverage} was reached. The fleet runs together must cut most of their commands into
+ * parts.
  */
 class SimulationCampaign {
     private static final long EVENTS = Long.getLong("sim.events", 20_000);

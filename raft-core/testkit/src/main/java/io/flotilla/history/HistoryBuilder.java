@@ -12,10 +12,12 @@ import org.jspecify.annotations.Nullable;
  * Builds a {@link History} from events in order. The rules:
  *
  * <ul>
- *   <li>A process has one operation at a time. After {@code info} it may go on with another; an operation without an end is unknown too.
- *   <li>The invocation of a write or an append carries what is written or added, that of a cas both values; that of a read or a delete
- *       carries null.
- *   <li>The {@code ok} of a read carries what was found. Any other end carries null or repeats the value of the invocation.
+ *   <li>A process has one operation at a time. After {@code info} it may go on with another; an operation without an
+ *       end is unknown too.
+ *   <li>The invocation of a write or an append carries what is written or added, that of a cas both values; that of a
+ *       read or a delete carries null.
+ *   <li>The {@code ok} of a read carries what was found. Any other end carries null or repeats the value of the
+ *       invocation.
  *   <li>What is added by append is text, and a key that is appended to never holds a number.
  *   <li>Time does not run backwards: lines out of order would make the verdict worthless.
  * </ul>

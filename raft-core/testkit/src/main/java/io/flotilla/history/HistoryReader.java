@@ -36,7 +36,8 @@ public final class HistoryReader {
     /**
      * Reads to the end; does not close.
      *
-     * @throws MalformedHistoryException if the input is malformed, or has no event: a verdict on an empty history would hide a mistake
+     * @throws MalformedHistoryException if the input is malformed, or has no event: a verdict on an empty history would
+     *     hide a mistake
      */
     public static History read(InputStream in) throws IOException, MalformedHistoryException {
         HistoryReader reader = new HistoryReader(in);

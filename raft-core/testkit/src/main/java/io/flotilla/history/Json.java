@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A value read from JSON (RFC 8259), with its place.
  *
- * @param value a {@link String}, {@link Long}, {@link Double} (where there is a fraction, an exponent, or too many digits), {@link Boolean},
- *     {@code List<Json>}, {@code Map<String, Json>} or null
+ * @param value a {@link String}, {@link Long}, {@link Double} (where there is a fraction, an exponent, or too many
+ *     digits), {@link Boolean}, {@code List<Json>}, {@code Map<String, Json>} or null
  * @param column of its first character in its line, from 1, counted in characters (code points)
  */
 record Json(@Nullable Object value, int column) {

@@ -12,7 +12,10 @@ final class SmallHistories {
 
     private SmallHistories() {}
 
-    /** Up to eight operations of up to four processes; up to eleven times one of their events is drawn and, if it is an answer, changed. */
+    /**
+     * Up to eight operations of up to four processes; up to eleven times one of their events is drawn and, if it is an
+     * answer, changed.
+     */
     static List<Operation> of(long seed) {
         SeededRandom random = new SeededRandom(seed);
         List<Function> functions = new ArrayList<>(List.of(Function.READ));

@@ -13,14 +13,17 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The states of a key, up to what observers can distinguish. Only observed values have numbers, and null is 0. A state is a node: the range of observed values that it equals or can become by appending. Every value that is not a prefix of an observed one is {@link #DEAD}, because no observer can tell two such values apart.
+ * The states of a key, up to what observers can distinguish. Only observed values have numbers, and null is 0. A state
+ * is a node: the range of observed values that it equals or can become by appending. Every value that is not a prefix
+ * of an observed one is {@link #DEAD}, because no observer can tell two such values apart.
  *
  * <pre>
  *   observed:    0: null   1: "a"   2: "ab"   3: "abc"   4: "b"
  *   state "a":   [1, 4), exactly 1        state "ab": [2, 4), exactly 2        state "x": dead
  * </pre>
  *
- * <p>Without appends a state is exactly one observed value or dead. Observed texts are sorted, so that those with a common prefix form a range.
+ * <p>Without appends a state is exactly one observed value or dead. Observed texts are sorted, so that those with a
+ * common prefix form a range.
  */
 final class StateSpace {
     /** A value that no operation observed. */

@@ -5,8 +5,10 @@ package io.flotilla.history;
  *
  * @param operation where it comes from
  * @param kind what it does
- * @param value number of the observed value that it needs, for {@code READ}, {@code DIFFERS} and {@code CAS}; -1 for others
- * @param target node that it leads to, for {@code SET} and {@code CAS}; number of its text, for {@code APPEND}; -1 for others
+ * @param value number of the observed value that it needs, for {@code READ}, {@code DIFFERS} and {@code CAS}; -1 for
+ *     others
+ * @param target node that it leads to, for {@code SET} and {@code CAS}; number of its text, for {@code APPEND}; -1 for
+ *     others
  * @param callAt the event after which it may happen
  * @param returnAt the event before which it must have happened, if at all
  * @param certain true if it must have happened; otherwise it may be left out

@@ -13,8 +13,8 @@ public final class FiniteResources {
     private FiniteResources() {}
 
     /**
-     * Returns {@code shape} with a round trip of 0.2 to 250 ms, a flush time of 0.2 to 50 ms, limited bandwidths and slow
-     * state machines. Timeouts are raised if they are too short for that.
+     * Returns {@code shape} with a round trip of 0.2 to 250 ms, a flush time of 0.2 to 50 ms, limited bandwidths and
+     * slow state machines. Timeouts are raised if they are too short for that.
      */
     public static Shape draw(SeededNumbers numbers, Shape shape) {
         long roundTripUs = numbers.pick(200, 2_000, 20_000, 80_000, 250_000);
@@ -39,7 +39,9 @@ public final class FiniteResources {
         return drawn.with(Setting.PAYLOAD_BYTES, Math.min(shape.get(Setting.PAYLOAD_BYTES), maxCommandBytes(drawn)));
     }
 
-    /** The largest command that reaches all hosts in a quarter of an election timeout. No heartbeat overtakes a frame. */
+    /**
+     * The largest command that reaches all hosts in a quarter of an election timeout. No heartbeat overtakes a frame.
+     */
     public static long maxCommandBytes(Shape shape) {
         long bytesPerTimeout = shape.get(Setting.LINK_KBIT) * shape.get(Setting.ELECTION_MS) / Byte.SIZE;
         return shape.is(Setting.LINK_KBIT) ? bytesPerTimeout / 4 / shape.get(Setting.HOSTS) : Long.MAX_VALUE;

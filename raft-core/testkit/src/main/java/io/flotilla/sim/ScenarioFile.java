@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * fault 120 crash host=2 ms=300
  * </pre>
  *
- * <p>The first line that is not a comment gives the version. Omitted settings default to {@link Shape#plain}. Faults are in event order.
+ * <p>The first line that is not a comment gives the version. Omitted settings default to {@link Shape#plain}. Faults
+ * are in event order.
  */
 public final class ScenarioFile {
     private static final String FIRST_WORD = "simulation";

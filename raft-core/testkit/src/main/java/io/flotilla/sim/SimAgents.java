@@ -135,7 +135,9 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
         dead = true;
     }
 
-    /** After a crash, frees what the end of a process would free for state machines in directories, such as file locks. */
+    /**
+     * After a crash, frees what the end of a process would free for state machines in directories, such as file locks.
+     */
     void abandonDirectories() {
         for (ManagedDirectory machine : directories) {
             try {

@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * hosts with its own state machines, injects faults, lets time pass and checks the results. Times are virtual, in
  * milliseconds.
  *
- * <p>The Raft checkers see every frame and every write. A {@link Violation} is thrown from the call that lets time pass.
+ * <p>The Raft checkers see every frame and every write. A {@link Violation} is thrown from the call that lets time
+ * pass.
  */
 public final class Stage {
     private static final long MS = 1_000_000;
@@ -171,7 +172,9 @@ public final class Stage {
         transports = wrap;
     }
 
-    /** From its next start, a host uses heartbeats for awake groups like release {@code a30804b1}, or no longer does. */
+    /**
+     * From its next start, a host uses heartbeats for awake groups like release {@code a30804b1}, or no longer does.
+     */
     public void setOlderLiveness(String hostId, boolean older) {
         if (older) {
             withoutSupport.add(hostId);
@@ -202,7 +205,9 @@ public final class Stage {
         return hosts;
     }
 
-    /** Crashes a host. Its unsynced writes are lost. State machines in directories are closed, which frees their locks. */
+    /**
+     * Crashes a host. Its unsynced writes are lost. State machines in directories are closed, which frees their locks.
+     */
     public void crash(String hostId) {
         RunningHost life = running.remove(hostId);
         if (life != null) {
@@ -218,7 +223,10 @@ public final class Stage {
         present(running, hostId).agents.hang(roleNames);
     }
 
-    /** Makes the calling user code of a host take this long. Needs {@link Setting#UPDATE_US}, and the caller must hold no lock. */
+    /**
+     * Makes the calling user code of a host take this long. Needs {@link Setting#UPDATE_US}, and the caller must hold
+     * no lock.
+     */
     public void block(String hostId, long ms) {
         present(running, hostId).agents.block(ms * MS);
     }

@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one store's disk holds while hosts come and go: the test's handle on an {@link InMemoryLogDb}. It knows what was synced and what
- * was only written, loses the latter in a {@link #crash}, and fails on command.
+ * What one store's disk holds while hosts come and go: the test's handle on an {@link InMemoryLogDb}. It knows what was
+ * synced and what was only written, loses the latter in a {@link #crash}, and fails on command.
  *
  * <pre>
  *   save ──▶ in flight ──(stall hook)──▶ synced        a crash loses what is in flight
@@ -125,7 +125,9 @@ public final class InMemoryDisk implements LogDisk {
         }
     }
 
-    /** Runs inside every save, on its thread, after the write and before the sync: block in it, or crash. Null for none. */
+    /**
+     * Runs inside every save, on its thread, after the write and before the sync: block in it, or crash. Null for none.
+     */
     public void setStall(@Nullable Runnable hook) {
         synchronized (lock) {
             stall = hook;

@@ -4,7 +4,10 @@ import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import org.jspecify.annotations.Nullable;
 
-/** The disk under a log store, as a simulation holds it in its hand: it stays while processes come and go, and fails on command. */
+/**
+ * The disk under a log store, as a simulation holds it in its hand: it stays while processes come and go, and fails on
+ * command.
+ */
 public interface LogDisk {
     /** Opens the store on this disk. It must not be open already. */
     LogDb open() throws LogDbException;

@@ -30,8 +30,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * The part of {@link LogDbContract} about logs of which nothing stays: a snapshot takes their place, or their replica is removed. And the store
- * under test.
+ * The part of {@link LogDbContract} about logs of which nothing stays: a snapshot takes their place, or their replica
+ * is removed. And the store under test.
  */
 @SuppressWarnings("NullAway.Init") // the store is opened by the first call of db()
 abstract class LogStartContract {

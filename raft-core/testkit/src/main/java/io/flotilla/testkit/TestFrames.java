@@ -29,7 +29,10 @@ public final class TestFrames {
         return bytes;
     }
 
-    /** A MESSAGES frame of {@code length} payload bytes that differ by {@code seed}; never one that makes the listener throw. */
+    /**
+     * A MESSAGES frame of {@code length} payload bytes that differ by {@code seed}; never one that makes the listener
+     * throw.
+     */
     public static byte[] data(int seed, int length) {
         byte[] payload = new byte[length];
         for (int i = 0; i < length; i++) {

@@ -133,7 +133,10 @@ final class ChunkReader {
         return true;
     }
 
-    /** Copies {@code length} bytes at {@code offset} of the chunk {@code sequence}, which may be carried by several values. */
+    /**
+     * Copies {@code length} bytes at {@code offset} of the chunk {@code sequence}, which may be carried by several
+     * values.
+     */
     void copy(OrderedStore.Read txn, long sequence, int offset, int length, byte[] to, int at) throws LogDbException {
         JournalLayout.chunkKey(key, sequence);
         DirectBuffer value = valueOf(txn, sequence);

@@ -19,7 +19,10 @@ final class ChunkTable {
     private static final int FULL = 16;
     private static final int STEPS = 15;
 
-    /** The heap for a block's location, in an array that is at least half full, and for its entry in {@link Chunk#owners}. */
+    /**
+     * The heap for a block's location, in an array that is at least half full, and for its entry in
+     * {@link Chunk#owners}.
+     */
     private static final int BLOCK_HEAP_BYTES = 56;
 
     /** The heap for a {@link Chunk} and its place in {@link #bySequence}. */

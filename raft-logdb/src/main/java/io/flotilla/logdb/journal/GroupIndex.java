@@ -82,8 +82,8 @@ final class GroupIndex {
     }
 
     /**
-     * Whether the index has a tombstone. A new replica counts as a tombstone until its first batch is written. Writer thread
-     * only.
+     * Whether the index has a tombstone. A new replica counts as a tombstone until its first batch is written. Writer
+     * thread only.
      */
     boolean hasTombstones() {
         return notAlive > 0;

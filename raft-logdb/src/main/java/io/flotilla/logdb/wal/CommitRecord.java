@@ -46,8 +46,8 @@ public record CommitRecord(long number, int position, int length) {
     }
 
     /**
-     * Encodes the record at the start of {@code to}, which must hold {@link #paddedLength} bytes, and flips the buffer for
-     * reading.
+     * Encodes the record at the start of {@code to}, which must hold {@link #paddedLength} bytes, and flips the buffer
+     * for reading.
      */
     static void encode(Changes changes, long fileId, long number, ByteBuffer to) throws LogDbException {
         UnsafeBuffer record = new UnsafeBuffer(to);

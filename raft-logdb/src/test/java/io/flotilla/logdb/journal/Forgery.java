@@ -10,7 +10,10 @@ import java.util.NavigableMap;
 import java.util.Random;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** Changes one number of a store so that it contradicts the rest, and makes all checksums right. Values are replaced and never changed themselves. */
+/**
+ * Changes one number of a store so that it contradicts the rest, and makes all checksums right. Values are replaced and
+ * never changed themselves.
+ */
 final class Forgery {
     private static final int[] CHUNK_FIELDS = {
         JournalLayout.CHUNK_VERSION,

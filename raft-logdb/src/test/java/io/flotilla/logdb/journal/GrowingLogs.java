@@ -8,7 +8,10 @@ import io.flotilla.testkit.Logs;
 import java.util.List;
 import java.util.Random;
 
-/** Logs that grow by an entry a write and are given up from their beginning, for tests of the space that they take. All from one source of chance. */
+/**
+ * Logs that grow by an entry a write and are given up from their beginning, for tests of the space that they take. All
+ * from one source of chance.
+ */
 final class GrowingLogs {
     private final Random random;
     private final long[] last;

@@ -65,7 +65,10 @@ class JournalCompactionTest {
                 .count();
     }
 
-    /** It is the emptiest of all and every transaction moves one chunk only: tried again and again it would keep all others from their turn. */
+    /**
+     * It is the emptiest of all and every transaction moves one chunk only: tried again and again it would keep all
+     * others from their turn.
+     */
     @Test
     void damagedChunkDoesNotBlockCompactionOfOthers() throws LogDbException {
         ReplicaKey damaged = new ReplicaKey(9, 2);

@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/** The disk of a simulated host whose log store is the journal that ships, over an ordered store in memory. All from a seed. */
+/**
+ * The disk of a simulated host whose log store is the journal that ships, over an ordered store in memory. All from a
+ * seed.
+ */
 final class JournalDisk implements LogDisk {
     private static final long EVERYTHING_IS_WASTE = 1L << 40;
 

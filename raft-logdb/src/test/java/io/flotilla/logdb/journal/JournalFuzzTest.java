@@ -63,7 +63,10 @@ class JournalFuzzTest {
         logsOrARefusal(load(bytes), bytes.length);
     }
 
-    /** Were the golden input not the golden store, it would be refused at its first value, and nothing behind that be tried. */
+    /**
+     * Were the golden input not the golden store, it would be refused at its first value, and nothing behind that be
+     * tried.
+     */
     @Test
     void theGoldenInputIsTheGoldenStore() throws Exception {
         InMemoryOrderedStore golden = new InMemoryOrderedStore();

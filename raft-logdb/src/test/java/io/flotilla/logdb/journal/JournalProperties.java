@@ -9,8 +9,8 @@ import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.Tag;
 
 /**
- * The journal against its dumb twin under random appends, overwrites, compactions, removals and reopenings, with batches between them that it must refuse and
- * commits that fail.
+ * The journal against its dumb twin under random appends, overwrites, compactions, removals and reopenings, with
+ * batches between them that it must refuse and commits that fail.
  */
 @Tag("long")
 class JournalProperties {

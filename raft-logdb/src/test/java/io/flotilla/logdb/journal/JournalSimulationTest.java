@@ -14,8 +14,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The whole system in one thread, with the journal that ships in the place of the model log store. Longer: {@code -Dsim.seeds=N}, from {@code -Dsim.first} on; one
- * seed or file again: {@code -Dsim.seed=N}, {@code -Dsim.scenario=FILE}.
+ * The whole system in one thread, with the journal that ships in the place of the model log store. Longer:
+ * {@code -Dsim.seeds=N}, from {@code -Dsim.first} on; one seed or file again: {@code -Dsim.seed=N},
+ * {@code -Dsim.scenario=FILE}.
  */
 @Tag("long")
 @Tag("release")

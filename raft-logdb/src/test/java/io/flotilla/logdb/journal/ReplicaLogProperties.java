@@ -8,7 +8,10 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 
-/** The places of a log's blocks against a plain list, while blocks come at the end and go at both ends. They cost memory for those that are there. */
+/**
+ * The places of a log's blocks against a plain list, while blocks come at the end and go at both ends. They cost memory
+ * for those that are there.
+ */
 class ReplicaLogProperties {
     private static final int STEPS = 60_000;
 

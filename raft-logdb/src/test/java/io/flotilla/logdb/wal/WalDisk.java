@@ -7,7 +7,10 @@ import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import java.util.function.BooleanSupplier;
 
-/** The disk of a store with WAL files, in memory: it stays while stores are opened and closed, and fails on command. All from a seed. */
+/**
+ * The disk of a store with WAL files, in memory: it stays while stores are opened and closed, and fails on command. All
+ * from a seed.
+ */
 public final class WalDisk {
     public final InMemoryOrderedStore behind;
     public final InMemoryWalFiles files;

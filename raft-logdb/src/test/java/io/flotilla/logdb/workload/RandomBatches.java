@@ -12,7 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** Random batches of some replicas, one after another, that a log store must take: appends, overwrites, compactions, new beginnings, removals, votes, small records. */
+/**
+ * Random batches of some replicas, one after another, that a log store must take: appends, overwrites, compactions, new
+ * beginnings, removals, votes, small records.
+ */
 public final class RandomBatches {
     /** Several of a group, as a host has them for a while when one is replaced. */
     private static final int REPLICAS_OF_A_GROUP = 2;

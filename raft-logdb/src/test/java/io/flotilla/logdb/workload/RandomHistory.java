@@ -20,7 +20,8 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A random history of some replicas, saved into a store under test and into its dumb twin, and compared. All from one seed.
+ * A random history of some replicas, saved into a store under test and into its dumb twin, and compared. All from one
+ * seed.
  */
 public final class RandomHistory {
     /** Opens the store under test, with its existing data. */
@@ -91,7 +92,10 @@ public final class RandomHistory {
         return db;
     }
 
-    /** Saves a batch whose commit fails. The store takes and gives nothing any more until it is opened; then the batch is there, or is saved again. */
+    /**
+     * Saves a batch whose commit fails. The store takes and gives nothing any more until it is opened; then the batch
+     * is there, or is saved again.
+     */
     private void failCommit(FailingGround ground, WriteBatch batch) throws LogDbException {
         if (batch.isEmpty()) {
             return;

@@ -13,8 +13,8 @@ import org.rocksdb.WalFileType;
 
 /**
  * Makes checkpoints by RocksDB's procedure for backups: it links the table files, and copies the manifest and the WAL.
- * The Java API's own checkpoint always flushes. That can start a compaction, whose inputs the checkpoint would then keep
- * on disk for the whole transfer.
+ * The Java API's own checkpoint always flushes. That can start a compaction, whose inputs the checkpoint would then
+ * keep on disk for the whole transfer.
  */
 final class Checkpoints {
     private Checkpoints() {}

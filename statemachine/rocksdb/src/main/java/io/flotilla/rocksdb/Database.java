@@ -16,8 +16,8 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteOptions;
 
 /**
- * One replica's RocksDB. The key {@code 0x00} holds the applied index and the group time, as big-endian i64. Each key of
- * the user follows a byte {@code 0x01}.
+ * One replica's RocksDB. The key {@code 0x00} holds the applied index and the group time, as big-endian i64. Each key
+ * of the user follows a byte {@code 0x01}.
  *
  * <p>Writes go to RocksDB's WAL, and {@link #sync} syncs that. The engine syncs every few seconds, so a flush for each
  * sync would fill level 0 with tiny files.
@@ -34,7 +34,9 @@ final class Database implements AutoCloseable {
     private final WriteOptions unsynced;
     /** The views of the hashes that have not begun. */
     private final Set<SnapshotView> hashViews = ConcurrentHashMap.newKeySet();
-    /** A running hash holds the read lock. The engine never closes under one, but a reader may have obtained a hash too. */
+    /**
+     * A running hash holds the read lock. The engine never closes under one, but a reader may have obtained a hash too.
+     */
     private final ReadWriteLock hashing = new ReentrantReadWriteLock();
 
     private volatile boolean closing;

@@ -4,7 +4,9 @@ import io.flotilla.statemachine.DirectoryStateMachine;
 import io.flotilla.statemachine.LeaderAware;
 import io.flotilla.statemachine.TimedStateMachine;
 
-/** Chooses an adapter with the optional interfaces of the user's state machine, which the engine finds by their types. */
+/**
+ * Chooses an adapter with the optional interfaces of the user's state machine, which the engine finds by their types.
+ */
 final class OptionalInterfaces {
     private OptionalInterfaces() {}
 

@@ -5,8 +5,8 @@ import io.flotilla.statemachine.Result;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine whose whole state is a sorted map in RocksDB. Keep no replicated state in its fields. The module stores
- * the applied index, and does the syncs, snapshots and state hashes. The class may also implement
+ * A state machine whose whole state is a sorted map in RocksDB. Keep no replicated state in its fields. The module
+ * stores the applied index, and does the syncs, snapshots and state hashes. The class may also implement
  * {@link io.flotilla.statemachine.LeaderAware}; for timers, implement {@link Timed}.
  */
 public interface RocksDbStateMachine {

@@ -17,8 +17,8 @@ import org.rocksdb.WALRecoveryMode;
 import org.rocksdb.WriteBufferManager;
 
 /**
- * The RocksDB databases of one host, one for each replica. They share one memory limit, and the background threads of the
- * process. Thread safe.
+ * The RocksDB databases of one host, one for each replica. They share one memory limit, and the background threads of
+ * the process. Thread safe.
  *
  * <pre>{@code
  * try (var stores = new RocksDbStores(Path.of("data/state"), 256 << 20); var host = NodeHost.open(config)) {
@@ -48,8 +48,9 @@ public final class RocksDbStores implements AutoCloseable {
      * Loads RocksDB's native library if need be. Opens no database yet.
      *
      * @param root see {@link StateMachineFactory#inDirectory}
-     * @param memoryBytes the native memory for cached blocks, indexes and memtables of all groups, at least 8 MiB. Memtables
-     *     are flushed once they take half of it. If flushes fall behind and they take all of it, updates wait for them
+     * @param memoryBytes the native memory for cached blocks, indexes and memtables of all groups, at least 8 MiB.
+     *     Memtables are flushed once they take half of it. If flushes fall behind and they take all of it, updates wait
+     *     for them
      * @throws IllegalArgumentException if {@code memoryBytes} is too small
      */
     public RocksDbStores(Path root, long memoryBytes) {
@@ -59,8 +60,8 @@ public final class RocksDbStores implements AutoCloseable {
     /**
      * As the other constructor, with a function that adjusts the options of each database before it is opened, on the
      * thread that opens it. It must not keep or close the options. RocksDB sees each key with a prefix of one byte. The
-     * comparator and the WAL's directory and recovery mode must stay, and no compaction filter may drop keys, or replicas
-     * would differ. A new table configuration replaces the shared block cache.
+     * comparator and the WAL's directory and recovery mode must stay, and no compaction filter may drop keys, or
+     * replicas would differ. A new table configuration replaces the shared block cache.
      */
     public RocksDbStores(Path root, long memoryBytes, Consumer<Options> adjust) {
         if (memoryBytes < MIN_MEMORY_BYTES) {

@@ -32,7 +32,9 @@ final class SnapshotView extends View {
         return db.newIterator(reads);
     }
 
-    /** Hashes the user's keys and values, and not the files, which differ among replicas. Any one thread may call it. */
+    /**
+     * Hashes the user's keys and values, and not the files, which differ among replicas. Any one thread may call it.
+     */
     byte[] hash(StopSignal stop) throws RocksDBException, StoppedException, NoSuchAlgorithmException {
         MessageDigest digest = MessageDigest.getInstance("SHA-256");
         ByteBuffer lengths = ByteBuffer.allocate(2 * Integer.BYTES);

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  *   checkpoint-N/        a checkpoint that is being sent or exported
  * </pre>
  *
- * <p>Safety argument. A generation is durable before {@code CURRENT} names it, {@code CURRENT} is replaced atomically, and
- * it is durable before any other generation is deleted. So a crash at any step leaves the old state or the new one.
+ * <p>Safety argument. A generation is durable before {@code CURRENT} names it, {@code CURRENT} is replaced atomically,
+ * and it is durable before any other generation is deleted. So a crash at any step leaves the old state or the new one.
  */
 public final class ReplicaDirectory {
     private static final String POINTER = "CURRENT";
@@ -126,7 +126,9 @@ public final class ReplicaDirectory {
         }
     }
 
-    /** Deletes all but the live generation. Call it after {@link #openLive}, before a checkpoint or a download begins. */
+    /**
+     * Deletes all but the live generation. Call it after {@link #openLive}, before a checkpoint or a download begins.
+     */
     public void deleteLeftovers() throws IOException {
         String live = live();
         for (Path entry : Directories.list(path)) {

@@ -17,8 +17,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Presents one instance of a {@link DirectoryStateMachine} as an {@link OnDiskStateMachine}. If lookups are running when
- * it is closed, the last of them closes the instance, because a lookup on a closed native handle crashes the JVM.
+ * Presents one instance of a {@link DirectoryStateMachine} as an {@link OnDiskStateMachine}. If lookups are running
+ * when it is closed, the last of them closes the instance, because a lookup on a closed native handle crashes the JVM.
  */
 final class DirectoryAdapter implements OnDiskStateMachine<Checkpoint> {
     private final DirectoryStateMachine machine;

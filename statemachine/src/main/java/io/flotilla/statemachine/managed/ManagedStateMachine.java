@@ -30,7 +30,10 @@ public interface ManagedStateMachine extends AutoCloseable {
     @Nullable
     Object lookup(Object query) throws Exception;
 
-    /** Whether a call that excludes lookups has thrown, so that {@link #lookup} refuses all queries. Thread safe; does not block. */
+    /**
+     * Whether a call that excludes lookups has thrown, so that {@link #lookup} refuses all queries. Thread safe; does
+     * not block.
+     */
     default boolean hasFailed() {
         return false;
     }
@@ -61,7 +64,10 @@ public interface ManagedStateMachine extends AutoCloseable {
     /** Makes applied commands durable. Does nothing for an in-memory state machine. */
     void sync() throws Exception;
 
-    /** The last command that is durable without a sync; negative if the state machine reports none. Threading as for {@link #sync}. */
+    /**
+     * The last command that is durable without a sync; negative if the state machine reports none. Threading as for
+     * {@link #sync}.
+     */
     default long durableIndex() {
         return -1;
     }

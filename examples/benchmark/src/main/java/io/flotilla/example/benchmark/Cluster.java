@@ -90,7 +90,8 @@ final class Cluster implements Target, AutoCloseable {
     }
 
     /**
-     * Starts the replicas of the groups {@code [first, first + count)} on the first three hosts, each host in a thread of its own. Blocks.
+     * Starts the replicas of the groups {@code [first, first + count)} on the first three hosts, each host in a thread
+     * of its own. Blocks.
      *
      * @param settings adjusts the default configuration of each group
      */
@@ -116,7 +117,10 @@ final class Cluster implements Target, AutoCloseable {
         started.forEach(CompletableFuture::join);
     }
 
-    /** Opens sessions on the leaders' hosts, or sets leases or compression, if requested. Call once leaders are spread. Blocks. */
+    /**
+     * Opens sessions on the leaders' hosts, or sets leases or compression, if requested. Call once leaders are spread.
+     * Blocks.
+     */
     void enableFeatures(Options options) {
         for (int group = 0; group < options.groups; group++) {
             NodeHost host = hosts.get(Math.max(0, leader(group)));

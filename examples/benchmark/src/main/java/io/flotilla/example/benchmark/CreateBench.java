@@ -13,7 +13,9 @@ import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Measures the time until new groups have leaders, with a bulk start and through the registry. Prints one JSON line. */
+/**
+ * Measures the time until new groups have leaders, with a bulk start and through the registry. Prints one JSON line.
+ */
 @Command(name = "benchmark.sh create", sortOptions = false, showDefaultValues = true)
 public final class CreateBench {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);

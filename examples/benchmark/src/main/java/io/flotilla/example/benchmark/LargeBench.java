@@ -117,7 +117,10 @@ public final class LargeBench {
                 .put("small_loaded_p99_ms", loaded.getValueAtPercentile(99) / 1e3);
     }
 
-    /** Starts large commands for this long, and makes small writes until the last has ended. Returns the small writes' latencies. */
+    /**
+     * Starts large commands for this long, and makes small writes until the last has ended. Returns the small writes'
+     * latencies.
+     */
     private Histogram run(Cluster cluster, byte[] payload, int threadCount, int forSeconds, Counts counts)
             throws InterruptedException {
         long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(forSeconds);

@@ -9,8 +9,9 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An open loop: requests arrive at a fixed rate, whether earlier ones have completed or not. Latency counts from the time at
- * which a request was due, so a generator that falls behind hides nothing (coordinated omission). Nothing is retried.
+ * An open loop: requests arrive at a fixed rate, whether earlier ones have completed or not. Latency counts from the
+ * time at which a request was due, so a generator that falls behind hides nothing (coordinated omission). Nothing is
+ * retried.
  */
 final class OpenLoad {
     private static final long NANOS_PER_SECOND = 1_000_000_000L;

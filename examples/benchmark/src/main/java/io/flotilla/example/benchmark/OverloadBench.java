@@ -15,8 +15,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Takes many busy groups through overload and through the loss of a host, at default settings. The peak is the throughput of
- * a closed loop with one write per group. Prints one JSON line.
+ * Takes many busy groups through overload and through the loss of a host, at default settings. The peak is the
+ * throughput of a closed loop with one write per group. Prints one JSON line.
  */
 @Command(name = "benchmark.sh overload", sortOptions = false, showDefaultValues = true)
 public final class OverloadBench {

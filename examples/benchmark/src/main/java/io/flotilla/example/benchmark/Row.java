@@ -15,7 +15,9 @@ record Row(String id, String title, List<Metric> metrics) {
     private static final int TITLE = 5;
     private static final int METRICS = 6;
 
-    /** Reads the table: {@code id | workload | groups | payload | window | title | figures}; {@code #} begins a comment. */
+    /**
+     * Reads the table: {@code id | workload | groups | payload | window | title | figures}; {@code #} begins a comment.
+     */
     static List<Row> parse(List<String> lines) {
         List<Row> rows = new ArrayList<>();
         for (String line : lines) {

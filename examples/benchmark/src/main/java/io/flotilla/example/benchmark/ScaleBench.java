@@ -158,8 +158,9 @@ public final class ScaleBench {
     }
 
     /**
-     * Alternates the load between {@code cluster} and three other hosts that have only the busy groups. Two measurements
-     * in sequence would not be comparable, because the machine's speed drifts and a new log store needs no compaction.
+     * Alternates the load between {@code cluster} and three other hosts that have only the busy groups. Two
+     * measurements in sequence would not be comparable, because the machine's speed drifts and a new log store needs no
+     * compaction.
      */
     private void compareThroughput(Cluster cluster) throws InterruptedException {
         try (Cluster control = Cluster.open(

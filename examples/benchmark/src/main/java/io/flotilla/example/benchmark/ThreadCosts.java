@@ -9,7 +9,9 @@ import java.util.TreeMap;
 
 /** The CPU time and allocation of this JVM's live Java threads so far, by kind of thread. */
 record ThreadCosts(Map<String, Long> cpuNanos, Map<String, Long> allocatedBytes) {
-    /** The roles that appear in the names of Flotilla's threads. By default, the step workers run on the "net" threads. */
+    /**
+     * The roles that appear in the names of Flotilla's threads. By default, the step workers run on the "net" threads.
+     */
     private static final List<String> KINDS = List.of("net", "step", "log", "apply", "callback", "read", "snapshot");
 
     private static final String OTHER = "other";
@@ -40,8 +42,8 @@ record ThreadCosts(Map<String, Long> cpuNanos, Map<String, Long> allocatedBytes)
     /**
      * Adds each kind's costs per operation since {@code earlier}.
      *
-     * @param processCpuNanos the CPU time of the process meanwhile. The part that no Java thread used, mostly for garbage
-     *     collection and compilation, counts as "jvm"
+     * @param processCpuNanos the CPU time of the process meanwhile. The part that no Java thread used, mostly for
+     *     garbage collection and compilation, counts as "jvm"
      */
     void putSince(ThreadCosts earlier, long processCpuNanos, long ops, JsonLine line) {
         long remainingNanos = processCpuNanos;

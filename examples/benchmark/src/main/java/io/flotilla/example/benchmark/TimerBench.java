@@ -26,7 +26,10 @@ import org.HdrHistogram.Histogram;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
-/** Measures the idle CPU use of sleeping groups without and with a distant timer, and how late timers fire. Prints one JSON line. */
+/**
+ * Measures the idle CPU use of sleeping groups without and with a distant timer, and how late timers fire. Prints one
+ * JSON line.
+ */
 @CommandLine.Command(name = "benchmark.sh timers", sortOptions = false, showDefaultValues = true)
 public final class TimerBench {
     private static final int SAMPLES = 1_000;

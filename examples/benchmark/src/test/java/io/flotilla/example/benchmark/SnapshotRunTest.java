@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The whole run with small numbers and log stores in memory: the figures mean nothing here, but all of them must be there. */
+/**
+ * The whole run with small numbers and log stores in memory: the figures mean nothing here, but all of them must be
+ * there.
+ */
 @Tag("long")
 @Tag("release")
 final class SnapshotRunTest {

@@ -16,8 +16,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes, the links between them, and the small disk of the last node. Faults use it from the nemesis' thread; {@link #close} may come
- * from another one.
+ * The nodes, the links between them, and the small disk of the last node. Faults use it from the nemesis' thread;
+ * {@link #close} may come from another one.
  */
 public final class Deployment {
     private static final int SMALL_DISK_MB = 192;
@@ -50,8 +50,8 @@ public final class Deployment {
      * Allocates ports and mounts the disk.
      *
      * @param replicas nodes per group; 0 for every node
-     * @param seeded whether nodes find each other through seeds, which lets one join with an empty directory. A node then has
-     *     one address, so all links to it are one proxy
+     * @param seeded whether nodes find each other through seeds, which lets one join with an empty directory. A node
+     *     then has one address, so all links to it are one proxy
      * @param coordination whether nodes use key tags and serve Thrift
      */
     Deployment(

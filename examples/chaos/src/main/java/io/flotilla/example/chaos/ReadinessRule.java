@@ -5,9 +5,9 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The manual's rule for {@code /readyz}, applied to the writes to one group. A node must not stay ready while its writes
- * fail, if the group serves through other nodes or if the node has a voter of the group. So only a node that forwards
- * to a group without a quorum may stay ready. Times are those of {@link System#nanoTime}. Thread safe.
+ * The manual's rule for {@code /readyz}, applied to the writes to one group. A node must not stay ready while its
+ * writes fail, if the group serves through other nodes or if the node has a voter of the group. So only a node that
+ * forwards to a group without a quorum may stay ready. Times are those of {@link System#nanoTime}. Thread safe.
  */
 final class ReadinessRule {
     /** How long a node may stay ready while its writes fail. A probe needs a few seconds to notice a fault. */

@@ -77,7 +77,9 @@ final class ServiceWatch {
         }
     }
 
-    /** Stops watching, and requires every group to take a write through every node. Call after all faults have ended. */
+    /**
+     * Stops watching, and requires every group to take a write through every node. Call after all faults have ended.
+     */
     void finish(Verdict verdict) throws InterruptedException {
         stopped = true;
         for (Thread thread : threads) {

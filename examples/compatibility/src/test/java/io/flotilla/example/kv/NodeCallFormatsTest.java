@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Pins the names and bytes that release 0.4 uses for calls between key-value nodes, by sending its requests to a running
- * node. A rolling upgrade depends on them, so never change an expected value. A JSON object may gain fields.
+ * Pins the names and bytes that release 0.4 uses for calls between key-value nodes, by sending its requests to a
+ * running node. A rolling upgrade depends on them, so never change an expected value. A JSON object may gain fields.
  */
 class NodeCallFormatsTest {
     private static final HexFormat HEX = HexFormat.of();

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Opens the data of four key-value nodes of a30804b1, with placement and sessions, and restores their backup. Node 4 was
- * killed. {@code expected.json} has the value and the revision of every key.
+ * Opens the data of four key-value nodes of a30804b1, with placement and sessions, and restores their backup. Node 4
+ * was killed. {@code expected.json} has the value and the revision of every key.
  */
 @Tag("long")
 class ReleasedPlacedDataTest {
@@ -34,7 +34,9 @@ class ReleasedPlacedDataTest {
                 .getAsJsonObject();
     }
 
-    /** The nodes start from their recorded settings alone, so they listen on the loopback ports that the release used. */
+    /**
+     * The nodes start from their recorded settings alone, so they listen on the loopback ports that the release used.
+     */
     @Test
     void everyNodeHasEveryValueAndRevisionAndKeepsNewWrites() throws Exception {
         String lock = "/raft/key?key=" + URLEncoder.encode(LOCK, UTF_8);

@@ -17,7 +17,10 @@ public final class ChildJvm {
 
     private ChildJvm() {}
 
-    /** Returns a mutable list, to which the caller adds the program's arguments. It passes on the access flags that Flotilla needs. */
+    /**
+     * Returns a mutable list, to which the caller adds the program's arguments. It passes on the access flags that
+     * Flotilla needs.
+     */
     public static List<String> command(Class<?> main, String... jvmFlags) {
         Stream<String> accessFlags = ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                 .filter(flag -> flag.startsWith("--") || flag.startsWith("-Dsun.misc.unsafe."));

@@ -8,7 +8,10 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 
-/** Delivers the bytes of one connection after they have passed its lines and its latency. One thread writes, and another runs it. */
+/**
+ * Delivers the bytes of one connection after they have passed its lines and its latency. One thread writes, and another
+ * runs it.
+ */
 final class DelayedOutput extends OutputStream implements Runnable {
     /** Like TCP's window, it blocks the sender of a receiver that does not read. */
     private static final int WINDOW_BYTES = 32 << 20;

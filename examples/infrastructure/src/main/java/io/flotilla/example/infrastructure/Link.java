@@ -13,9 +13,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A TCP proxy for the connections from one node to another, with a latency and a bandwidth. It can be cut (traffic stalls but connections stay open,
- * as when packets are dropped), delay data, or reset connections in mid-stream. Thread safe; its daemon threads end
- * with {@link #close}.
+ * A TCP proxy for the connections from one node to another, with a latency and a bandwidth. It can be cut (traffic
+ * stalls but connections stay open, as when packets are dropped), delay data, or reset connections in mid-stream.
+ * Thread safe; its daemon threads end with {@link #close}.
  */
 public final class Link implements AutoCloseable {
     private static final int BUFFER_BYTES = 64 * 1024;

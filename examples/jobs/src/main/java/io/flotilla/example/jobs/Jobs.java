@@ -12,7 +12,10 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** The queue of one tenant, on any host. The tenant is a group. Thread safe; futures fail as those of {@link NodeHost} do. */
+/**
+ * The queue of one tenant, on any host. The tenant is a group. Thread safe; futures fail as those of {@link NodeHost}
+ * do.
+ */
 public final class Jobs {
     /** The factory for the host's resolver. */
     public static final StateMachineFactory QUEUES = StateMachineFactory.inMemory((group, replica) -> new JobQueue());
@@ -32,7 +35,10 @@ public final class Jobs {
                 .thenApply(GroupClient.Applied::index);
     }
 
-    /** Takes the oldest visible job and hides it for {@code visibilityMs}, at least 1. Waits up to {@code waitMs} for one. */
+    /**
+     * Takes the oldest visible job and hides it for {@code visibilityMs}, at least 1. Waits up to {@code waitMs} for
+     * one.
+     */
     public CompletableFuture<Optional<Job>> claim(int visibilityMs, long waitMs) {
         long startNs = System.nanoTime();
         LongSupplier leftMs = () -> waitMs - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNs);

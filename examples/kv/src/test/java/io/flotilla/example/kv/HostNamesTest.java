@@ -17,7 +17,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Host names with TLS. The scenario runs in its own JVM, which resolves names from a hosts file and not through DNS. */
+/**
+ * Host names with TLS. The scenario runs in its own JVM, which resolves names from a hosts file and not through DNS.
+ */
 @Tag("long")
 class HostNamesTest {
     @Test

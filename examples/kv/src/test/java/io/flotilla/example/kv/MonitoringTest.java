@@ -17,7 +17,10 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The shipped dashboard and alerts against a real Prometheus, and the console in Chromium. Each is skipped without its program. */
+/**
+ * The shipped dashboard and alerts against a real Prometheus, and the console in Chromium. Each is skipped without its
+ * program.
+ */
 @Tag("long")
 class MonitoringTest extends NodesTestBase {
     private static final Path FILES = Path.of(System.getProperty("project.basedir", "."), "src/dist/monitoring")

@@ -18,7 +18,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The attribute machine keeps the contract of on-disk machines, and refuses a command that makes no sense without an end to its part in the group. */
+/**
+ * The attribute machine keeps the contract of on-disk machines, and refuses a command that makes no sense without an
+ * end to its part in the group.
+ */
 class AttributeMachineTest extends StateMachineContract {
     private static final int KEYS = 13;
 

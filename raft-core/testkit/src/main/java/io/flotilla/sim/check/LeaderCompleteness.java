@@ -2,7 +2,10 @@ package io.flotilla.sim.check;
 
 import io.flotilla.sim.World;
 
-/** {@link Invariant#LEADER_COMPLETENESS} (thesis Figure 3.2): the log of a new leader has every entry that was committed in an earlier term. */
+/**
+ * {@link Invariant#LEADER_COMPLETENESS} (thesis Figure 3.2): the log of a new leader has every entry that was committed
+ * in an earlier term.
+ */
 final class LeaderCompleteness implements Checker.OnLeader {
     @Override
     public void onLeader(World world, GroupFacts group, ReplicaFacts replica, long term) {

@@ -9,8 +9,8 @@ import java.util.Map;
 
 /**
  * {@link Invariant#LEASE}. A linearizable read that succeeds although its host received no frame meanwhile was served
- * from a lease. Its replica must have been the newest leader when the read began. This finds overlapping leaders even if
- * the new one has written nothing yet; {@link Linearizable} checks the value of every read.
+ * from a lease. Its replica must have been the newest leader when the read began. This finds overlapping leaders even
+ * if the new one has written nothing yet; {@link Linearizable} checks the value of every read.
  *
  * <p>On a stage, reads may be forwarded, so the state machine that serves a read reports it.
  */

@@ -10,8 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The worst case for a lease: its holder has the slowest clock, receives no messages, and is paused until another replica leads.
- * It is then asked for reads, which the checkers verify. The election follows a timeout, restarts or a transfer.
+ * The worst case for a lease: its holder has the slowest clock, receives no messages, and is paused until another
+ * replica leads. It is then asked for reads, which the checkers verify. The election follows a timeout, restarts or a
+ * transfer.
  */
 final class LeaseEndsInTime implements LivenessScenario {
     private static final long DRIFT_PPM = 50_000;

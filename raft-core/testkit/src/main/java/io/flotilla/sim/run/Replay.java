@@ -28,7 +28,8 @@ public final class Replay {
     /**
      * Minimizes a seed's scenario, writes it to {@code directory}, and describes the failure and how to reproduce it.
      *
-     * @param command runs a test that takes {@code -Dsim.seed} and {@code -Dsim.scenario}, as those do that run {@link Seeds}
+     * @param command runs a test that takes {@code -Dsim.seed} and {@code -Dsim.scenario}, as those do that run
+     *     {@link Seeds}
      */
     public static String report(Scenario failing, Throwable cause, Setup setup, Path directory, String command) {
         return "seed " + failing.seed() + " of " + versionAndCommit() + ": "

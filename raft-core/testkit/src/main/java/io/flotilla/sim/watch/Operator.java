@@ -18,8 +18,9 @@ import java.util.concurrent.CompletableFuture;
 /**
  * The simulated operator of one host. Twice a second it checks the host's status, and resumes quarantined replicas.
  *
- * <p>A replica whose state machine threw must report that, and must stop normally. An on-disk one must not restart before it is resumed. It is resumed either in the same process, or in the next one, where it must still be quarantined. A host
- * whose log store has failed must still complete its requests.
+ * <p>A replica whose state machine threw must report that, and must stop normally. An on-disk one must not restart
+ * before it is resumed. It is resumed either in the same process, or in the next one, where it must still be
+ * quarantined. A host whose log store has failed must still complete its requests.
  */
 public final class Operator {
     private static final long CHECK_INTERVAL_NS = 500_000_000;

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * The disk of one on-disk state machine: an append-only file of records. Writes survive a kill. A power failure keeps the synced records and a random prefix of the rest. That can be followed by a torn or garbage record, and then by more, even intact ones. The state machine must detect the first damaged record, and {@link #cut} the file there when it opens.
+ * The disk of one on-disk state machine: an append-only file of records. Writes survive a kill. A power failure keeps
+ * the synced records and a random prefix of the rest. That can be followed by a torn or garbage record, and then by
+ * more, even intact ones. The state machine must detect the first damaged record, and {@link #cut} the file there when
+ * it opens.
  *
  * <pre>
  *   synced ── kept by chance ── torn │ garbage │ whole …

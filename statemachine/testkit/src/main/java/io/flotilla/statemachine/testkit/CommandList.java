@@ -10,8 +10,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /**
- * A batch made of byte arrays, as strict as the engine's: one flyweight for all commands, whose buffer is overwritten as soon as the
- * cursor moves on, so that a machine that keeps it shows. Not thread safe; walked once.
+ * A batch made of byte arrays, as strict as the engine's: one flyweight for all commands, whose buffer is overwritten
+ * as soon as the cursor moves on, so that a machine that keeps it shows. Not thread safe; walked once.
  */
 public final class CommandList implements CommandBatch {
     private static final int MARGIN = 7;
@@ -36,7 +36,9 @@ public final class CommandList implements CommandBatch {
         Arrays.fill(results, Result.NONE);
     }
 
-    /** Names the flag that Agrona needs, as {@code NodeHost.open} does. This module cannot use the check in raft-core. */
+    /**
+     * Names the flag that Agrona needs, as {@code NodeHost.open} does. This module cannot use the check in raft-core.
+     */
     static void requireJvmFlag() {
         Module agrona = DirectBuffer.class.getModule();
         if (!Object.class.getModule().isExported("jdk.internal.misc", agrona)) {

@@ -7,8 +7,8 @@ import java.nio.file.Path;
 /** A directory for an on-disk state machine that can show which files a crash would leave. Used by one thread. */
 public interface CrashDisk extends AutoCloseable {
     /**
-     * Simulates a killed process by copying the files. That loses the process's own buffers but keeps the page cache, so it
-     * does not find a missing fsync. No background thread may change the files during the copy.
+     * Simulates a killed process by copying the files. That loses the process's own buffers but keeps the page cache,
+     * so it does not find a missing fsync. No background thread may change the files during the copy.
      *
      * @param scratch an empty directory
      */
@@ -28,8 +28,8 @@ public interface CrashDisk extends AutoCloseable {
     }
 
     /**
-     * Simulates a power failure on a {@link CrashFileSystem}, which is in memory. It needs no privileges, but suits only
-     * state machines that reach their files through {@code java.nio}.
+     * Simulates a power failure on a {@link CrashFileSystem}, which is in memory. It needs no privileges, but suits
+     * only state machines that reach their files through {@code java.nio}.
      */
     static CrashDisk inMemory() {
         CrashFileSystem system = new CrashFileSystem(0);

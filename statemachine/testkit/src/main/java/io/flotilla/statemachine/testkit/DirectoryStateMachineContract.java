@@ -15,12 +15,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * JUnit tests that every {@link DirectoryStateMachine} must pass. Return {@code StateMachineFactory.inDirectory(directory,
- * ...)} from {@link #factory}. The inherited tests open checkpoints on other replicas, and crash the state machine on
- * {@link #crashDisk}.
+ * JUnit tests that every {@link DirectoryStateMachine} must pass. Return
+ * {@code StateMachineFactory.inDirectory(directory, ...)} from {@link #factory}. The inherited tests open checkpoints
+ * on other replicas, and crash the state machine on {@link #crashDisk}.
  */
 public abstract class DirectoryStateMachineContract extends StateMachineContract {
-    /** Finds a hard link to a file that changes in place. A transfer reads the checkpoint long after it was finished. */
+    /**
+     * Finds a hard link to a file that changes in place. A transfer reads the checkpoint long after it was finished.
+     */
     @Test
     void finishedCheckpointDoesNotChange(@TempDir Path directory) throws Exception {
         assertThat(factory(directory).directoryRoot())

@@ -16,9 +16,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory state machine in plain Java, for tests of the library. It counts its commands, and answers every query with
- * the count. Like a log-structured database, it writes immutable segments and a manifest that names them, and it changes
- * its directory when it opens it. A segment that is missing or has other bytes fails the start.
+ * A directory state machine in plain Java, for tests of the library. It counts its commands, and answers every query
+ * with the count. Like a log-structured database, it writes immutable segments and a manifest that names them, and it
+ * changes its directory when it opens it. A segment that is missing or has other bytes fails the start.
  */
 public class FileCounter implements DirectoryStateMachine {
     private static final String MANIFEST = "MANIFEST";

@@ -55,7 +55,9 @@ final class SavedSnapshot implements SnapshotFiles {
         }
     }
 
-    /** Recovers {@code machine}, then deletes the external files, so that a state machine that still needs them fails. */
+    /**
+     * Recovers {@code machine}, then deletes the external files, so that a state machine that still needs them fails.
+     */
     void restore(ManagedStateMachine machine) throws Exception {
         machine.recoverFromSnapshot(
                 new ByteArrayInputStream(stream.toByteArray()), List.copyOf(files.values()), () -> false);

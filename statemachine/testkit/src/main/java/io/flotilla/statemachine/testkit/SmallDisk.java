@@ -116,7 +116,10 @@ public record SmallDisk(Path path) implements AutoCloseable {
         require("umount", path.toString());
     }
 
-    /** As {@link #unmount}, but keeps the contents, except the filler, in the mount point. It stays mounted if they cannot be copied. */
+    /**
+     * As {@link #unmount}, but keeps the contents, except the filler, in the mount point. It stays mounted if they
+     * cannot be copied.
+     */
     public void unmountAndKeep() throws IOException {
         free();
         Path copy = path.resolveSibling(path.getFileName() + "-copy");

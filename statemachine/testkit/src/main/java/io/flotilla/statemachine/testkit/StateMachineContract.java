@@ -26,7 +26,9 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <pre>{@code
  * class CounterTest extends StateMachineContract {
- *     protected StateMachineFactory factory(Path directory) { return StateMachineFactory.inMemory((g, r) -> new Counter()); }
+ *     protected StateMachineFactory factory(Path directory) {
+ *         return StateMachineFactory.inMemory((g, r) -> new Counter());
+ *     }
  *     protected byte[] command(int number) { return new byte[] {(byte) number}; }
  *     protected Object query(int number) { return "count"; }
  * }
@@ -57,8 +59,8 @@ public abstract class StateMachineContract {
     protected abstract Object query(int number);
 
     /**
-     * Returns the disk on which an on-disk state machine is crashed. The default is {@link CrashDisk#processKill}. Return
-     * {@link CrashDisk#powerFailure} to also find a missing fsync.
+     * Returns the disk on which an on-disk state machine is crashed. The default is {@link CrashDisk#processKill}.
+     * Return {@link CrashDisk#powerFailure} to also find a missing fsync.
      *
      * @param scratch an empty directory
      */

@@ -14,8 +14,9 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The client of an Aeron Cluster. The other libraries take a command by a method call on the leader. Aeron takes it only through
- * a client session, so this class uses the shortest hop: shared memory on the leader's node, in both directions.
+ * The client of an Aeron Cluster. The other libraries take a command by a method call on the leader. Aeron takes it
+ * only through a client session, so this class uses the shortest hop: shared memory on the leader's node, in both
+ * directions.
  */
 @NullMarked
 final class AeronClient implements Target, Agent {

@@ -29,8 +29,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The three nodes of an Aeron Cluster, which has one group. Each archive syncs the log before its position counts as appended.
- * Aeron expects a core for each of its threads. Here each component has one thread, which gives up its core when it is idle.
+ * The three nodes of an Aeron Cluster, which has one group. Each archive syncs the log before its position counts as
+ * appended. Aeron expects a core for each of its threads. Here each component has one thread, which gives up its core
+ * when it is idle.
  */
 @NullMarked
 final class AeronNodes {

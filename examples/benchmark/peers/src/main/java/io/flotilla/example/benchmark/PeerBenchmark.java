@@ -6,8 +6,8 @@ import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Runs a workload of {@link Benchmark} on another JVM library, with three replicas in this JVM, and prints one JSON line. The first
- * argument names the library. Every library syncs its log before it acknowledges, and none compacts it.
+ * Runs a workload of {@link Benchmark} on another JVM library, with three replicas in this JVM, and prints one JSON
+ * line. The first argument names the library. Every library syncs its log before it acknowledges, and none compacts it.
  */
 @NullMarked
 public final class PeerBenchmark {

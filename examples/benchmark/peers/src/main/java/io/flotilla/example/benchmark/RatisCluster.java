@@ -32,7 +32,9 @@ import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.NullMarked;
 
-/** Apache Ratis, with a server for each replica. It uses its Netty transport, which is faster than gRPC on two cores. */
+/**
+ * Apache Ratis, with a server for each replica. It uses its Netty transport, which is faster than gRPC on two cores.
+ */
 @NullMarked
 final class RatisCluster implements Target {
     private static final CompletableFuture<Message> EMPTY = CompletableFuture.completedFuture(Message.EMPTY);

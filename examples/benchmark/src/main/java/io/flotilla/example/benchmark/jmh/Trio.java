@@ -69,7 +69,10 @@ final class Trio {
         }
     }
 
-    /** Proposes one block of {@code entries} and steps all replicas until nothing is left to do. Returns the commit index. */
+    /**
+     * Proposes one block of {@code entries} and steps all replicas until nothing is left to do. Returns the commit
+     * index.
+     */
     long replicate(int entries, byte[] payload) {
         for (int i = 0; i < entries; i++) {
             builder.add(EntryKind.COMMAND, payload);

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Every change that was acknowledged to a writer or delivered to a watcher. A watcher must have received all of them that its
- * cursor has passed, so a rescan cannot hide a missed event. Thread safe.
+ * Every change that was acknowledged to a writer or delivered to a watcher. A watcher must have received all of them
+ * that its cursor has passed, so a rescan cannot hide a missed event. Thread safe.
  */
 final class ChangeLog {
     /** The cursors of a watch without a gap: from a scan to the last burst before the next scan. */

@@ -20,7 +20,9 @@ final class Commands {
 
     private Commands() {}
 
-    /** Repeats a command until it succeeds. Throws its last failure after two minutes, or at once if replicas differ. */
+    /**
+     * Repeats a command until it succeeds. Throws its last failure after two minutes, or at once if replicas differ.
+     */
     static void runUntilSuccess(Deployment deployment, String... arguments) throws IOException {
         long beginNs = System.nanoTime();
         while (true) {

@@ -16,7 +16,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Starts an operation once every node is ready, and a fault while it runs. The operation must finish after the fault. */
+/**
+ * Starts an operation once every node is ready, and a fault while it runs. The operation must finish after the fault.
+ */
 public final class DuringOperation implements Fault {
     private static final int MAX_HEAD_START_MS = 1_500;
 

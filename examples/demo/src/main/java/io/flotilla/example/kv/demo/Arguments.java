@@ -7,7 +7,9 @@ import picocli.CommandLine;
 public final class Arguments {
     private Arguments() {}
 
-    /** Sets the annotated fields of {@code options}. The last value of an option wins, so users can override a script's. */
+    /**
+     * Sets the annotated fields of {@code options}. The last value of an option wins, so users can override a script's.
+     */
     public static <T> T parse(T options, List<String> arguments) {
         CommandLine parser =
                 new CommandLine(options).setOverwrittenOptionsAllowed(true).setExpandAtFiles(false);

@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import java.util.SplittableRandom;
 
 /**
- * Records like those of mraft's generator, as JSON text: an id, a name of 20 characters, 1 to 100 small numbers, 1 to 50 pairs of
- * names, a time; 1.5 KB on average, 3 KB at most. The key is {@code <AttrID>_<AttrName>}.
+ * Records like those of mraft's generator, as JSON text: an id, a name of 20 characters, 1 to 100 small numbers, 1 to
+ * 50 pairs of names, a time; 1.5 KB on average, 3 KB at most. The key is {@code <AttrID>_<AttrName>}.
  */
 final class GeneratedRecords implements Records {
     private static final String LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";

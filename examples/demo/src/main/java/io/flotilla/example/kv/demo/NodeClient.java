@@ -89,7 +89,10 @@ public final class NodeClient implements AutoCloseable {
         return JsonParser.parseString(reply.text()).getAsJsonObject().get("result");
     }
 
-    /** Changes fields of the cluster's configuration, given as JSON without braces. @throws IOException unless that succeeds */
+    /**
+     * Changes fields of the cluster's configuration, given as JSON without braces. @throws IOException unless that
+     * succeeds
+     */
     public void configure(String fields) throws IOException {
         Reply reply = json(
                 "PUT",

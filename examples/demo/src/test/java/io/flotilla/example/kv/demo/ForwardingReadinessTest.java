@@ -23,7 +23,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The readiness of n4, which forwards to the one group on n1 to n3. The nodes are processes, with a proxy on each link. */
+/**
+ * The readiness of n4, which forwards to the one group on n1 to n3. The nodes are processes, with a proxy on each link.
+ */
 @Tag("long")
 @Tag("release")
 class ForwardingReadinessTest {

@@ -221,7 +221,9 @@ class PartitionTest {
         await().until(() -> ackedBy.get(node) >= before + 20);
     }
 
-    /** On either: with the way from one to the other gone, a group that one of them leads does not serve at the other. */
+    /**
+     * On either: with the way from one to the other gone, a group that one of them leads does not serve at the other.
+     */
     private void awaitProgressOn(int one, int other) {
         int before = ackedBy.get(one) + ackedBy.get(other);
         await().until(() -> ackedBy.get(one) + ackedBy.get(other) >= before + 20);

@@ -29,7 +29,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes as processes, and stock Thrift clients in Java and Python: one store, whichever way and whichever node is asked. */
+/**
+ * Three nodes as processes, and stock Thrift clients in Java and Python: one store, whichever way and whichever node is
+ * asked.
+ */
 @Tag("long")
 @Tag("release")
 class ThriftClusterTest {

@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A state of 20,000 files of 1 KiB, which the first command creates. It is not durable: the benchmark crashes no host. */
+/**
+ * A state of 20,000 files of 1 KiB, which the first command creates. It is not durable: the benchmark crashes no host.
+ */
 final class SmallFiles implements DirectoryStateMachine {
     static final int FILES = 20_000;
 

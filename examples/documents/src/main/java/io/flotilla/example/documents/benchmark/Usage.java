@@ -14,7 +14,8 @@ import java.util.stream.Stream;
 /** What a process uses, as Linux reports it. */
 record Usage(long pid) {
     /**
-     * The bytes that the process has sent to the storage layer, including RocksDB's. Those of the Raft log are left out, because Linux counts a whole folio for each small append.
+     * The bytes that the process has sent to the storage layer, including RocksDB's. Those of the Raft log are left
+     * out, because Linux counts a whole folio for each small append.
      */
     long writtenBytes() {
         long bytes = field("io", "write_bytes:");

@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Operations on the cluster as a whole. Thread safe and non-blocking; futures fail with a {@code FlotillaException}. */
+/**
+ * Operations on the cluster as a whole. Thread safe and non-blocking; futures fail with a {@code FlotillaException}.
+ */
 public interface AdminService {
     /** A configuration and the moves that it requires. */
     record Plan(PlacementConfig config, List<Move> moves) {}
@@ -15,7 +17,9 @@ public interface AdminService {
     /** A group's state, held by one node for a backup. */
     record BackupView(String host, long id, long index) {}
 
-    /** For each group, the Thrift address of its leader or else an empty string; and the addresses of all live nodes. */
+    /**
+     * For each group, the Thrift address of its leader or else an empty string; and the addresses of all live nodes.
+     */
     record Routes(List<String> leaders, List<String> nodes) {}
 
     /** Reads the configuration. Until one is stored, it has version 0 and lists the current members. */

@@ -41,7 +41,9 @@ public final class ConfigDocument {
     /** The field "balancing". */
     public record Limits(int maxMoves, int maxMovesPerHost, int maxTransfers, String replaceAfter) {}
 
-    /** Applies a document to the current configuration. The version is required; other omitted fields keep their values. */
+    /**
+     * Applies a document to the current configuration. The version is required; other omitted fields keep their values.
+     */
     public static PlacementConfig parse(JsonElement json, PlacementConfig current) {
         JsonObject document = StrictJson.object(
                 json, "the configuration", "version", "groups", "replicas", "nodes", "pins", "balancing");

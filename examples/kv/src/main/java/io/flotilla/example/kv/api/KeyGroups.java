@@ -9,8 +9,8 @@ import java.util.zip.CRC32;
 /**
  * Maps a key to its group: CRC32 (IEEE) of the key, modulo the number of groups.
  *
- * @param tags whether only a key's tag is hashed, if it has one. As in Redis Cluster, the tag is the text between the first
- *     opening brace and the next closing brace, unless that text is empty
+ * @param tags whether only a key's tag is hashed, if it has one. As in Redis Cluster, the tag is the text between the
+ *     first opening brace and the next closing brace, unless that text is empty
  */
 public record KeyGroups(int count, boolean tags) {
     /** The groups from {@code first} up to, but not including, {@code end}. */

@@ -23,7 +23,8 @@ public interface KvService {
      * Reads a key from this host's replica, or from the leader if it has none.
      *
      * @param key 1 to {@link io.flotilla.example.kv.store.KvCommand#MAX_KEY_BYTES} bytes
-     * @param linearizable true to see every write that was acknowledged before; false for the locally applied state, which may be stale
+     * @param linearizable true to see every write that was acknowledged before; false for the locally applied state,
+     *     which may be stale
      */
     CompletableFuture<KvValue> get(byte[] key, boolean linearizable);
 
@@ -33,7 +34,10 @@ public interface KvService {
     /** The limit that the servers share for responses with values. */
     ResponseMemory responseMemory();
 
-    /** Stores a value. Completes with the log index of the write when it is durable on a majority and applied by the leader. */
+    /**
+     * Stores a value. Completes with the log index of the write when it is durable on a majority and applied by the
+     * leader.
+     */
     CompletableFuture<Long> put(byte[] key, byte[] value);
 
     /** Deletes a key. Completes like {@link #put}, even if the key was absent. */
@@ -53,7 +57,9 @@ public interface KvService {
     /** Lists keys of all groups in unsigned byte order. Fails if any group cannot be read. */
     CompletableFuture<ScanResult> scan(KvQuery.Scan scan, boolean linearizable, ResponseMemory.Permit permit);
 
-    /** Stores a value that expires. {@code ifRevision} is as in {@link #compareAndSet}, or {@link KvBatch#ANY_REVISION}. */
+    /**
+     * Stores a value that expires. {@code ifRevision} is as in {@link #compareAndSet}, or {@link KvBatch#ANY_REVISION}.
+     */
     CompletableFuture<Swap> putWithTtl(byte[] key, byte[] value, long ttlMs, long ifRevision);
 
     /** Runs a transaction atomically and linearizably. Its keys must belong to one group. */

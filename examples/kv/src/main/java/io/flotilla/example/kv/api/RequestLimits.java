@@ -20,7 +20,10 @@ public final class RequestLimits {
 
     private RequestLimits() {}
 
-    /** The size up to which a request or response needs no reserved memory, because the limit on connections bounds them. */
+    /**
+     * The size up to which a request or response needs no reserved memory, because the limit on connections bounds
+     * them.
+     */
     public static int smallBytes(long heapBytes) {
         return (int) Math.min(1 << 20, heapBytes / 16_384);
     }

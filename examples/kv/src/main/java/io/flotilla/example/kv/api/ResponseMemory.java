@@ -19,9 +19,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the memory of a node's large responses. A request reserves the most that it can read before it starts, and holds
- * what it has read until the response is written. Small responses are not counted, because the limit on connections bounds
- * them. Thread safe.
+ * Limits the memory of a node's large responses. A request reserves the most that it can read before it starts, and
+ * holds what it has read until the response is written. Small responses are not counted, because the limit on
+ * connections bounds them. Thread safe.
  */
 public final class ResponseMemory {
     /** A small attempt holds at most this many times {@link #smallBytes}. */
@@ -77,7 +77,10 @@ public final class ResponseMemory {
                 });
     }
 
-    /** Reads a key and builds the response. If the value turns out to be large, it is read again once memory is reserved. */
+    /**
+     * Reads a key and builds the response. If the value turns out to be large, it is read again once memory is
+     * reserved.
+     */
     public <R extends Sized<R>> CompletableFuture<R> get(
             KvService service, byte[] key, boolean linearizable, Function<KvValue, R> encode) {
         return service.getIfSmall(key, linearizable, smallBytes)
@@ -111,7 +114,9 @@ public final class ResponseMemory {
         return heldBytes;
     }
 
-    /** Keeps large results off the engine's threads. The request may have written keys, so it must not be refused now. */
+    /**
+     * Keeps large results off the engine's threads. The request may have written keys, so it must not be refused now.
+     */
     private void runEncoder(Permit permit, Runnable encoder) {
         if (permit.bytes <= smallBytes) {
             encoder.run();
@@ -178,8 +183,8 @@ public final class ResponseMemory {
         private Permit() {}
 
         /**
-         * Starts a read once memory is reserved, in FIFO order. Call it at most once. After the timeout, the result fails
-         * with {@link FlotillaException.Busy}, and the read never starts.
+         * Starts a read once memory is reserved, in FIFO order. Call it at most once. After the timeout, the result
+         * fails with {@link FlotillaException.Busy}, and the read never starts.
          *
          * @param maxBytes the most that the read can hold at a time; with 0 it starts at once
          */
@@ -213,8 +218,8 @@ public final class ResponseMemory {
         }
 
         /**
-         * Returns memory that the read turns out not to need, so that a request that waits for one unavailable group holds
-         * little. Does nothing once the request has ended.
+         * Returns memory that the read turns out not to need, so that a request that waits for one unavailable group
+         * holds little. Does nothing once the request has ended.
          */
         public void reduceTo(long maxBytes) {
             synchronized (ResponseMemory.this) {

@@ -13,8 +13,8 @@ public interface Watch extends AutoCloseable {
     record Burst(List<Change> changes, String cursor) {}
 
     /**
-     * Returns the next changes, or an empty burst after {@code wait}. The first call also waits until the watch has started.
-     * Call again only when the burst has been sent: its memory is reserved until then.
+     * Returns the next changes, or an empty burst after {@code wait}. The first call also waits until the watch has
+     * started. Call again only when the burst has been sent: its memory is reserved until then.
      *
      * @return fails with {@link HistoryGoneException} or a {@link io.flotilla.FlotillaException}, which ends the watch
      */
@@ -23,7 +23,10 @@ public interface Watch extends AutoCloseable {
     /** As {@link #next} without waiting, but first checks that every group still has the history after the cursor. */
     CompletableFuture<Burst> start();
 
-    /** Starts a read once memory for the largest value is reserved. Call it in place of {@link #next}, with the same rules. */
+    /**
+     * Starts a read once memory for the largest value is reserved. Call it in place of {@link #next}, with the same
+     * rules.
+     */
     <T> CompletableFuture<T> withReservedMemory(Supplier<CompletableFuture<T>> read);
 
     /**

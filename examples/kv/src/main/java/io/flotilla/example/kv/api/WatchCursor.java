@@ -9,10 +9,9 @@ import java.util.stream.LongStream;
 import java.util.zip.CRC32C;
 
 /**
- * For each group of a watch, the {@linkplain io.flotilla.example.kv.store.Positions position} up to which the watch has all
- * changes. Its text is URL-safe
- * base64 of: u8 version, i64 cluster id, then as unsigned LEB128 the first group, the lowest position, and each position
- * minus the lowest; then the CRC32C of all that as i32.
+ * For each group of a watch, the {@linkplain io.flotilla.example.kv.store.Positions position} up to which the watch has
+ * all changes. Its text is URL-safe base64 of: u8 version, i64 cluster id, then as unsigned LEB128 the first group, the
+ * lowest position, and each position minus the lowest; then the CRC32C of all that as i32.
  */
 @SuppressWarnings("ArrayRecordComponent") // instances are never compared
 public record WatchCursor(long clusterId, int firstGroup, long[] positions) {

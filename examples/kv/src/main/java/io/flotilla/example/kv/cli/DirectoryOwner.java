@@ -13,8 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Gives the files that root creates in a data directory to the directory's owner, as whom the node runs. Create it before
- * the command writes, and close it afterwards. It does nothing for other users, who cannot give files away.
+ * Gives the files that root creates in a data directory to the directory's owner, as whom the node runs. Create it
+ * before the command writes, and close it afterwards. It does nothing for other users, who cannot give files away.
  */
 final class DirectoryOwner implements AutoCloseable {
     private static final Integer ROOT = 0;

@@ -98,7 +98,9 @@ final class EndpointWatch {
         }
     }
 
-    /** Throws the failure of background work if it is an I/O error, and otherwise returns it as an unchecked exception. */
+    /**
+     * Throws the failure of background work if it is an I/O error, and otherwise returns it as an unchecked exception.
+     */
     static RuntimeException rethrow(ExecutionException e) throws IOException {
         if (e.getCause() instanceof IOException failure) {
             throw failure;

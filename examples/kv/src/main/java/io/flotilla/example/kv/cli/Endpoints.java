@@ -237,8 +237,8 @@ final class Endpoints {
     }
 
     /**
-     * Sends a GET request to one endpoint, and passes the lines of a successful response to a subscriber. Blocks until the response
-     * ends.
+     * Sends a GET request to one endpoint, and passes the lines of a successful response to a subscriber. Blocks until
+     * the response ends.
      */
     void stream(String target, Flow.Subscriber<String> lines) throws IOException, InterruptedException {
         chooseEndpoint();

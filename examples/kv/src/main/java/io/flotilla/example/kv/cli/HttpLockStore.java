@@ -97,7 +97,9 @@ final class HttpLockStore implements LockStore {
         return result;
     }
 
-    /** Skips the current endpoint if a request has failed or is in flight, because its node may be frozen or cut off. */
+    /**
+     * Skips the current endpoint if a request has failed or is in flight, because its node may be frozen or cut off.
+     */
     private synchronized Endpoints begin() {
         if (inFlight++ > 0 || lastFailure != null) {
             template.skipEndpoint();

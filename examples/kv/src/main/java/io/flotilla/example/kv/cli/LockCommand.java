@@ -32,7 +32,10 @@ final class LockCommand extends ClusterAction {
     private static final long POLL_MS = 10;
     private static final Duration MAX_GRACE = Duration.ofSeconds(10);
 
-    /** A signal to the process group can end the command before the shutdown hook runs. This is the time allowed for the hook. */
+    /**
+     * A signal to the process group can end the command before the shutdown hook runs. This is the time allowed for the
+     * hook.
+     */
     private static final long SIGNAL_DELAY_NS = 500_000_000L;
 
     @Parameters(index = "0", paramLabel = "NAME", description = "The lock's key.")
@@ -156,7 +159,10 @@ final class LockCommand extends ClusterAction {
         }
     }
 
-    /** Gives the program all arguments after its name, even without "--". Otherwise its -h would print help and exit with 0. */
+    /**
+     * Gives the program all arguments after its name, even without "--". Otherwise its -h would print help and exit
+     * with 0.
+     */
     static final class RemainingArguments implements IParameterConsumer {
         @Override
         public void consumeParameters(Stack<String> arguments, ArgSpec parameter, CommandSpec spec) {

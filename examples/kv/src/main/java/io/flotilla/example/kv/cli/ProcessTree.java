@@ -11,7 +11,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A process and its descendants. A descendant that was listed once stays known after its parent exits. Not thread safe. */
+/**
+ * A process and its descendants. A descendant that was listed once stays known after its parent exits. Not thread safe.
+ */
 final class ProcessTree {
     private static final long REFRESH_NS = 500_000_000L;
 
@@ -60,7 +62,10 @@ final class ProcessTree {
         refreshedNs = System.nanoTime();
     }
 
-    /** Prefers /proc, because {@link ProcessHandle#allProcesses} starts over for as long as the number of processes grows. */
+    /**
+     * Prefers /proc, because {@link ProcessHandle#allProcesses} starts over for as long as the number of processes
+     * grows.
+     */
     private static Stream<Long> allPids() {
         String[] names = new File("/proc/self").exists() ? new File("/proc").list() : null;
         return names == null

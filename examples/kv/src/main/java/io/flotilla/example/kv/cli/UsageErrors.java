@@ -27,7 +27,9 @@ final class UsageErrors {
         }
     }
 
-    /** Describes the first argument in which the JVM has replaced bytes that it could not decode; null if there is none. */
+    /**
+     * Describes the first argument in which the JVM has replaced bytes that it could not decode; null if there is none.
+     */
     static @Nullable String findUndecodable(List<String> arguments) {
         for (int i = 0; i < arguments.size(); i++) {
             if (arguments.get(i).indexOf('\ufffd') >= 0 && !wasTyped(arguments.get(i))) {

@@ -66,8 +66,8 @@ final class WatchCommand extends ClusterAction {
     }
 
     /**
-     * Returns when standard output is closed. A burst is printed only after the empty line that follows its cursor, so a broken
-     * connection causes no duplicate.
+     * Returns when standard output is closed. A burst is printed only after the empty line that follows its cursor, so
+     * a broken connection causes no duplicate.
      */
     private void printEvents(ResponseLines lines) throws IOException, InterruptedException {
         List<JsonObject> burst = new ArrayList<>();

@@ -13,8 +13,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * Keeps the losers of a race for a lock out of the log. A lock is acquired by a put with a TTL if its key is absent, and
- * every waiter sends one when the key is deleted. This node proposes one at a time per key. The others fail their
+ * Keeps the losers of a race for a lock out of the log. A lock is acquired by a put with a TTL if its key is absent,
+ * and every waiter sends one when the key is deleted. This node proposes one at a time per key. The others fail their
  * condition at a linearizable read, which is as valid a place in the history as a log entry. Thread safe.
  */
 final class Acquisitions {

@@ -24,8 +24,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Reads changes from the histories of other nodes, and serves this node's. A request is an encoded {@link ChangeQuery}. The
- * response is encoded {@link Changes}, or empty if the node lacks them. Thread safe.
+ * Reads changes from the histories of other nodes, and serves this node's. A request is an encoded {@link ChangeQuery}.
+ * The response is encoded {@link Changes}, or empty if the node lacks them. Thread safe.
  */
 public final class ClusterChanges implements ChangeSource {
     /** How long a node that does not answer, or that lags, is retried before its history counts as gone. */

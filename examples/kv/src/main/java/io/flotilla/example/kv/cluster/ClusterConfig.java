@@ -110,8 +110,8 @@ public final class ClusterConfig {
     }
 
     /**
-     * One node bootstraps the group, because a node that has replaced a lost disk cannot be one of several initial members.
-     * The group gets its other voters before it holds a configuration.
+     * One node bootstraps the group, because a node that has replaced a lost disk cannot be one of several initial
+     * members. The group gets its other voters before it holds a configuration.
      */
     private CompletableFuture<?> createMetadataGroup(PlacementConfig first) {
         Set<String> nodes = first.hosts().keySet();
@@ -153,7 +153,10 @@ public final class ClusterConfig {
         });
     }
 
-    /** Whether this node's flags are about to become the first configuration. A node that joined now would be left out of it. */
+    /**
+     * Whether this node's flags are about to become the first configuration. A node that joined now would be left out
+     * of it.
+     */
     public boolean isPending() {
         return settings.cluster().needsConfig()
                 && host.placement().cached() == null
@@ -183,7 +186,10 @@ public final class ClusterConfig {
                 .toList());
     }
 
-    /** Takes one step towards a configuration that reflects this node's flags, address and zone. Blocks; throws if the step fails. */
+    /**
+     * Takes one step towards a configuration that reflects this node's flags, address and zone. Blocks; throws if the
+     * step fails.
+     */
     public void reconcile() {
         PlacementConfig known = host.placement().cached();
         ClusterSettings flags = settings.cluster();

@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The random number that ties a cursor to its cluster, because two clusters can have the same name. It is stored in group 0
- * at first use, and never changes. Backups omit it, so a restored cluster has a new one. Thread safe.
+ * The random number that ties a cursor to its cluster, because two clusters can have the same name. It is stored in
+ * group 0 at first use, and never changes. Backups omit it, so a restored cluster has a new one. Thread safe.
  */
 public final class ClusterId {
     private static final byte[] KEY = {(byte) 0xFF, 'i'};

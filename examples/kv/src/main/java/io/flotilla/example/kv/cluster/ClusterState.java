@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param config null if none is stored
  * @param reports completed futures, by node
- * @param connected the nodes to which this one has a connection. The transport closes one that makes no progress for seconds
+ * @param connected the nodes to which this one has a connection. The transport closes one that makes no progress for
+ *     seconds
  */
 record ClusterState(
         KvConfig settings,
@@ -255,7 +256,9 @@ record ClusterState(
         }
     }
 
-    /** Whether a majority of the group's voters is up with its data. For a group that no node reports, all nodes count. */
+    /**
+     * Whether a majority of the group's voters is up with its data. For a group that no node reports, all nodes count.
+     */
     private boolean hasMajorityUp(ClusterStatus.Group group) {
         List<Boolean> voters = group.replicas().isEmpty()
                 ? view.hosts().keySet().stream().map(this::isAlive).toList()

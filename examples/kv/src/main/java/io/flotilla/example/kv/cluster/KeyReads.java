@@ -19,7 +19,9 @@ import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Reads from the local replica of a group, or from its leader if placement has put the group elsewhere. Thread safe. */
+/**
+ * Reads from the local replica of a group, or from its leader if placement has put the group elsewhere. Thread safe.
+ */
 public final class KeyReads {
     private final KvConfig config;
     private final NodeHost host;

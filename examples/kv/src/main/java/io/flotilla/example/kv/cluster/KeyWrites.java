@@ -131,8 +131,8 @@ public final class KeyWrites {
     }
 
     /**
-     * Nothing is proposed before every group with a write has a session, so a cluster that is being upgraded refuses the
-     * whole batch. A group with only gets is read with ReadIndex.
+     * Nothing is proposed before every group with a write has a session, so a cluster that is being upgraded refuses
+     * the whole batch. A group with only gets is read with ReadIndex.
      */
     public CompletableFuture<List<OpResult>> batch(List<KvBatch.Op> ops, ResponseMemory.Permit permit) {
         BatchRun batch = new BatchRun(ops, permit, MAX_RESULT_BYTES);

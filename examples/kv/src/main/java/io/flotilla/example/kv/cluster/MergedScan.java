@@ -11,8 +11,8 @@ import java.util.function.BiFunction;
 import java.util.function.LongConsumer;
 
 /**
- * One page of a scan over several groups. It reads a few groups at a time and keeps only the first keys, so its memory does
- * not depend on the number of groups or keys.
+ * One page of a scan over several groups. It reads a few groups at a time and keeps only the first keys, so its memory
+ * does not depend on the number of groups or keys.
  */
 final class MergedScan {
     private static final int PARALLEL_GROUPS = 8;

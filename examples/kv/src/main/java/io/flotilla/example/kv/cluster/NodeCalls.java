@@ -23,8 +23,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests that nodes send each other over the Raft connections. Rolling upgrades depend on their names and formats,
- * so these never change.
+ * The requests that nodes send each other over the Raft connections. Rolling upgrades depend on their names and
+ * formats, so these never change.
  */
 public final class NodeCalls {
     /** Tests whether the node responds. */
@@ -58,7 +58,9 @@ public final class NodeCalls {
     static final NodeCall<PageRequest, byte[]> READ_BACKUP =
             new NodeCall<>("kv.backup.read", new Codec<>(PageRequest::encode, PageRequest::decode), Codec.BYTES);
 
-    /** Reads a replica's history; see {@link ClusterChanges}. The response is empty if the replica lacks the changes. */
+    /**
+     * Reads a replica's history; see {@link ClusterChanges}. The response is empty if the replica lacks the changes.
+     */
     static final NodeCall<ChangeQuery, Optional<Changes>> CHANGES = new NodeCall<>(
             "kv.changes",
             new Codec<>(ChangeQuery::encode, ChangeQuery::decode),
@@ -100,7 +102,9 @@ public final class NodeCalls {
         return reports(host, nodes, node -> POLL_TIMEOUT);
     }
 
-    /** As {@link #reports(NodeHost, Collection)}, without waiting a second time for the nodes that are down in the view. */
+    /**
+     * As {@link #reports(NodeHost, Collection)}, without waiting a second time for the nodes that are down in the view.
+     */
     static CompletableFuture<Map<String, CompletableFuture<NodeReport>>> reports(NodeHost host, ClusterView view) {
         return reports(
                 host,

@@ -62,7 +62,9 @@ public final class SessionWriter {
         return requireSessions(group).thenCompose(open -> proposeInSession(group, command, startNs));
     }
 
-    /** Completes once the group has a session. A failure has the outcome NOT_APPLIED, because no command was proposed. */
+    /**
+     * Completes once the group has a session. A failure has the outcome NOT_APPLIED, because no command was proposed.
+     */
     public CompletableFuture<@Nullable Void> requireSessions(long group) {
         return host.sessions()
                 .open(group, timeout)

@@ -63,8 +63,8 @@ public final class UpgradeGate {
     }
 
     /**
-     * Completes once the group can apply TTLs and transactions. Group time is recorded in the membership, which keeps older
-     * releases out of the group from then on. A failure has the outcome NOT_APPLIED.
+     * Completes once the group can apply TTLs and transactions. Group time is recorded in the membership, which keeps
+     * older releases out of the group from then on. A failure has the outcome NOT_APPLIED.
      */
     CompletableFuture<?> prepare(long group) {
         CompletableFuture<?> known = enabled.get(group);

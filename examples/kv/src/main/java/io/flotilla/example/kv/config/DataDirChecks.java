@@ -41,8 +41,8 @@ final class DataDirChecks {
     }
 
     /**
-     * Warns if the environment has replaced the file's directory, and refuses to create a node if that directory exists. It
-     * is then probably a volume, or holds the node's data.
+     * Warns if the environment has replaced the file's directory, and refuses to create a node if that directory
+     * exists. It is then probably a volume, or holds the node's data.
      *
      * @param inFile the value that the environment has replaced; null if it has replaced none
      */

@@ -102,7 +102,10 @@ public record KvConfig(
                 logBudgetBytes);
     }
 
-    /** Returns the Raft address to advertise: empty for a wildcard or a link-local address, which mean nothing elsewhere. */
+    /**
+     * Returns the Raft address to advertise: empty for a wildcard or a link-local address, which mean nothing
+     * elsewhere.
+     */
     public String advertised() {
         return AdvertisedAddress.problem(address.toString()) == null ? address.toString() : "";
     }

@@ -20,8 +20,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a watch as server-sent events. It asks for the next burst only when the previous one is written. Keys and values
- * appear only inside single-line JSON, so they cannot forge an event. Owned by the connection's event loop.
+ * Sends a watch as server-sent events. It asks for the next burst only when the previous one is written. Keys and
+ * values appear only inside single-line JSON, so they cannot forge an event. Owned by the connection's event loop.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the connection
 final class EventStream {
@@ -91,8 +91,9 @@ final class EventStream {
     }
 
     /**
-     * Encodes a burst. Its last event has the cursor as its id. Without changes, an EventSource gets a cursor event, because
-     * some ignore an id without data. Other clients get the id alone: the command of release 0.4 takes all data for a change.
+     * Encodes a burst. Its last event has the cursor as its id. Without changes, an EventSource gets a cursor event,
+     * because some ignore an id without data. Other clients get the id alone: the command of release 0.4 takes all data
+     * for a change.
      */
     static Body encode(Watch.Burst burst, boolean isEventSource) {
         Body.Builder text = new Body.Builder();

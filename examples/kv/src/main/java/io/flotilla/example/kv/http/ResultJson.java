@@ -32,7 +32,9 @@ final class ResultJson {
         return Response.json(200, json.add("}}").build());
     }
 
-    /** Responds with 200 if all operations succeeded, with their error if none had any effect, and otherwise with 207. */
+    /**
+     * Responds with 200 if all operations succeeded, with their error if none had any effect, and otherwise with 207.
+     */
     static Response ofBatch(List<KvBatch.Op> ops, List<OpResult> results) {
         List<Failure> failures =
                 results.stream().map(OpResult::failure).filter(Objects::nonNull).toList();

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 /** Builds the engine, log store and transport configuration from a node's settings. */
 public final class HostWiring {
     /**
-     * Appended to the deployment name that hosts compare in their handshake. So nodes that disagree on key tags, and would
-     * miss each other's keys, never connect. Certificates and clients use the name without it.
+     * Appended to the deployment name that hosts compare in their handshake. So nodes that disagree on key tags, and
+     * would miss each other's keys, never connect. Certificates and clients use the name without it.
      */
     static final String KEY_TAGS_SUFFIX = "_key.tags";
 

@@ -195,7 +195,8 @@ public final class Joining implements AutoCloseable {
     }
 
     /**
-     * @param expected whether the problem is expected: the groups' leaders must first complete a handshake with this host
+     * @param expected whether the problem is expected: the groups' leaders must first complete a handshake with this
+     *     host
      */
     private void reportProblem(boolean expected, String message) {
         if (!message.equals(problem) && !rounds.isShutdown()) {

@@ -30,8 +30,9 @@ final class Reachability {
     private static final long UNREACHABLE_NS = 4_000_000_000L;
 
     /**
-     * Pings queue behind writes, so under overload a round trip can grow by seconds from one ping to the next. The allowed
-     * wait therefore grows by this multiple of the slowest recent round trip, up to {@link #MAX_UNREACHABLE_NS}.
+     * Pings queue behind writes, so under overload a round trip can grow by seconds from one ping to the next. The
+     * allowed wait therefore grows by this multiple of the slowest recent round trip, up to
+     * {@link #MAX_UNREACHABLE_NS}.
      */
     private static final int ROUND_TRIPS = 4;
 

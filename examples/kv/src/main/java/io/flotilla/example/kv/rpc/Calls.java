@@ -89,7 +89,10 @@ final class Calls {
         return access;
     }
 
-    /** Handles the call in a frame. Never throws, and the future never fails. {@code watchOwner} takes ownership of a watch that the call opens. */
+    /**
+     * Handles the call in a frame. Never throws, and the future never fails. {@code watchOwner} takes ownership of a
+     * watch that the call opens.
+     */
     CompletableFuture<Reply> handle(byte[] frame, Caller caller, Consumer<Watch> watchOwner) {
         TProtocol in;
         TMessage call;

@@ -8,7 +8,9 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 
-/** Validates a server's chain, and verifies it for a fixed name in place of the address that was dialled. Thread safe. */
+/**
+ * Validates a server's chain, and verifies it for a fixed name in place of the address that was dialled. Thread safe.
+ */
 final class NamedServerTrust extends X509ExtendedTrustManager {
     private final X509TrustManager authorities;
     private final String name;

@@ -85,8 +85,8 @@ public final class NodeHttpClient {
     }
 
     /**
-     * Sends a request whose URI is from {@link #uri} for the same node. Blocks, and fails as {@link HttpClient#send}. The
-     * request's timeout also covers the response's body, which the JDK's client would await without a limit.
+     * Sends a request whose URI is from {@link #uri} for the same node. Blocks, and fails as {@link HttpClient#send}.
+     * The request's timeout also covers the response's body, which the JDK's client would await without a limit.
      */
     public <T> HttpResponse<T> send(HostPort node, HttpRequest request, HttpResponse.BodyHandler<T> body)
             throws IOException, InterruptedException {

@@ -16,9 +16,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ties the watch of one request, if it opens one, to its connection. The watch ends when the connection closes, the caller's
- * credentials are revoked or the server stops. Meanwhile the connection counts as a watcher, and not against the connection
- * limit. Owned by the connection's event loop.
+ * Ties the watch of one request, if it opens one, to its connection. The watch ends when the connection closes, the
+ * caller's credentials are revoked or the server stops. Meanwhile the connection counts as a watcher, and not against
+ * the connection limit. Owned by the connection's event loop.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // closing a connection needs no result
 public final class WatchGuard implements Consumer<Watch> {

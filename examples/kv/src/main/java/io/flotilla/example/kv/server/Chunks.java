@@ -8,8 +8,8 @@ import io.netty.channel.ChannelPromise;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Output that is encoded while it is sent. A chunk is encoded only when the socket has taken the previous one, so a slow
- * client holds one chunk. Owned by the connection's event loop.
+ * Output that is encoded while it is sent. A chunk is encoded only when the socket has taken the previous one, so a
+ * slow client holds one chunk. Owned by the connection's event loop.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // the promise reports every failure
 public abstract class Chunks {

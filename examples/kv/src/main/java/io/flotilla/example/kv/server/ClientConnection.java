@@ -80,8 +80,8 @@ public abstract class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Marks the current request as one that may wait for long. {@code end} runs when its response is written, or when the
-     * client closes its side of the connection.
+     * Marks the current request as one that may wait for long. {@code end} runs when its response is written, or when
+     * the client closes its side of the connection.
      */
     protected final void markLongRequest(ChannelHandlerContext ctx, Runnable end) {
         endLongRequest = end;

@@ -8,9 +8,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the connections of a port. A connection is pending until its first request is admitted. Pending connections have a
- * limit of their own, at which the oldest is closed. So a new connection can always present its request, and a probe can
- * be answered without admission. Thread safe; call the static methods on the connection's event loop.
+ * Limits the connections of a port. A connection is pending until its first request is admitted. Pending connections
+ * have a limit of their own, at which the oldest is closed. So a new connection can always present its request, and a
+ * probe can be answered without admission. Thread safe; call the static methods on the connection's event loop.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // closing a connection needs no result
 public final class ConnectionLimit {
@@ -30,8 +30,8 @@ public final class ConnectionLimit {
     }
 
     /**
-     * Counts a connection against the limit, unless it counts already. At the limit, it replaces the connection that has
-     * been idle longest.
+     * Counts a connection against the limit, unless it counts already. At the limit, it replaces the connection that
+     * has been idle longest.
      *
      * @return false if none is idle; the caller must send an error and close the connection
      */
@@ -40,7 +40,9 @@ public final class ConnectionLimit {
         return slot == null || slot.admit();
     }
 
-    /** Stops counting an admitted connection, until the returned task is run. The caller must apply a limit of its own. */
+    /**
+     * Stops counting an admitted connection, until the returned task is run. The caller must apply a limit of its own.
+     */
     public static Runnable exempt(Channel channel) {
         Slot slot = channel.attr(SLOT).get();
         if (slot == null) {
@@ -103,7 +105,10 @@ public final class ConnectionLimit {
         return idlest;
     }
 
-    /** One connection's place. It is counted while every release has been reclaimed. Owned by the connection's event loop. */
+    /**
+     * One connection's place. It is counted while every release has been reclaimed. Owned by the connection's event
+     * loop.
+     */
     private final class Slot {
         private final Channel channel;
         private boolean isAdmitted;

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  * Orders the expensive steps of TLS handshakes, so that some handshakes finish under overload. In FIFO order each would
  * wait behind all others twice, and all would time out together.
  *
- * <p>Handshakes that have begun go first. New ones are served as on the Raft port: round-robin by remote address, so that a
- * probe does not wait behind clients, and newest first within an address, because the oldest is about to time out or be
- * evicted. Each open connection has at most one step queued. Thread safe.
+ * <p>Handshakes that have begun go first. New ones are served as on the Raft port: round-robin by remote address, so
+ * that a probe does not wait behind clients, and newest first within an address, because the oldest is about to time
+ * out or be evicted. Each open connection has at most one step queued. Thread safe.
  */
 final class HandshakeQueue {
     private final Executor thread;

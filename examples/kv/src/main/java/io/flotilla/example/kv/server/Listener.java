@@ -46,7 +46,10 @@ public final class Listener implements AutoCloseable {
     /** Sets up the pipeline of a new connection. */
     @FunctionalInterface
     public interface Initializer {
-        /** Adds the handlers, which must call {@link ConnectionLimit#admit} before they serve a client. Auto-read is off. */
+        /**
+         * Adds the handlers, which must call {@link ConnectionLimit#admit} before they serve a client. Auto-read is
+         * off.
+         */
         void initialize(ChannelPipeline pipeline);
     }
 

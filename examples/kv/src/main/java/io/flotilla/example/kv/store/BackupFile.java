@@ -19,9 +19,10 @@ import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A backup of all groups. Big-endian: the magic "FKVB", u16 version, the cluster's name as in {@link DataOutputStream#writeUTF},
- * i32 number of groups; then each group in {@link SnapshotFormat}; then the CRC-32 of all bytes before it, as i32.
- * Version 2 has the same layout, and means that the cluster uses key tags. Read sequentially by one thread.
+ * A backup of all groups. Big-endian: the magic "FKVB", u16 version, the cluster's name as in
+ * {@link DataOutputStream#writeUTF}, i32 number of groups; then each group in {@link SnapshotFormat}; then the CRC-32
+ * of all bytes before it, as i32. Version 2 has the same layout, and means that the cluster uses key tags. Read
+ * sequentially by one thread.
  */
 public final class BackupFile implements AutoCloseable {
     private static final int MAGIC = 0x464B5642;
@@ -113,7 +114,9 @@ public final class BackupFile implements AutoCloseable {
         return ByteBuffer.allocate(Integer.BYTES).putInt((int) crc.getValue()).array();
     }
 
-    /** Writes a backup: for each group in order {@link #beginGroup}, its pages and {@link #endGroup}; then {@link #end}. */
+    /**
+     * Writes a backup: for each group in order {@link #beginGroup}, its pages and {@link #endGroup}; then {@link #end}.
+     */
     public static final class Writer {
         private final CRC32 crc = new CRC32();
         private final DataOutputStream out;

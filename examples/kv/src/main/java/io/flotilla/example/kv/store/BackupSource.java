@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state of a group that a client downloads at its own pace. An open {@link KvView} keeps LMDB from reusing any page,
- * so the state file grows with every write. This class copies the view to a temporary file and closes it. Thread safe.
- * Its methods may wait for the disk.
+ * The state of a group that a client downloads at its own pace. An open {@link KvView} keeps LMDB from reusing any
+ * page, so the state file grows with every write. This class copies the view to a temporary file and closes it. Thread
+ * safe. Its methods may wait for the disk.
  */
 public final class BackupSource implements AutoCloseable {
     /** If the view cannot be copied, the backup ends once the state file has grown by this much. */

@@ -11,8 +11,8 @@ import java.util.function.LongToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The recent changes of all groups, in memory and within one budget. The oldest changes are evicted first, whatever their
- * group. Thread safe; one lock guards all groups.
+ * The recent changes of all groups, in memory and within one budget. The oldest changes are evicted first, whatever
+ * their group. Thread safe; one lock guards all groups.
  */
 public final class ChangeHistory {
     /** A sixteenth of the heap, and at most 64 MiB. */
@@ -95,7 +95,9 @@ public final class ChangeHistory {
             reset(Long.MAX_VALUE, -1);
         }
 
-        /** Adds the changes that follow the index {@code after}. If that leaves a gap, the older changes are discarded. */
+        /**
+         * Adds the changes that follow the index {@code after}. If that leaves a gap, the older changes are discarded.
+         */
         public void append(long after, Changes changes) {
             List<Change> list = List.copyOf(changes.list());
             int size = CHUNK_OVERHEAD_BYTES + changes.bytes();
@@ -130,8 +132,8 @@ public final class ChangeHistory {
         }
 
         /**
-         * Completes when the history may have advanced beyond {@code index}, or no longer covers it. Callbacks run on an apply
-         * thread. The caller stops waiting by completing the future.
+         * Completes when the history may have advanced beyond {@code index}, or no longer covers it. Callbacks run on
+         * an apply thread. The caller stops waiting by completing the future.
          */
         public CompletableFuture<Boolean> whenAdvanced(long index) {
             synchronized (ChangeHistory.this) {
@@ -146,8 +148,8 @@ public final class ChangeHistory {
         }
 
         /**
-         * Returns the first matching changes after one index and up to another. If the history has not advanced beyond {@code
-         * after}, the result ends there.
+         * Returns the first matching changes after one index and up to another. If the history has not advanced beyond
+         * {@code after}, the result ends there.
          *
          * @param limitBytes exceeded only if the result is the changes of a single command
          * @return null if changes after that index are missing

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Executes consecutive commands of one group, or one timer, and then applies their writes atomically. Later commands see
- * the earlier writes. If a command is malformed, nothing is applied.
+ * Executes consecutive commands of one group, or one timer, and then applies their writes atomically. Later commands
+ * see the earlier writes. If a command is malformed, nothing is applied.
  */
 final class CommandRun {
     private final KvStore store;

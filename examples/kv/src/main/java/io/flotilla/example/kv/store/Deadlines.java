@@ -6,7 +6,9 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the keys of one group that have expired, through its index of {@link ExpiryKey}s. Used by one thread at a time. */
+/**
+ * Finds the keys of one group that have expired, through its index of {@link ExpiryKey}s. Used by one thread at a time.
+ */
 final class Deadlines {
     /** The most keys that one timer deletes. All replicas must use the same number. */
     private static final int KEYS_PER_TIMER = 1000;
@@ -15,8 +17,8 @@ final class Deadlines {
     private final long groupId;
 
     /**
-     * No index entry sorts before this key; null only if the index is empty. It is not raised when an entry is removed, so
-     * a timer may find nothing due. Replicas can hold different bounds, and still delete the same keys.
+     * No index entry sorts before this key; null only if the index is empty. It is not raised when an entry is removed,
+     * so a timer may find nothing due. Replicas can hold different bounds, and still delete the same keys.
      */
     private byte @Nullable [] lowerBound = ExpiryKey.lowerBound(0);
 
@@ -46,8 +48,8 @@ final class Deadlines {
     }
 
     /**
-     * Returns the first index entries whose deadline is before {@code nowMs}. The caller must delete them. A deadline equal
-     * to {@code nowMs} is not due, because timestamps are rounded down.
+     * Returns the first index entries whose deadline is before {@code nowMs}. The caller must delete them. A deadline
+     * equal to {@code nowMs} is not due, because timestamps are rounded down.
      */
     List<byte[]> pollExpired(long nowMs) throws KvStoreException {
         List<byte[]> expired = new ArrayList<>();

@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import org.agrona.DirectBuffer;
 
 /**
- * A group's generation and progress, committed in the same transaction as its data. Big-endian. A group that has not used
- * group time is stored as version 1, which ends after the applied index, and which release 0.3 can read.
+ * A group's generation and progress, committed in the same transaction as its data. Big-endian. A group that has not
+ * used group time is stored as version 1, which ends after the applied index, and which release 0.3 can read.
  *
  * <pre>
  *   0        1            5               13            21

@@ -45,7 +45,9 @@ public record KvBatch(List<Op> ops, long ifRevision, int maxResultBytes) {
         GET
     }
 
-    /** One operation. {@code value} is empty unless it is a put, and {@code ttlMs} is 0 unless it is a put with a TTL. */
+    /**
+     * One operation. {@code value} is empty unless it is a put, and {@code ttlMs} is 0 unless it is a put with a TTL.
+     */
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     public record Op(Kind kind, byte[] key, byte[] value, long ttlMs) {
         public Op {

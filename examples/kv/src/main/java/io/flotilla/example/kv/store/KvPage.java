@@ -11,8 +11,9 @@ import java.util.List;
  * Keys with their values, as they travel between nodes. Encoded big-endian: u8 flags (1 more, 2 trailer), then per item
  * u16 key length, key, i64 revision, i32 value length, value. Revision 0 stands for an absent key.
  *
- * <p>A page with a position or a TTL ends with a trailer. It is encoded as one more item, with an empty key and revision 0,
- * so release 0.3 can still read the result of a get. Its value is i64 position, then per TTL i32 item number, i64 expiry.
+ * <p>A page with a position or a TTL ends with a trailer. It is encoded as one more item, with an empty key and
+ * revision 0, so release 0.3 can still read the result of a get. Its value is i64 position, then per TTL i32 item
+ * number, i64 expiry.
  *
  * @param more whether further keys may follow the last item
  * @param position the {@linkplain Positions position} of the state that was read, or {@link #NO_POSITION}

@@ -20,7 +20,10 @@ public sealed interface KvQuery {
         }
     }
 
-    /** As {@link Get}, but the result is an {@link Optional}, which is empty if the value is longer than {@code maxBytes}. */
+    /**
+     * As {@link Get}, but the result is an {@link Optional}, which is empty if the value is longer than
+     * {@code maxBytes}.
+     */
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     record SmallGet(int maxBytes, byte[] key) implements KvQuery {
         /** Another node responds with a {@link KvPage} of at most one item. Release 0.3 fails the lookup. */
@@ -44,7 +47,8 @@ public sealed interface KvQuery {
      * @param after exclusive; empty to start at the first key
      * @param before exclusive
      * @param limit the most items, at least 1
-     * @param wantsPosition whether the page must have its position. Release 0.3 ignores this, and cannot read such a page
+     * @param wantsPosition whether the page must have its position. Release 0.3 ignores this, and cannot read such a
+     *     page
      */
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     record Scan(byte[] prefix, byte[] after, byte[] before, int limit, boolean wantsPosition) implements KvQuery {

@@ -253,7 +253,10 @@ public final class KvStore implements AutoCloseable {
         return view(groupId, nowMs, TreeMap::new);
     }
 
-    /** As {@link #freeze(long, long)}, without copying pending writes. No update of the group may run until it is closed. */
+    /**
+     * As {@link #freeze(long, long)}, without copying pending writes. No update of the group may run until it is
+     * closed.
+     */
     KvView liveView(long groupId, long nowMs) throws KvStoreException {
         return view(groupId, nowMs, UnaryOperator.identity());
     }

@@ -21,7 +21,9 @@ public record KvTxn(List<Comparison> comparisons, List<KvBatch.Op> then, List<Kv
     /** Result value: a comparison did not hold, and {@code otherwise} was applied. */
     public static final long OTHERWISE_APPLIED = -3;
 
-    /** The limit on the encoded results of the gets. It decides whether a transaction is applied, so it must not change. */
+    /**
+     * The limit on the encoded results of the gets. It decides whether a transaction is applied, so it must not change.
+     */
     public static final int MAX_RESULT_BYTES = 1_044_400;
 
     private static final byte VERSION = 1;

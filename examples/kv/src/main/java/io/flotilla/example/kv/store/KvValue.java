@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param value null if the key is absent; must not be modified
  * @param revision log index of the last write; 0 if the key is absent
- * @param expiresMs when the key expires, or 0 for never. The store counts in group time. Query results and backups count
- *     from the time of the read, so there it is the remaining time
+ * @param expiresMs when the key expires, or 0 for never. The store counts in group time. Query results and backups
+ *     count from the time of the read, so there it is the remaining time
  */
 @SuppressWarnings("ArrayRecordComponent") // equality by content is defined below
 public record KvValue(byte @Nullable [] value, long revision, long expiresMs) {
@@ -29,7 +29,10 @@ public record KvValue(byte @Nullable [] value, long revision, long expiresMs) {
         return expiresMs != 0;
     }
 
-    /** Converts the expiry to the time remaining at {@code nowMs}. A key that is overdue but not deleted yet has 1 ms left. */
+    /**
+     * Converts the expiry to the time remaining at {@code nowMs}. A key that is overdue but not deleted yet has 1 ms
+     * left.
+     */
     KvValue relativeTo(long nowMs) {
         return hasTtl() ? new KvValue(value, revision, Math.max(1, expiresMs - nowMs)) : this;
     }

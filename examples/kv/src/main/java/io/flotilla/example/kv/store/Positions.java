@@ -1,8 +1,8 @@
 package io.flotilla.example.kv.store;
 
 /**
- * A position is a log index, with the group's repair count in the high bits. A repair can reuse the indexes of lost writes,
- * so an index alone does not identify a state.
+ * A position is a log index, with the group's repair count in the high bits. A repair can reuse the indexes of lost
+ * writes, so an index alone does not identify a state.
  */
 public final class Positions {
     /** Each restore raises the indexes by up to 2^48, so they need most bits. The count wraps around. */

@@ -19,8 +19,8 @@ import java.util.function.ToLongFunction;
 import java.util.zip.CRC32C;
 
 /**
- * Sorts the keys of a backup into new groups, in one pass and in bounded memory. Pages of keys are written to a temporary
- * file, each with the offset of its group's previous page and a checksum. Not thread safe.
+ * Sorts the keys of a backup into new groups, in one pass and in bounded memory. Pages of keys are written to a
+ * temporary file, each with the offset of its group's previous page and a checksum. Not thread safe.
  */
 public final class Regrouping implements AutoCloseable {
     private static final int BUFFER_BYTES = 16 << 20;

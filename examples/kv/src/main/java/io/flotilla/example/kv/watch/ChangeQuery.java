@@ -10,8 +10,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request for the first matching changes of a group after one log index and up to another. Encoded big-endian: i32 group,
- * i64 after, i64 upTo, u16 waitMs, u8 exact, prefix.
+ * A request for the first matching changes of a group after one log index and up to another. Encoded big-endian: i32
+ * group, i64 after, i64 upTo, u16 waitMs, u8 exact, prefix.
  *
  * @param waitMs how long a node waits for the group to advance; 0 if it is known to have advanced
  */

@@ -11,7 +11,9 @@ public interface ChangeSource {
     /** Whether this node has a replica of the group that serves reads. */
     boolean isLocal(int group);
 
-    /** Reads the {@linkplain io.flotilla.example.kv.store.Positions position} of the group's last command linearizably. */
+    /**
+     * Reads the {@linkplain io.flotilla.example.kv.store.Positions position} of the group's last command linearizably.
+     */
     CompletableFuture<Long> confirmedPosition(int group);
 
     /**

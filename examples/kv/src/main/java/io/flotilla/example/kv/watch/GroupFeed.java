@@ -48,7 +48,9 @@ final class GroupFeed {
     /** The pending wait or fetch. The result of any other is ignored. */
     private @Nullable CompletableFuture<?> pending;
 
-    /** Whether {@link #pending} waits for the group to advance, as opposed to fetching changes that are known to exist. */
+    /**
+     * Whether {@link #pending} waits for the group to advance, as opposed to fetching changes that are known to exist.
+     */
     private boolean waiting;
 
     /** The confirmation in progress. It completes when the index reaches {@link #target}. */

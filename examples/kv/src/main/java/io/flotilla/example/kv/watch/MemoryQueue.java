@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The watchers that wait for memory, oldest first. A client that polls has a new watcher for each call, so its place is kept
- * under its prefix and cursor. Owned by the hub's thread.
+ * The watchers that wait for memory, oldest first. A client that polls has a new watcher for each call, so its place is
+ * kept under its prefix and cursor. Owned by the hub's thread.
  */
 final class MemoryQueue {
     /** Watchers that resume from the same cursor share a rank. */

@@ -28,7 +28,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The watchers and feeds of a node, and their thread. Public methods are thread safe; the others run on that thread. */
+/**
+ * The watchers and feeds of a node, and their thread. Public methods are thread safe; the others run on that thread.
+ */
 public final class WatchHub implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(WatchHub.class);
     private static final long TICK_MS = 100;

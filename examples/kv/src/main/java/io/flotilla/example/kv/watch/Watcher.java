@@ -27,9 +27,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One watch. In each group its log index is that of the feed, unless it is marked as behind. So a change that it does not
- * match costs it nothing, and still advances its cursor. The methods of {@link Watch} hand over to the hub's thread, which
- * owns all state.
+ * One watch. In each group its log index is that of the feed, unless it is marked as behind. So a change that it does
+ * not match costs it nothing, and still advances its cursor. The methods of {@link Watch} hand over to the hub's
+ * thread, which owns all state.
  */
 final class Watcher implements Watch {
     /** A client is disconnected if this many bytes of changes accumulate while it does not read its last burst. */
@@ -59,7 +59,10 @@ final class Watcher implements Watch {
     private final BitSet behind = new BitSet();
     private final long[] indexes;
 
-    /** Where the next burst begins, so that a busy group cannot starve the others. Random, as each poll has a new watcher. */
+    /**
+     * Where the next burst begins, so that a busy group cannot starve the others. Random, as each poll has a new
+     * watcher.
+     */
     private int nextOffset;
 
     /** The read of {@link #withReservedMemory}, while it waits for memory. */
@@ -351,7 +354,10 @@ final class Watcher implements Watch {
         reservedBytes = bytes;
     }
 
-    /** Evicts a client that does not read, if its backlog is too large or others wait for its memory. Returns whether it did. */
+    /**
+     * Evicts a client that does not read, if its backlog is too large or others wait for its memory. Returns whether it
+     * did.
+     */
     boolean evictIfStalled(boolean othersWait) {
         if (reservedBytes == 0 || fetching) {
             return false;
@@ -372,7 +378,9 @@ final class Watcher implements Watch {
         hub.execute(() -> end(cause));
     }
 
-    /** Stops following. The watch counts against the limits until it is closed, because its connection is still open. */
+    /**
+     * Stops following. The watch counts against the limits until it is closed, because its connection is still open.
+     */
     void end(Throwable cause) {
         if (failure != null) {
             return;

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Large reads, writes, scans and watches from 200 clients, which retry at once. {@code -Dload.seconds=600} sets the duration,
- * and {@code -Dload.collector=G1} the node's garbage collector.
+ * Large reads, writes, scans and watches from 200 clients, which retry at once. {@code -Dload.seconds=600} sets the
+ * duration, and {@code -Dload.collector=G1} the node's garbage collector.
  */
 @Tag("long")
 @Tag("release")

@@ -25,7 +25,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** More watchers than the limit on connections connect over HTTPS at once, as after a restart, and retry after a second. */
+/**
+ * More watchers than the limit on connections connect over HTTPS at once, as after a restart, and retry after a second.
+ */
 @Tag("long")
 @Tag("release")
 class ReconnectTest {

@@ -23,7 +23,10 @@ import org.apache.thrift.transport.TMemoryInputTransport;
  * proportional to the input.
  */
 class ThriftFuzzTest {
-    /** A byte may come alone, and Netty's watch for leaks, in tests at its most thorough, keeps a stack trace of each touch of a buffer. */
+    /**
+     * A byte may come alone, and Netty's watch for leaks, in tests at its most thorough, keeps a stack trace of each
+     * touch of a buffer.
+     */
     private static final int FACTOR = 32 * 1024;
 
     @FuzzTest

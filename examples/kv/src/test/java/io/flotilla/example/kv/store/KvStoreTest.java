@@ -336,7 +336,10 @@ class KvStoreTest {
         }
     }
 
-    /** Without the hole that takes its place, the first page behind the file's end would end this process in native code. */
+    /**
+     * Without the hole that takes its place, the first page behind the file's end would end this process in native
+     * code.
+     */
     @Test
     void truncatedFileIsRefusedOrReadCorrectlyWithoutACrash() throws Exception {
         Path file = directory.resolve("whole/data.mdb");

@@ -243,7 +243,8 @@ public final class DiskMap implements AutoCloseable {
      * Writes a snapshot, once. Changes may be made meanwhile.
      *
      * <pre>
-     *   applied index i64, then for each key its length i32, the key, the value's length i32, the value; -1 as i32 at the end
+     *   applied index i64, then for each key its length i32, the key, the value's length i32, the value;
+     *   -1 as i32 at the end
      * </pre>
      */
     public void save(Snapshot snapshot, OutputStream out, StopSignal stop) throws Exception {

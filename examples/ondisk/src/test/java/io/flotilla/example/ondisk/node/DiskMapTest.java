@@ -38,7 +38,10 @@ class DiskMapTest {
         map.close();
     }
 
-    /** A reader's slot that LMDB touches for the first time would otherwise need space, and on a full disk end the process. */
+    /**
+     * A reader's slot that LMDB touches for the first time would otherwise need space, and on a full disk end the
+     * process.
+     */
     @Test
     void snapshotsNeedNoSpace() throws Exception {
         try (SmallDisk disk = SmallDisk.mount(directory, 16);

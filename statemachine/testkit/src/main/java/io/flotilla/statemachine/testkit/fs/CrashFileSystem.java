@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A file system in memory on which only synced data is sure to survive {@link #crash}. A file's content is synced by
- * {@code FileChannel.force}, and a name by the same call on its directory. It supports files, directories, hard links and
- * renames, but not native code, {@code java.io.File}, locks or memory maps. Thread safe.
+ * {@code FileChannel.force}, and a name by the same call on its directory. It supports files, directories, hard links
+ * and renames, but not native code, {@code java.io.File}, locks or memory maps. Thread safe.
  */
 public final class CrashFileSystem extends FileSystem {
     final Node root = new Node(true);
@@ -65,8 +65,8 @@ public final class CrashFileSystem extends FileSystem {
     /**
      * Simulates a power failure and the next boot. Open files fail from now on.
      *
-     * @param survivalPercent the chance of each unsynced name and file to survive: 0 loses all, and 100 none, as when only
-     *     the process is killed. With 100 they also stay unsynced
+     * @param survivalPercent the chance of each unsynced name and file to survive: 0 loses all, and 100 none, as when
+     *     only the process is killed. With 100 they also stay unsynced
      */
     public synchronized void crash(int survivalPercent) {
         if (survivalPercent < 100) {

@@ -212,8 +212,8 @@ final class Connection {
     }
 
     /**
-     * Reports each overdue call to {@code onSlow}, until that returns true. If the handshake is overdue, fails the unsent calls as
-     * retryable.
+     * Reports each overdue call to {@code onSlow}, until that returns true. If the handshake is overdue, fails the
+     * unsent calls as retryable.
      */
     void findSlowCalls(long nowNs, Predicate<Call<?>> onSlow) {
         if (!established) {
@@ -239,7 +239,9 @@ final class Connection {
         }
     }
 
-    /** Pings the node if a call is late and nothing arrives. Returns whether nothing has arrived for long after a ping. */
+    /**
+     * Pings the node if a call is late and nothing arrives. Returns whether nothing has arrived for long after a ping.
+     */
     boolean seemsDead(long nowNs) {
         if (!established || !isUsable()) {
             return false;
@@ -256,7 +258,9 @@ final class Connection {
         return false;
     }
 
-    /** Fails the unsent calls as retryable, so that they use another connection. The sent ones may still be answered. */
+    /**
+     * Fails the unsent calls as retryable, so that they use another connection. The sent ones may still be answered.
+     */
     void releaseUnsent() {
         for (Call<?> call = unsent.poll(); call != null; call = unsent.poll()) {
             onFailure.accept(
@@ -271,7 +275,10 @@ final class Connection {
         return !sent.isEmpty() || !unsent.isEmpty();
     }
 
-    /** Fails calls that are late, and closes the connection of a node that hangs. Returns whether to discard this object. */
+    /**
+     * Fails calls that are late, and closes the connection of a node that hangs. Returns whether to discard this
+     * object.
+     */
     boolean expire(long nowNs, long timeoutNs) {
         if (!isUsable()) {
             return nowNs - activeNs > AVOID_NS;

@@ -88,7 +88,9 @@ final class Dispatcher {
         }
     }
 
-    /** Prefers the call's node or the key's leader, then a live and responsive node, then any node that might respond. */
+    /**
+     * Prefers the call's node or the key's leader, then a live and responsive node, then any node that might respond.
+     */
     private Connection chooseConnection(Call<?> call) {
         String address = call.attempts > 0 ? "" : call.node.isEmpty() ? topology.leaderOf(call.key) : call.node;
         Connection leader = address.isEmpty() ? null : connectionTo(address);

@@ -108,7 +108,10 @@ public final class KvClient implements AutoCloseable, LockStore {
                         KeyValue.put_result::getSuccess));
     }
 
-    /** As {@link #put(String, byte[])}, for a key that expires after 1 ms to 365 days. It may expire late, but never early. */
+    /**
+     * As {@link #put(String, byte[])}, for a key that expires after 1 ms to 365 days. It may expire late, but never
+     * early.
+     */
     public CompletableFuture<Long> put(String key, byte[] value, Duration ttl) {
         return putWithTtl(key, value, ANY_REVISION, ttl);
     }
@@ -144,7 +147,9 @@ public final class KvClient implements AutoCloseable, LockStore {
                         result -> null));
     }
 
-    /** As {@link #put}, if the key has this revision; 0 means absent. Otherwise the exception has the current revision. */
+    /**
+     * As {@link #put}, if the key has this revision; 0 means absent. Otherwise the exception has the current revision.
+     */
     public CompletableFuture<Long> putIf(String key, byte[] value, long ifRevision) {
         return withUtf8(
                 key,
@@ -181,7 +186,9 @@ public final class KvClient implements AutoCloseable, LockStore {
                         KeyValue.removeIf_result::getSuccess));
     }
 
-    /** Runs up to 1,000 operations, atomically within each group but not across groups. Check each reply for a failure. */
+    /**
+     * Runs up to 1,000 operations, atomically within each group but not across groups. Check each reply for a failure.
+     */
     public CompletableFuture<List<OpReply>> batch(List<Op> ops) {
 
         return send(
@@ -218,8 +225,8 @@ public final class KvClient implements AutoCloseable, LockStore {
     }
 
     /**
-     * Runs {@code then} if all comparisons hold, and else {@code otherwise}, atomically and linearizably. All keys must belong to
-     * one group. At most 128 comparisons and 1,000 operations; {@link Ops} builds them.
+     * Runs {@code then} if all comparisons hold, and else {@code otherwise}, atomically and linearizably. All keys must
+     * belong to one group. At most 128 comparisons and 1,000 operations; {@link Ops} builds them.
      */
     public CompletableFuture<TxnReply> txn(List<Comparison> comparisons, List<Op> then, List<Op> otherwise) {
         List<Op> ops = Stream.concat(then.stream(), otherwise.stream()).toList();
@@ -247,8 +254,8 @@ public final class KvClient implements AutoCloseable, LockStore {
     }
 
     /**
-     * Reads a key linearizably once its revision differs from {@code afterRevision}, where 0 means absent. After {@code wait}, it
-     * returns the unchanged value.
+     * Reads a key linearizably once its revision differs from {@code afterRevision}, where 0 means absent. After
+     * {@code wait}, it returns the unchanged value.
      *
      * @param wait up to 10 minutes, in addition to the client's timeout
      */
@@ -311,12 +318,13 @@ public final class KvClient implements AutoCloseable, LockStore {
     }
 
     /**
-     * Acquires a lock as {@link #tryLock} does, runs a task on this thread, and releases the lock however the task ends.
+     * Acquires a lock as {@link #tryLock} does, runs a task on this thread, and releases the lock however the task
+     * ends.
      *
      * @return the task's result
      * @throws TimeoutException if another holder still has the lock after {@code wait}; the task has not run
-     * @throws KeyValueException with the outcome {@code NOT_APPLIED} if the task has not run, or {@code UNKNOWN} if the lock was
-     *     lost before the task returned
+     * @throws KeyValueException with the outcome {@code NOT_APPLIED} if the task has not run, or {@code UNKNOWN} if the
+     *     lock was lost before the task returned
      */
     public <T extends @Nullable Object, E extends Exception> T withLock(
             String name, Duration ttl, Duration wait, KvLock.Task<T, E> task)
@@ -335,17 +343,25 @@ public final class KvClient implements AutoCloseable, LockStore {
         }
     }
 
-    /** Waits for a lock without a time limit; see {@link KvLock#acquire}. Prefer {@link #withLock} or {@link #tryLock}. */
+    /**
+     * Waits for a lock without a time limit; see {@link KvLock#acquire}. Prefer {@link #withLock} or {@link #tryLock}.
+     */
     public CompletableFuture<KvLock> lock(String name, Duration ttl) {
         return campaign(name, "", ttl);
     }
 
-    /** Waits to be elected. An election is a lock whose holder publishes a text, such as its address, for {@link #leader}. */
+    /**
+     * Waits to be elected. An election is a lock whose holder publishes a text, such as its address, for
+     * {@link #leader}.
+     */
     public CompletableFuture<KvLock> campaign(String election, String candidate, Duration ttl) {
         return KvLock.acquire(this, election, candidate, ttl);
     }
 
-    /** Returns the text of an election's leader; empty if it has none. A leader that has crashed is reported until its TTL ends. */
+    /**
+     * Returns the text of an election's leader; empty if it has none. A leader that has crashed is reported until its
+     * TTL ends.
+     */
     public CompletableFuture<Optional<String>> leader(String election) {
         return get(election)
                 .thenApply(found -> Optional.ofNullable(found.getValue()).map(KvLock::holderOf));

@@ -23,15 +23,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * A held lock: a key with a TTL, which is renewed in the background. Thread safe.
  *
- * <p>The holder relies on 0.9 of the TTL, counted from when it sent its last successful write. The key's TTL starts later than
- * that, so {@link #lost} completes before the key can expire, if the clocks' rates differ by less than 10 %. A paused process
- * learns of the loss late, so protect other systems with {@link #token}.
+ * <p>The holder relies on 0.9 of the TTL, counted from when it sent its last successful write. The key's TTL starts
+ * later than that, so {@link #lost} completes before the key can expire, if the clocks' rates differ by less than 10 %.
+ * A paused process learns of the loss late, so protect other systems with {@link #token}.
  */
 public final class KvLock implements AutoCloseable {
     /** Work that runs under a lock; see {@link KvClient#withLock}. */
     @FunctionalInterface
     public interface Task<T extends @Nullable Object, E extends Exception> {
-        /** Runs on the caller's thread. It should stop when {@link KvLock#lost} completes, and must not release the lock. */
+        /**
+         * Runs on the caller's thread. It should stop when {@link KvLock#lost} completes, and must not release the
+         * lock.
+         */
         T run(KvLock lock) throws E;
     }
 
@@ -90,9 +93,9 @@ public final class KvLock implements AutoCloseable {
     }
 
     /**
-     * Waits for a lock, also while the cluster is unavailable. To give up, cancel the future or call its {@code orTimeout}.
-     * {@code get(timeout)} does not give up: the lock is still acquired and renewed later. So prefer {@link #tryAcquire}.
-     * Locks are not reentrant, and waiters are not served in order.
+     * Waits for a lock, also while the cluster is unavailable. To give up, cancel the future or call its
+     * {@code orTimeout}. {@code get(timeout)} does not give up: the lock is still acquired and renewed later. So prefer
+     * {@link #tryAcquire}. Locks are not reentrant, and waiters are not served in order.
      *
      * @param name the lock's key
      * @param holder a text that others can read with {@link #holderOf}
@@ -108,8 +111,9 @@ public final class KvLock implements AutoCloseable {
     }
 
     /**
-     * As {@link #acquire}, but blocks for a limited time. Unless it returns a lock, nothing is renewed, and a write that is still
-     * in flight is undone, which can take up to 5 s more. Do not call it from a callback of {@link KvClient}.
+     * As {@link #acquire}, but blocks for a limited time. Unless it returns a lock, nothing is renewed, and a write
+     * that is still in flight is undone, which can take up to 5 s more. Do not call it from a callback of
+     * {@link KvClient}.
      *
      * @param wait 0 for a single attempt, or longer. The cluster always gets 5 s for its first answer
      * @return the lock, which the caller must close; empty if another holder still has it
@@ -336,8 +340,8 @@ public final class KvLock implements AutoCloseable {
     }
 
     /**
-     * Completes with the reason when the lock is lost, but not when it is released. If another client deletes or overwrites the
-     * key, that is noticed at the next renewal, within a fifth of the TTL.
+     * Completes with the reason when the lock is lost, but not when it is released. If another client deletes or
+     * overwrites the key, that is noticed at the next renewal, within a fifth of the TTL.
      */
     public CompletableFuture<String> lost() {
         return lost.copy();
@@ -355,7 +359,10 @@ public final class KvLock implements AutoCloseable {
                                         : CompletableFuture.failedFuture(failure)));
     }
 
-    /** As {@link #release}, but blocks until it has succeeded or failed. Do not call it from a callback of {@link KvClient}. */
+    /**
+     * As {@link #release}, but blocks until it has succeeded or failed. Do not call it from a callback of
+     * {@link KvClient}.
+     */
     @Override
     public void close() {
         release().handle((released, failure) -> true).join();

@@ -16,8 +16,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watch on a prefix, from {@link KvClient#watch}. It delivers each change once, in order per group. It resumes on another
- * node by itself, and keeps trying while the cluster is unavailable. Thread safe.
+ * A watch on a prefix, from {@link KvClient#watch}. It delivers each change once, in order per group. It resumes on
+ * another node by itself, and keeps trying while the cluster is unavailable. Thread safe.
  *
  * <p>While the listener blocks, the watch reads ahead by up to 4 MiB of matching changes. So its position keeps up with
  * writes to other keys, which would otherwise push it out of the nodes' history.
@@ -113,8 +113,8 @@ public final class KvWatch implements AutoCloseable {
     }
 
     /**
-     * Returns the call that delivers the events, which does nothing if they have joined an earlier call. Without merging, a
-     * listener that takes a fixed time per call would fall further and further behind.
+     * Returns the call that delivers the events, which does nothing if they have joined an earlier call. Without
+     * merging, a listener that takes a fixed time per call would fall further and further behind.
      */
     private synchronized Runnable mergeWithWaiting(Events events) {
         if (waiting == null) {
@@ -194,8 +194,8 @@ public final class KvWatch implements AutoCloseable {
     }
 
     /**
-     * Completes when the watch is closed. Fails with the listener's exception, or with a {@link KeyValueException}: {@code
-     * isHistoryGone()} then means that the application must scan again.
+     * Completes when the watch is closed. Fails with the listener's exception, or with a {@link KeyValueException}:
+     * {@code isHistoryGone()} then means that the application must scan again.
      */
     public CompletableFuture<@Nullable Void> done() {
         return done.copy();

@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The operations that a {@link KvLock} needs, with the contracts of {@link KvClient}: thread safe, non-blocking, and failing
- * with {@link io.flotilla.example.kv.thrift.KeyValueException}.
+ * The operations that a {@link KvLock} needs, with the contracts of {@link KvClient}: thread safe, non-blocking, and
+ * failing with {@link io.flotilla.example.kv.thrift.KeyValueException}.
  */
 public interface LockStore {
     CompletableFuture<Value> get(String key);

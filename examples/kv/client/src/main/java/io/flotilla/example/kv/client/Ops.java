@@ -9,8 +9,8 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Builds the parts of batches and transactions. Thread safe. Each method throws {@link IllegalArgumentException} if the key
- * has an unpaired surrogate.
+ * Builds the parts of batches and transactions. Thread safe. Each method throws {@link IllegalArgumentException} if the
+ * key has an unpaired surrogate.
  */
 public final class Ops {
     private Ops() {}
@@ -37,7 +37,9 @@ public final class Ops {
         return new Comparison().setKey(utf8(key)).setRevision(revision);
     }
 
-    /** Rounds up, so that a key does not expire early. Saturates, so that the node reports a value that is out of range. */
+    /**
+     * Rounds up, so that a key does not expire early. Saturates, so that the node reports a value that is out of range.
+     */
     static long millis(Duration time) {
         long ms = TimeUnit.MILLISECONDS.convert(time);
         return ms < Long.MAX_VALUE && time.compareTo(Duration.ofMillis(ms)) > 0 ? ms + 1 : ms;
