@@ -162,6 +162,6 @@ class StepWorkerEndTest {
         worker.submit(new Control.Drain(1, new LeaderCounts(Map.of()), drained));
         assertThat(stopped).isCompletedExceptionally();
         assertThat(saved).isCompletedExceptionally();
-        assertThat(drained).as("nothing is led any more").isCompleted();
+        assertThat(drained).as("no successor is known").isCompletedExceptionally();
     }
 }
