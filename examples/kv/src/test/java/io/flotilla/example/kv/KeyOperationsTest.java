@@ -110,7 +110,7 @@ class KeyOperationsTest extends NodesTestBase {
                         put + "{\"put\":\"b\",\"valBase64\":\"*\"}]}",
                         "not base64",
                         put + "{\"get\":\"\\ud800\"}]}",
-                        "Unicode")
+                        "surrogate")
                 .forEach((body, cause) -> assertThat(nodes.send(1, "POST", "/raft/batch", body))
                         .startsWith("400")
                         .contains(cause));
