@@ -35,9 +35,10 @@ final class Database implements AutoCloseable {
     /** The views of the hashes that have not begun. */
     private final Set<SnapshotView> hashViews = ConcurrentHashMap.newKeySet();
     /**
-     * A running hash holds the read lock. The engine never closes under one, but a reader may have obtained a hash too.
+     * Calls that may overlap {@link #close} hold the read lock: a hash that a reader has obtained, and other groups'
+     * flushes.
      */
-    private final ReadWriteLock hashing = new ReentrantReadWriteLock();
+    private final ReadWriteLock inUse = new ReentrantReadWriteLock();
 
     private volatile boolean closing;
 
@@ -76,7 +77,7 @@ final class Database implements AutoCloseable {
         SnapshotView view = newSnapshot();
         hashViews.add(view);
         return stop -> {
-            hashing.readLock().lock();
+            inUse.readLock().lock();
             try {
                 if (!hashViews.remove(view)) {
                     throw new IllegalStateException("the hash was already computed, or its database is closed");
@@ -85,7 +86,7 @@ final class Database implements AutoCloseable {
                     return view.hash(() -> closing || stop.isStopped());
                 }
             } finally {
-                hashing.readLock().unlock();
+                inUse.readLock().unlock();
             }
         };
     }
@@ -109,10 +110,30 @@ final class Database implements AutoCloseable {
         db.flushWal(true);
     }
 
-    /** Waits until this database's memtables are in table files. */
+    /** The approximate size of the data in memtables; 0 if there is none, or the database is closed. Thread safe. */
+    long unflushedBytes() {
+        inUse.readLock().lock();
+        try {
+            boolean empty = closing
+                    || (db.getLongProperty("rocksdb.num-entries-active-mem-table") == 0
+                            && db.getLongProperty("rocksdb.num-immutable-mem-table") == 0);
+            return empty ? 0 : db.getLongProperty("rocksdb.cur-size-all-mem-tables");
+        } catch (RocksDBException e) {
+            return 0; // it could not be flushed either
+        } finally {
+            inUse.readLock().unlock();
+        }
+    }
+
+    /** Waits until the memtables are in table files. Does nothing once the database is closed. Thread safe. */
     void flush() throws RocksDBException {
+        inUse.readLock().lock();
         try (FlushOptions waiting = new FlushOptions().setWaitForFlush(true)) {
-            db.flush(waiting);
+            if (!closing) {
+                db.flush(waiting);
+            }
+        } finally {
+            inUse.readLock().unlock();
         }
     }
 
@@ -123,14 +144,14 @@ final class Database implements AutoCloseable {
     @Override
     public void close() throws RocksDBException {
         closing = true;
-        hashing.writeLock().lock();
+        inUse.writeLock().lock();
         try (options;
                 unsynced) {
             hashViews.forEach(SnapshotView::close);
             hashViews.clear();
             db.closeE();
         } finally {
-            hashing.writeLock().unlock();
+            inUse.writeLock().unlock();
         }
     }
 }

@@ -31,6 +31,7 @@ class RocksDbAdapter implements DirectoryStateMachine {
     @Override
     public final long open(Path directory, StopSignal stop) throws RocksDBException {
         database = new Database(stores.newOptions(), directory);
+        stores.memtableLimit().add(database());
         Database.Progress progress = database().progress();
         timeMs = progress.timeMs();
         return progress.index();
@@ -49,10 +50,7 @@ class RocksDbAdapter implements DirectoryStateMachine {
 
     private void commit(BatchView view, long index) throws RocksDBException {
         database().commit(view, new Database.Progress(index, timeMs));
-        // RocksDB's own stall at the limit could wait forever for the memtables of idle groups, which nothing flushes.
-        if (stores.isOverMemoryLimit()) {
-            database().flush();
-        }
+        stores.memtableLimit().enforce(database());
     }
 
     @Override
@@ -91,6 +89,7 @@ class RocksDbAdapter implements DirectoryStateMachine {
         Database open = database;
         database = null;
         if (open != null) {
+            stores.memtableLimit().remove(open);
             open.close();
         }
     }

@@ -41,6 +41,7 @@ public final class RocksDbStores implements AutoCloseable {
     private final Consumer<Options> adjust;
     private final Cache cache;
     private final WriteBufferManager memtables;
+    private final MemtableLimit memtableLimit;
     private final Filter filter;
     private boolean closed;
 
@@ -49,8 +50,8 @@ public final class RocksDbStores implements AutoCloseable {
      *
      * @param root see {@link StateMachineFactory#inDirectory}
      * @param memoryBytes the native memory for cached blocks, indexes and memtables of all groups, at least 8 MiB.
-     *     Memtables are flushed once they take half of it. If flushes fall behind and they take all of it, updates wait
-     *     for them
+     *     Memtables are flushed once they take half of it. If they take all of it, updates wait until the largest are
+     *     flushed
      * @throws IllegalArgumentException if {@code memoryBytes} is too small
      */
     public RocksDbStores(Path root, long memoryBytes) {
@@ -74,6 +75,7 @@ public final class RocksDbStores implements AutoCloseable {
         RocksDB.loadLibrary();
         this.cache = new LRUCache(memoryBytes);
         this.memtables = new WriteBufferManager(memoryBytes / 2, cache);
+        this.memtableLimit = new MemtableLimit(memoryBytes, this::pinnedBytes);
         this.filter = new BloomFilter(BLOOM_BITS_PER_KEY);
     }
 
@@ -95,9 +97,16 @@ public final class RocksDbStores implements AutoCloseable {
         return cache.getUsage();
     }
 
-    /** Whether the memory that cannot be evicted, which is mostly memtables, exceeds the limit. */
-    synchronized boolean isOverMemoryLimit() {
-        return !closed && cache.getPinnedUsage() > memoryBytes;
+    MemtableLimit memtableLimit() {
+        return memtableLimit;
+    }
+
+    /**
+     * The memtables are charged to the cache as pinned entries. Beside them, only blocks that are being read are
+     * pinned.
+     */
+    private synchronized long pinnedBytes() {
+        return closed ? 0 : cache.getPinnedUsage();
     }
 
     /** The caller closes the options after its database. */
@@ -123,8 +132,7 @@ public final class RocksDbStores implements AutoCloseable {
                 .setTableFormatConfig(new BlockBasedTableConfig()
                         .setBlockCache(cache)
                         .setFilterPolicy(filter)
-                        .setCacheIndexAndFilterBlocks(true)
-                        .setPinL0FilterAndIndexBlocksInCache(true))
+                        .setCacheIndexAndFilterBlocks(true))
                 .setWriteBufferManager(memtables)
                 .setWriteBufferSize(Math.min(MAX_MEMTABLE_BYTES, memoryBytes / 4))
                 .setArenaBlockSize(ARENA_BLOCK_BYTES)

@@ -155,6 +155,25 @@ class RocksDbContractTest extends DirectoryStateMachineContract {
     }
 
     @Test
+    void memtablesOfIdleGroupsAreFlushedAtTheLimit(@TempDir Path directory) throws Exception {
+        List<ManagedStateMachine> machines = new ArrayList<>();
+        try (var stores = new RocksDbStores(directory, 8 << 20)) {
+            StateMachineFactory factory = stores.factory((group, replica) -> new Notes());
+            // Each takes an arena block of 128 KiB, and is never written again.
+            for (int group = 0; group < 100; group++) {
+                machines.add(open(factory, group));
+                machines.get(group).update(commands(1, "key=" + "x".repeat(4_000)));
+
+                assertThat(stores.usedMemoryBytes()).isLessThanOrEqualTo(8 << 20);
+            }
+        } finally {
+            for (ManagedStateMachine machine : machines) {
+                machine.close();
+            }
+        }
+    }
+
+    @Test
     void checkpointIsCompleteDuringFlushesAndCompactions(@TempDir Path directory) throws Exception {
         try (var stores = new RocksDbStores(
                         directory,
