@@ -53,7 +53,11 @@ final class PlannedGroup {
 
     /** Whether {@code host} has no more links to the group's members that are down, or bad, than {@code other}. */
     boolean reachesAsMany(PlannedHost host, PlannedHost other) {
-        return countMembers(host.state.downLinks()) <= countMembers(other.state.downLinks())
+        // A bad link between the two is no tie, because the reports on their other links may be in flight.
+        boolean acrossBadLink =
+                !host.id.equals(other.id) && other.state.badLinks().contains(host.id);
+        return !acrossBadLink
+                && countMembers(host.state.downLinks()) <= countMembers(other.state.downLinks())
                 && countMembers(host.state.badLinks()) <= countMembers(other.state.badLinks());
     }
 
