@@ -243,7 +243,8 @@ public final class NodeHost implements AutoCloseable {
      *
      * @return the ids of the groups in which no other voter has taken over before the timeout: this host still leads
      *     them, or has stepped down and knows no successor. Fails with {@link FlotillaException.Stopped} if
-     *     {@link #close} was called before, or if the host stops before the drain ends
+     *     {@link #close} was called before, or if the host stops before the drain ends, and with
+     *     {@link FlotillaException.Unavailable} if the host has failed
      */
     public CompletableFuture<List<Long>> drain(Duration timeout) {
         return host.drain(Request.timeoutNs(timeout));

@@ -88,5 +88,6 @@ record EventDelivery(WorkerParts parts, PeerEvents peers) {
     void disableAll(String reason) {
         parts.groups.disableAll(reason);
         parts.lifecycle.onFenced(reason);
+        parts.drainer.fail(new FlotillaException.Unavailable(Outcome.UNKNOWN, reason, null));
     }
 }

@@ -158,7 +158,7 @@ final class WorkerParts {
         router.close(cause);
         lifecycle.close(cause);
         records.close(cause);
-        drainer.close(cause);
+        drainer.fail(cause);
         deletion.fail(cause);
     }
 }

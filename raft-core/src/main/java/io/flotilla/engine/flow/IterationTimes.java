@@ -3,8 +3,9 @@ package io.flotilla.engine.flow;
 /**
  * Estimates how long a receipt is delayed by the event loops, from the iterations of this host's step workers. A
  * request and its receipt each wait for an iteration on both hosts. One of these may be the longest recent one. The
- * others are as long only if long iterations follow each other, and not after a single pause, such as a garbage
- * collection or the cutting of a large command. Not thread safe.
+ * others count by the share of the recent time that such long iterations have taken. So an occasional pause of some
+ * tens of milliseconds, such as a garbage collection or the cutting of a large command, counts little more than once.
+ * Not thread safe.
  */
 final class IterationTimes {
     private static final int ITERATIONS_PER_RECEIPT = 4;

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /** Moves the leaderships of one step worker to other hosts, and keeps them away until the drain ends. */
 public final class Drainer {
@@ -44,6 +45,7 @@ public final class Drainer {
     private final ArrayDeque<Replica> queued = new ArrayDeque<>();
 
     private boolean draining;
+    private @Nullable FlotillaException failure;
     private long busyAtNs;
     private long received;
 
@@ -71,6 +73,9 @@ public final class Drainer {
         }
         waiters.add(new Waiter(timers.nowNs() + drain.timeoutNs(), drain.done()));
         announceDraining();
+        if (failure != null) {
+            fail(failure);
+        }
         poll();
     }
 
@@ -244,9 +249,13 @@ public final class Drainer {
                 || leader.raft().serving().hasLateVoter(notDraining.and(connected), timers.protocolNowNs());
     }
 
-    /** Fails the drains that still wait, because their groups may have no successor. The worker has stopped. */
-    public void close(FlotillaException cause) {
-        waiters.forEach(waiter -> waiter.done.completeExceptionally(cause));
+    /**
+     * Fails the waiting drains and all later ones, because a host that has stopped or failed learns of no successors.
+     */
+    public void fail(FlotillaException cause) {
+        failure = cause;
+        List<Waiter> failed = List.copyOf(waiters);
         waiters.clear();
+        failed.forEach(waiter -> waiter.done.completeExceptionally(cause));
     }
 }

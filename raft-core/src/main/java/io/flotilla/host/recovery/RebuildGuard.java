@@ -37,7 +37,7 @@ final class RebuildGuard {
             ServiceCodec.LONG);
 
     static final String FAILED_REMEDY =
-            "; bring the other members back, or fix the cause and call Groups.resume, or use StoppedHost.repair";
+            "; try again when the other members are reachable, or fix the cause and call Groups.resume";
 
     private record Group(long id, long uid) {}
 

@@ -75,6 +75,21 @@ class DeadWorkerTest {
                 .containsOnly("failed");
     }
 
+    @Test
+    void drainOfAHostWhoseStoreHasFailedFails() {
+        Stage stage = open(EngineConfig.DEFAULT);
+        NodeHost host = stage.host("h1");
+        stage.disk("h1").failNextSave(InMemoryDisk.FailedSave.LOST);
+        var unused = host.propose(1, new byte[1], Duration.ofSeconds(5));
+        stage.runFor(1_000);
+
+        CompletableFuture<?> drain = host.drain(Duration.ofSeconds(5));
+        stage.runFor(100);
+
+        assertThat(drain.handle((left, cause) -> cause.getCause()))
+                .isCompletedWithValueMatching(cause -> cause instanceof FlotillaException.Unavailable);
+    }
+
     /** The order to start it was given in time; its worker sees it when the store has failed. */
     @Test
     void aReplicaThatIsStartedWhileTheStoreFailsDoesNotLookAlive() {
