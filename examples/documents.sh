@@ -14,6 +14,6 @@ elif [ $# -gt 0 ]; then
 fi
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
-use_example documents "the document store" ledger
+use_example documents "the document store"
 rm -rf "$module/target/run"
 exec "$java" "${flags[@]}" -cp "$classpath" "io.flotilla.example.documents.$main" "$module/target/run" "$@"

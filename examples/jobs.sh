@@ -9,6 +9,6 @@ if [ $# -gt 0 ]; then
 fi
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
-use_example jobs "the job queue" ledger
+use_example jobs "the job queue"
 rm -rf "$module/target/run"
 exec "$java" "${flags[@]}" -XX:TieredStopAtLevel=1 -cp "$classpath" io.flotilla.example.jobs.demo.JobsDemo "$module/target/run"

@@ -9,7 +9,7 @@
 
   <dependencies>
     <!-- Only the demo uses it, to start and call host processes. -->
-    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-ledger</artifactId><version>${project.version}</version></dependency>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-infrastructure</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 

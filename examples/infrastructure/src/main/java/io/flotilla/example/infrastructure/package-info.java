@@ -1,4 +1,4 @@
-/** Slow links and disks on one machine, for the benchmark and for fault injection. */
+/** Child processes, and slow links and disks on one machine, for the demos, the benchmark and fault injection. */
 @NullMarked
 package io.flotilla.example.infrastructure;
 

@@ -2,7 +2,7 @@ package io.flotilla.example.documents.benchmark;
 
 import io.flotilla.NodeHost;
 import io.flotilla.config.NodeHostConfig;
-import io.flotilla.example.ledger.demo.LineServer;
+import io.flotilla.example.infrastructure.LineServer;
 import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.statemachine.StateMachineFactory;

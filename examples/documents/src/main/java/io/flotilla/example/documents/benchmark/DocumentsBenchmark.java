@@ -1,7 +1,7 @@
 package io.flotilla.example.documents.benchmark;
 
-import io.flotilla.example.ledger.demo.HostProcess;
-import io.flotilla.example.ledger.demo.Hosts;
+import io.flotilla.example.infrastructure.HostProcess;
+import io.flotilla.example.infrastructure.Hosts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;

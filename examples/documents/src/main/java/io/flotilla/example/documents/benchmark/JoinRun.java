@@ -1,9 +1,9 @@
 package io.flotilla.example.documents.benchmark;
 
+import io.flotilla.example.infrastructure.HostProcess;
+import io.flotilla.example.infrastructure.Hosts;
 import io.flotilla.example.infrastructure.Infrastructure;
 import io.flotilla.example.infrastructure.Link;
-import io.flotilla.example.ledger.demo.HostProcess;
-import io.flotilla.example.ledger.demo.Hosts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.flotilla.example.documents.demo;
 
-import io.flotilla.example.ledger.demo.Hosts;
+import io.flotilla.example.infrastructure.Hosts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

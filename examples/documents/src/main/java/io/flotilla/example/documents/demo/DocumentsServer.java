@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.flotilla.NodeHost;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.example.documents.Documents;
-import io.flotilla.example.ledger.demo.LineServer;
+import io.flotilla.example.infrastructure.LineServer;
 import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.statemachine.StateMachineFactory;

@@ -1,8 +1,8 @@
 package io.flotilla.example.jobs.demo;
 
+import io.flotilla.example.infrastructure.HostProcess;
+import io.flotilla.example.infrastructure.Hosts;
 import io.flotilla.example.jobs.Job;
-import io.flotilla.example.ledger.demo.HostProcess;
-import io.flotilla.example.ledger.demo.Hosts;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

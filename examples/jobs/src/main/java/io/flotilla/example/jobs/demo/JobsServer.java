@@ -2,9 +2,9 @@ package io.flotilla.example.jobs.demo;
 
 import io.flotilla.NodeHost;
 import io.flotilla.config.NodeHostConfig;
+import io.flotilla.example.infrastructure.Hosts;
+import io.flotilla.example.infrastructure.LineServer;
 import io.flotilla.example.jobs.Jobs;
-import io.flotilla.example.ledger.demo.Hosts;
-import io.flotilla.example.ledger.demo.LineServer;
 import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.PlacementConfig;

@@ -1,5 +1,7 @@
 package io.flotilla.example.ledger.demo;
 
+import io.flotilla.example.infrastructure.HostProcess;
+import io.flotilla.example.infrastructure.Hosts;
 import io.flotilla.example.ledger.Book;
 import io.flotilla.example.ledger.Transfer;
 import java.util.ArrayList;

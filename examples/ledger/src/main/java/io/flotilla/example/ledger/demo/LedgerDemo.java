@@ -1,5 +1,6 @@
 package io.flotilla.example.ledger.demo;
 
+import io.flotilla.example.infrastructure.Hosts;
 import io.flotilla.example.ledger.Book;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,6 +4,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.RecordedReplica;
 import io.flotilla.ReplicaRole;
 import io.flotilla.client.SessionCommand;
+import io.flotilla.example.infrastructure.LineServer;
 import io.flotilla.example.ledger.Ledger;
 import io.flotilla.example.ledger.Statement;
 import io.flotilla.example.ledger.Transfer;

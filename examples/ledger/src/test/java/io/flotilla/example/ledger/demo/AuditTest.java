@@ -3,6 +3,7 @@ package io.flotilla.example.ledger.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.SessionCommand;
+import io.flotilla.example.infrastructure.Hosts;
 import io.flotilla.example.ledger.Book;
 import io.flotilla.example.ledger.Ledger;
 import io.flotilla.example.ledger.Transfer;

@@ -3,7 +3,7 @@ package io.flotilla.example.ledger.upgrade;
 import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
 import io.flotilla.config.NodeHostConfig;
-import io.flotilla.example.ledger.demo.LineServer;
+import io.flotilla.example.infrastructure.LineServer;
 import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.transport.NettyTransport;

@@ -1,8 +1,7 @@
-package io.flotilla.example.ledger.demo;
+package io.flotilla.example.infrastructure;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.flotilla.example.infrastructure.ChildJvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -1,4 +1,4 @@
-package io.flotilla.example.ledger.demo;
+package io.flotilla.example.infrastructure;
 
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,4 +1,4 @@
-package io.flotilla.example.ledger.demo;
+package io.flotilla.example.infrastructure;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
