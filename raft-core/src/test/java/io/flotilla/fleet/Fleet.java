@@ -355,7 +355,11 @@ public final class Fleet {
     }
 
     public void until(BooleanSupplier condition) {
-        assertThat(stage.runUntil(condition, waitMs))
+        until(condition, waitMs);
+    }
+
+    public void until(BooleanSupplier condition, long ms) {
+        assertThat(stage.runUntil(condition, ms))
                 .as(() -> stage.hosts().values().stream()
                         .map(NodeHost::status)
                         .toList()

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.SnapshotInfo;
-import io.flotilla.fleet.CatchUpFixture;
+import io.flotilla.fleet.CatchUpScenario;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StorageFullException;
 import java.io.IOException;
@@ -20,7 +20,7 @@ class ExportTest {
     @ParameterizedTest
     @EnumSource(StateMachineKind.class)
     void exportOnALaggingHostHasEveryAcknowledgedWrite(StateMachineKind kind, @TempDir Path directory) {
-        CatchUpFixture late = new CatchUpFixture(kind, 0).started();
+        CatchUpScenario late = new CatchUpScenario(kind, 0).started();
         late.host(3).exportSnapshot(1, directory.resolve("backup"));
         long lastIndex = late.info(late.leaveThirdBehind()).lastIndex();
 
@@ -32,7 +32,7 @@ class ExportTest {
 
     @Test
     void exportWithoutAQuorumHasTheLocalState(@TempDir Path directory) {
-        CatchUpFixture late = new CatchUpFixture(StateMachineKind.IN_MEMORY, 0).started();
+        CatchUpScenario late = new CatchUpScenario(StateMachineKind.IN_MEMORY, 0).started();
         SnapshotInfo first = late.host(1).exportSnapshot(1, directory.resolve("backup"));
         late.propose(1, 1);
         late.awaitCaughtUp(1);
@@ -47,7 +47,7 @@ class ExportTest {
 
     @Test
     void fullDiskInPrepareSnapshotFailsOnlyThatSnapshot(@TempDir Path directory) {
-        CatchUpFixture late = new CatchUpFixture(StateMachineKind.ON_DISK, 0).started();
+        CatchUpScenario late = new CatchUpScenario(StateMachineKind.ON_DISK, 0).started();
         late.machine(1).beforePrepare = () -> {
             throw new StorageFullException("full", new IOException());
         };

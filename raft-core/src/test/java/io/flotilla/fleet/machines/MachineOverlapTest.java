@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.fleet.CatchUpFixture;
+import io.flotilla.fleet.CatchUpScenario;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.sim.OneStepWorker;
 import io.flotilla.statemachine.StateMachineKind;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** A replica's old state machine does no more work once its successor exists. */
 class MachineOverlapTest {
-    private final CatchUpFixture late = new CatchUpFixture(StateMachineKind.ON_DISK, 0).started();
+    private final CatchUpScenario late = new CatchUpScenario(StateMachineKind.ON_DISK, 0).started();
 
     private void leaveRunningThirdBehind() {
         late.stage.partition(List.of("h3"), List.of("h1", "h2"));

@@ -7,7 +7,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
-import io.flotilla.fleet.CatchUpFixture;
+import io.flotilla.fleet.CatchUpScenario;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
@@ -127,7 +127,7 @@ class MembershipChangeTest {
     /** Its log is deleted at once, and behind everything that it still writes. */
     @Test
     void aReplicaThatIsRemovedWhileItIsSavedLeavesNothingAndMayComeBackAtOnce() {
-        CatchUpFixture late = new CatchUpFixture(StateMachineKind.CONCURRENT, 10).started();
+        CatchUpScenario late = new CatchUpScenario(StateMachineKind.CONCURRENT, 10).started();
         late.await(() -> late.leader() != 0);
         long leader = late.leader();
         long leaving = leader % 3 + 1;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.config.GroupConfig;
-import io.flotilla.fleet.CatchUpFixture;
+import io.flotilla.fleet.CatchUpScenario;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
 import io.flotilla.statemachine.StateMachineKind;
@@ -28,14 +28,14 @@ class CatchUpFaultsTest {
     private static final String[] FILES = {"transfer-0", "transfer-1", "transfer-2"};
     private static final String[] RECOVERIES = {"recovery-0", "recovery-1"};
 
-    private static CatchUpFixture behind(StateMachineKind kind, int padding) {
-        CatchUpFixture late = new CatchUpFixture(kind, padding).started();
+    private static CatchUpScenario behind(StateMachineKind kind, int padding) {
+        CatchUpScenario late = new CatchUpScenario(kind, padding).started();
         late.forget();
         late.leaveThirdBehind();
         return late;
     }
 
-    private static NodeHost thirdRestarts(CatchUpFixture late) {
+    private static NodeHost thirdRestarts(CatchUpScenario late) {
         late.stage.crash("h3");
         late.machine(3).crash();
         return late.thirdReturns();
@@ -45,7 +45,7 @@ class CatchUpFaultsTest {
 
     @Test
     void crashDuringADownloadKeepsTheOldLogAndNoFile() {
-        CatchUpFixture late = behind(StateMachineKind.IN_MEMORY, CatchUpFixture.LARGE);
+        CatchUpScenario late = behind(StateMachineKind.IN_MEMORY, CatchUpScenario.LARGE);
         NodeHost third = late.thirdReturns();
         late.stage.setDelay("h1", "h3", 100);
         late.stage.setDelay("h2", "h3", 100);
@@ -62,7 +62,7 @@ class CatchUpFaultsTest {
     @ParameterizedTest
     @EnumSource
     void aCrashBetweenInstallAndRecoveryRecoversAtTheStart(StateMachineKind kind) {
-        CatchUpFixture late = behind(kind, 10);
+        CatchUpScenario late = behind(kind, 10);
         NodeHost third = late.thirdReturns();
         late.stage.hang("h3", RECOVERIES);
         late.await(
@@ -76,7 +76,7 @@ class CatchUpFaultsTest {
     @ParameterizedTest
     @EnumSource
     void crashDuringARestoreRepeatsIt(StateMachineKind kind) {
-        CatchUpFixture late = behind(kind, 10);
+        CatchUpScenario late = behind(kind, 10);
         int[] tries = new int[1];
         late.thirdReturns();
         late.machine(3).beforeRecovery = () -> {
@@ -94,7 +94,7 @@ class CatchUpFaultsTest {
     @ParameterizedTest
     @EnumSource
     void crashAfterAnyWriteLeavesAConsistentState(StateMachineKind kind) {
-        CatchUpFixture late = behind(kind, 10);
+        CatchUpScenario late = behind(kind, 10);
         SnapshotDisk files = late.stage.snapshots("h3");
         long filesBefore = files.commits();
         late.thirdReturns();
@@ -111,8 +111,8 @@ class CatchUpFaultsTest {
 
     // ---- files ------------------------------------------------------------------------------------------------------
 
-    private static void spoil(BiConsumer<CatchUpFixture, SnapshotDisk> how) {
-        CatchUpFixture late = behind(StateMachineKind.IN_MEMORY, CatchUpFixture.LARGE);
+    private static void spoil(BiConsumer<CatchUpScenario, SnapshotDisk> how) {
+        CatchUpScenario late = behind(StateMachineKind.IN_MEMORY, CatchUpScenario.LARGE);
         how.accept(late, late.stage.snapshots("h" + late.leader()));
         late.thirdReturns();
         late.awaitCaughtUp(3);
@@ -136,7 +136,7 @@ class CatchUpFaultsTest {
 
     @Test
     void snapshotOfAnotherGroupIsReplaced() {
-        CatchUpFixture other = new CatchUpFixture(StateMachineKind.IN_MEMORY, CatchUpFixture.LARGE).started();
+        CatchUpScenario other = new CatchUpScenario(StateMachineKind.IN_MEMORY, CatchUpScenario.LARGE).started();
         other.forget();
         spoil((late, disk) -> disk.replaceAll(other.stage.snapshots("h1")));
     }
@@ -145,7 +145,7 @@ class CatchUpFaultsTest {
 
     @Test
     void downloadWaitsForDiskSpace() {
-        CatchUpFixture late = behind(StateMachineKind.IN_MEMORY, CatchUpFixture.LARGE);
+        CatchUpScenario late = behind(StateMachineKind.IN_MEMORY, CatchUpScenario.LARGE);
         late.stage.snapshots("h3").setFull(true);
         NodeHost third = late.thirdReturns();
         late.await(() ->
@@ -157,7 +157,7 @@ class CatchUpFaultsTest {
     /** The snapshot that replaces a log frees space. */
     @Test
     void snapshotIsInstalledOnAFullLogStore() {
-        CatchUpFixture late = behind(StateMachineKind.IN_MEMORY, 10);
+        CatchUpScenario late = behind(StateMachineKind.IN_MEMORY, 10);
         NodeHost third = late.thirdReturns();
         late.stage.hang("h3", FILES);
         late.await(() -> third.status().contains("fetching a snapshot"));
@@ -172,7 +172,7 @@ class CatchUpFaultsTest {
 
     @Test
     void memberCatchesUpOnceTheGroupHasSpaceForASnapshot() {
-        CatchUpFixture late = new CatchUpFixture(StateMachineKind.ON_DISK, 10).started();
+        CatchUpScenario late = new CatchUpScenario(StateMachineKind.ON_DISK, 10).started();
         late.forget();
         long leader = late.leader();
         for (String host : List.of("h1", "h2", "h3")) {
@@ -191,7 +191,7 @@ class CatchUpFaultsTest {
 
     @Test
     void aMachineThatCannotRecoverIsTriedAgain() {
-        CatchUpFixture late = behind(StateMachineKind.CONCURRENT, 10);
+        CatchUpScenario late = behind(StateMachineKind.CONCURRENT, 10);
         NodeHost third = late.thirdReturns();
         late.machine(3).beforeRecovery = () -> {
             throw new IllegalStateException("not today");
@@ -209,7 +209,7 @@ class CatchUpFaultsTest {
 
     @Test
     void nextLeaderSendsTheSnapshotIfPreparingFails() {
-        CatchUpFixture late = new CatchUpFixture(StateMachineKind.ON_DISK, 10).started();
+        CatchUpScenario late = new CatchUpScenario(StateMachineKind.ON_DISK, 10).started();
         late.forget();
         long leader = late.leader();
         late.stage.snapshots("h" + leader).lose("");
@@ -225,7 +225,7 @@ class CatchUpFaultsTest {
 
     @Test
     void installWaitsForRunningUpdates() {
-        CatchUpFixture late = behind(StateMachineKind.IN_MEMORY, 10);
+        CatchUpScenario late = behind(StateMachineKind.IN_MEMORY, 10);
         int before = late.machine(3).recoveries();
         NodeHost third = late.thirdReturns();
         late.stage.hang("h3", "apply-0", "apply-1");
@@ -241,7 +241,7 @@ class CatchUpFaultsTest {
     /** The second is taken when the first is in place, and only because the log behind that is gone by then. */
     @Test
     void anotherSnapshotThatIsOfferedMeanwhileWaits() {
-        CatchUpFixture late = behind(StateMachineKind.IN_MEMORY, 10);
+        CatchUpScenario late = behind(StateMachineKind.IN_MEMORY, 10);
         NodeHost third = late.thirdReturns();
         int before = late.machine(3).recoveries();
         late.stage.hang("h3", RECOVERIES);
@@ -266,7 +266,7 @@ class CatchUpFaultsTest {
 
     @Test
     void replicaRestartsAtAnyStageOfAnInstall() {
-        CatchUpFixture late = behind(StateMachineKind.ON_DISK, CatchUpFixture.LARGE);
+        CatchUpScenario late = behind(StateMachineKind.ON_DISK, CatchUpScenario.LARGE);
         NodeHost third = late.thirdReturns();
         late.stage.hang("h3", FILES);
         late.await(() -> third.status().contains("fetching a snapshot"));
@@ -281,7 +281,7 @@ class CatchUpFaultsTest {
         late.awaitCaughtUp(3);
     }
 
-    private static void stopAndStart(CatchUpFixture late, NodeHost third) {
+    private static void stopAndStart(CatchUpScenario late, NodeHost third) {
         late.sim.await(third.groups().stopReplica(1));
         assertThat(late.machine(3).open()).isZero();
         third.startReplica(1, late.machine(3).factory());
@@ -289,7 +289,7 @@ class CatchUpFaultsTest {
 
     @Test
     void otherGroupsOfTheHostGoOnAndStartWhileAMachineRecovers() {
-        CatchUpFixture late = behind(StateMachineKind.IN_MEMORY, 10);
+        CatchUpScenario late = behind(StateMachineKind.IN_MEMORY, 10);
         boolean[] answered = new boolean[1];
         NodeHost third = late.thirdReturns();
         late.machine(3).beforeRecovery = () -> {
@@ -306,7 +306,7 @@ class CatchUpFaultsTest {
 
     @Test
     void memberNoticesItsRemovalDuringAnInstall() {
-        CatchUpFixture late = behind(StateMachineKind.IN_MEMORY, 10);
+        CatchUpScenario late = behind(StateMachineKind.IN_MEMORY, 10);
         NodeHost third = late.thirdReturns();
         late.stage.hang("h3", RECOVERIES);
         late.await(
@@ -316,14 +316,14 @@ class CatchUpFaultsTest {
 
     @Test
     void memberNoticesItsRemovalDuringADownload() {
-        CatchUpFixture late = behind(StateMachineKind.IN_MEMORY, CatchUpFixture.LARGE);
+        CatchUpScenario late = behind(StateMachineKind.IN_MEMORY, CatchUpScenario.LARGE);
         NodeHost third = late.thirdReturns();
         late.stage.hang("h3", FILES);
         late.await(() -> third.status().contains("fetching a snapshot"));
         assertIsGoneWhenRemoved(late, third);
     }
 
-    private static void assertIsGoneWhenRemoved(CatchUpFixture late, NodeHost third) {
+    private static void assertIsGoneWhenRemoved(CatchUpScenario late, NodeHost third) {
         late.sim.await(late.host(1).groups().removeMember(1, "h3", Fleet.LONG));
         late.await(() -> third.info(1).role().equals("removed"));
         late.stage.hang("h3");
@@ -340,7 +340,7 @@ class CatchUpFaultsTest {
 
     @Test
     void aHostClosesWhileAMachineRecovers() {
-        CatchUpFixture late = behind(StateMachineKind.IN_MEMORY, 10);
+        CatchUpScenario late = behind(StateMachineKind.IN_MEMORY, 10);
         NodeHost third = late.thirdReturns();
         late.stage.hang("h3", RECOVERIES);
         late.await(

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
-import io.flotilla.fleet.CatchUpFixture;
+import io.flotilla.fleet.CatchUpScenario;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.StateMachineKind;
 import java.time.Duration;
@@ -17,7 +17,7 @@ class CatchUpTest {
     @ParameterizedTest
     @EnumSource
     void aNewMemberBeginsWithASnapshot(StateMachineKind kind) {
-        CatchUpFixture late = new CatchUpFixture(kind, 10).started();
+        CatchUpScenario late = new CatchUpScenario(kind, 10).started();
         late.forget();
         late.propose(1, 1);
         late.fourthJoins();
@@ -30,7 +30,7 @@ class CatchUpTest {
         late.propose(4, 1);
     }
 
-    private static void restart(CatchUpFixture late, long host) {
+    private static void restart(CatchUpScenario late, long host) {
         late.stage.crash("h" + host);
         late.machine(host).crash();
         late.stage.start("h" + host).startReplica(1, late.machine(host).factory());
@@ -39,7 +39,7 @@ class CatchUpTest {
     @ParameterizedTest
     @EnumSource
     void returningInitialMemberInstallsASnapshot(StateMachineKind kind) {
-        CatchUpFixture late = new CatchUpFixture(kind, 10).started();
+        CatchUpScenario late = new CatchUpScenario(kind, 10).started();
         late.forget();
         late.leaveThirdBehind();
         late.thirdReturns();
@@ -55,7 +55,7 @@ class CatchUpTest {
     /** No log has the change any more, and no other follows. */
     @Test
     void membersThatCameMeanwhileAreInTheSnapshotAndThereAfterARestart() {
-        CatchUpFixture late = new CatchUpFixture(StateMachineKind.IN_MEMORY, 10).started();
+        CatchUpScenario late = new CatchUpScenario(StateMachineKind.IN_MEMORY, 10).started();
         late.leaveThirdBehind();
         late.fourthJoins();
         late.await(() -> late.info(1).membership().voters().containsKey(4L)
@@ -73,7 +73,7 @@ class CatchUpTest {
 
     @Test
     void whileItsMachineRecoversAReplicaVotesAndTakesEntriesAndNothingElse() {
-        CatchUpFixture late = new CatchUpFixture(StateMachineKind.IN_MEMORY, 10).started();
+        CatchUpScenario late = new CatchUpScenario(StateMachineKind.IN_MEMORY, 10).started();
         long leader = late.leaveThirdBehind();
         NodeHost third = late.thirdReturns();
         late.stage.hang("h3", "recovery-0", "recovery-1");
@@ -97,7 +97,7 @@ class CatchUpTest {
     @ParameterizedTest
     @EnumSource
     void entriesCommittedWhileACaptureWaitsAreNotInTheSnapshot(StateMachineKind kind) {
-        CatchUpFixture late = new CatchUpFixture(kind, 10).started();
+        CatchUpScenario late = new CatchUpScenario(kind, 10).started();
         late.await(() -> late.leader() != 0);
         long leader = late.leader();
         long saver = leader % 3 + 1;
@@ -120,7 +120,7 @@ class CatchUpTest {
      */
     @Test
     void aLogThatHasGrownPastTheSnapshotMeanwhileStays() {
-        CatchUpFixture late = new CatchUpFixture(StateMachineKind.IN_MEMORY, CatchUpFixture.LARGE).started();
+        CatchUpScenario late = new CatchUpScenario(StateMachineKind.IN_MEMORY, CatchUpScenario.LARGE).started();
         late.stage.crash("h3");
         late.machine(3).crash();
         late.await(() -> late.leader() != 0);

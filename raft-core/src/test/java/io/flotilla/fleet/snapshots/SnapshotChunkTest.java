@@ -10,7 +10,7 @@ import io.flotilla.codec.HostRequest.SnapshotChunk;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.RequestCodec;
 import io.flotilla.config.GroupConfig;
-import io.flotilla.fleet.CatchUpFixture;
+import io.flotilla.fleet.CatchUpScenario;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.snapshot.SnapshotReader;
 import io.flotilla.spi.FrameParts;
@@ -27,7 +27,7 @@ class SnapshotChunkTest {
     private static final long UID =
             GroupUid.of("sim", 1, GroupConfig.founding(1, 1, Fleet.MEMBERS).foundingMembership());
 
-    private final CatchUpFixture late = new CatchUpFixture(StateMachineKind.IN_MEMORY, 100).started();
+    private final CatchUpScenario late = new CatchUpScenario(StateMachineKind.IN_MEMORY, 100).started();
     private final RecordingListener ears = new RecordingListener("sim", "h4", Handshake.MEMBERSHIP_CHANGES);
     private final Transport fourth = late.stage.impersonate("h4");
     private long index;

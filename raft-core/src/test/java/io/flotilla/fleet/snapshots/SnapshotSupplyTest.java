@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.SnapshotLimits;
-import io.flotilla.fleet.CatchUpFixture;
+import io.flotilla.fleet.CatchUpScenario;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
 import java.time.Duration;
@@ -100,7 +100,7 @@ class SnapshotSupplyTest {
 
     @Test
     void restoringVoterWithTheNewestLogIsElectedAndHandsOver() {
-        CatchUpFixture late = new CatchUpFixture(IN_MEMORY, 10).started();
+        CatchUpScenario late = new CatchUpScenario(IN_MEMORY, 10).started();
         long leader = late.leaveThirdBehind();
         long other = 3 - leader;
         late.thirdReturns();
@@ -121,7 +121,7 @@ class SnapshotSupplyTest {
 
     @Test
     void restoringVoterLeavesTheElectionToAVoterThatCanWin() {
-        CatchUpFixture late = new CatchUpFixture(IN_MEMORY, 10).started();
+        CatchUpScenario late = new CatchUpScenario(IN_MEMORY, 10).started();
         long leader = late.leaveThirdBehind();
         late.thirdReturns();
         late.stage.hang("h3", "recovery-0", "recovery-1");

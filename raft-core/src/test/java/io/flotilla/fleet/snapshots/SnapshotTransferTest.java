@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.NodeHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.SnapshotLimits;
-import io.flotilla.fleet.CatchUpFixture;
+import io.flotilla.fleet.CatchUpScenario;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
 import io.flotilla.statemachine.StateMachineKind;
@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Test;
 class SnapshotTransferTest {
     private static final List<String> FOUNDERS = List.of("h1", "h2");
 
-    private final CatchUpFixture late = new CatchUpFixture(StateMachineKind.IN_MEMORY, CatchUpFixture.LARGE).started();
+    private final CatchUpScenario late =
+            new CatchUpScenario(StateMachineKind.IN_MEMORY, CatchUpScenario.LARGE).started();
     private final SnapshotDisk disk = late.stage.snapshots("h3");
 
     /** The third host is in the middle of a snapshot of so many parts that it will not have it for a second. */
@@ -51,7 +52,7 @@ class SnapshotTransferTest {
 
     @Test
     void repeatedRequestsCauseOneSnapshot() {
-        CatchUpFixture disks = new CatchUpFixture(StateMachineKind.ON_DISK, 10).started();
+        CatchUpScenario disks = new CatchUpScenario(StateMachineKind.ON_DISK, 10).started();
         disks.await(() -> disks.info(1).firstIndex() > 10);
         String leader = "h" + disks.leader();
         disks.stage.hang(leader, "snapshot-0", "snapshot-1");
@@ -70,7 +71,7 @@ class SnapshotTransferTest {
 
     @Test
     void whileTheLeadersHostIsBusyAnotherMemberSends() {
-        CatchUpFixture busy = new CatchUpFixture(StateMachineKind.IN_MEMORY, CatchUpFixture.LARGE);
+        CatchUpScenario busy = new CatchUpScenario(StateMachineKind.IN_MEMORY, CatchUpScenario.LARGE);
         busy.stage.setSnapshotLimits(new SnapshotLimits(1, 1, Long.MAX_VALUE));
         busy.started().forget();
         busy.leaveThirdBehind();

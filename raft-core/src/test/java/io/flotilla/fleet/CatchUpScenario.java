@@ -8,16 +8,14 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.StateMachineKind;
-import java.util.Objects;
-import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 
 /**
  * A scenario on a {@link Fleet}: three initial members of group 1 that commit entries and compact their logs, and a
  * member that must catch up: a fourth host, or the third after downtime.
  */
-public final class CatchUpFixture {
-    /** Snapshots of so many bytes take a dozen parts. */
+public final class CatchUpScenario {
+    /** A snapshot of this size is sent in a dozen chunks. */
     public static final int LARGE = 3 << 20;
 
     /** More log than is kept for a member that is away. */
@@ -25,17 +23,17 @@ public final class CatchUpFixture {
 
     public final Stage stage = new Stage(4, 7, EngineConfig.DEFAULT);
     public final Fleet sim = Fleet.on(stage, 1);
-    final TreeMap<String, HostCounter> machines = new TreeMap<>();
+
     public long proposed;
 
-    public CatchUpFixture(StateMachineKind kind, int padding) {
+    public CatchUpScenario(StateMachineKind kind, int padding) {
         for (String host : new String[] {"h1", "h2", "h3", "h4"}) {
-            machines.put(host, new HostCounter(kind, padding));
+            sim.disks.put(host + "/1", new HostCounter(kind, padding));
         }
     }
 
     public HostCounter machine(long host) {
-        return Objects.requireNonNull(machines.get("h" + host));
+        return sim.disk("h" + host, 1);
     }
 
     public NodeHost host(long host) {
@@ -46,7 +44,7 @@ public final class CatchUpFixture {
         return host(host).info(1);
     }
 
-    public CatchUpFixture started() {
+    public CatchUpScenario started() {
         for (long host = 1; host <= 3; host++) {
             startFounder(host);
         }
@@ -71,7 +69,7 @@ public final class CatchUpFixture {
         }
     }
 
-    /** The founder that leads; 0 for none. */
+    /** The initial member that is the leader; 0 for none. */
     public long leader() {
         for (long host : new long[] {1, 2, 3}) {
             if (stage.hosts().containsKey("h" + host) && info(host).role().equals("leader")) {
@@ -88,7 +86,7 @@ public final class CatchUpFixture {
                 stage.hosts().values().stream().allMatch(host -> host.info(1).firstIndex() > 10));
     }
 
-    /** The third host goes away, and the others write more than they keep for it. @return the one that leads */
+    /** Crashes the third host, and writes more than the others retain for it. Returns the leader. */
     public long leaveThirdBehind() {
         stage.crash("h3");
         machine(3).crash();
@@ -108,12 +106,12 @@ public final class CatchUpFixture {
         }
     }
 
-    /** The third host comes back. */
+    /** Restarts the third host. */
     public NodeHost thirdReturns() {
         return startFounder(3);
     }
 
-    /** The fourth host waits to become a member, and is asked for. */
+    /** Starts a joining replica on the fourth host, and requests its addition. */
     public NodeHost fourthJoins() {
         NodeHost fourth = stage.start("h4");
         fourth.startReplica(GroupConfig.joining(1), machine(4).factory());
@@ -123,10 +121,10 @@ public final class CatchUpFixture {
     }
 
     public void await(BooleanSupplier condition) {
-        assertThat(stage.runUntil(condition, 120_000)).as(this::status).isTrue();
+        sim.until(condition, 120_000);
     }
 
-    /** A host has everything, by itself. */
+    /** Waits until a host has applied all entries, and checks its state. */
     public void awaitCaughtUp(long host) {
         await(() -> host(host).info().groups().stream()
                 .anyMatch(info ->
@@ -142,17 +140,5 @@ public final class CatchUpFixture {
                 .mapToLong(GroupInfo::lastIndex)
                 .max()
                 .orElse(0);
-    }
-
-    private String status() {
-        StringBuilder words = new StringBuilder();
-        stage.hosts()
-                .forEach((name, host) -> words.append('\n')
-                        .append(name)
-                        .append(": ")
-                        .append(host.status())
-                        .append(' ')
-                        .append(stage.snapshots(name).names()));
-        return words.toString();
     }
 }
