@@ -92,7 +92,7 @@ final class BlockCommands implements CommandBatch, Command {
         data = null;
         for (int i = 0; i < source.size(); i++) {
             EntryBlock block = source.get(i);
-            if (filter != null && EntryKind.isSession(block.kind())) {
+            if (filter != null && !filter.runsAll() && EntryKind.isSession(block.kind())) {
                 for (long index = Math.max(block.firstIndex(), from);
                         index <= Math.min(block.lastIndex(), to - 1);
                         index++) {

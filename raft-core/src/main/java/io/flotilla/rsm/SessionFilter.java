@@ -18,20 +18,18 @@ import org.jspecify.annotations.Nullable;
  * their results and answers the duplicates. Owned by the thread that applies entries.
  */
 final class SessionFilter {
-    private static final Verdict[] VERDICTS = Verdict.values();
 
     private final SessionTable table;
     private final SessionResults cache;
     private final EntryCursor cursor = new EntryCursor();
     /**
-     * The ordinal of each entry's verdict, by position in the batch; valid for session entries only. Storing a
-     * reference would cost a write barrier of G1 for each entry.
+     * The verdicts other than {@code RUN}, by position in the batch. Null while there is none, as in almost every
+     * batch.
      */
-    private byte[] verdicts = {};
+    private @Nullable Verdict @Nullable [] exceptions;
 
     private long low;
     private long high;
-    private boolean sessionsMayHaveEnded;
 
     SessionFilter(SessionTable table, MemoryBudget memory) {
         this.table = table;
@@ -47,23 +45,35 @@ final class SessionFilter {
     }
 
     /** Applies the session entries in {@code [from, to)} to the table. */
-    @SuppressWarnings("EnumOrdinal") // the ordinals only index an array within this process
     void decide(List<EntryBlock> blocks, long from, long to) {
         low = from;
         high = to;
-        if (verdicts.length < to - from) {
-            verdicts = new byte[(int) (to - from)];
-        }
+        exceptions = null;
+
         for (int i = 0; i < blocks.size(); i++) {
             EntryBlock block = blocks.get(i);
             cursor.wrap(block);
             while (EntryKind.isSession(block.kind()) && next()) {
                 Verdict verdict =
                         table.apply(cursor.index(), block.bytes(), cursor.payloadOffset(), cursor.contentLength());
-                verdicts[(int) (cursor.index() - low)] = (byte) verdict.ordinal();
+                if (verdict != Verdict.RUN) {
+                    addException(cursor.index(), verdict);
+                }
             }
         }
         cursor.release();
+    }
+
+    private void addException(long index, Verdict verdict) {
+        if (exceptions == null) {
+            exceptions = new Verdict[(int) (high - low)];
+        }
+        exceptions[(int) (index - low)] = verdict;
+    }
+
+    /** Whether every session entry of the batch is a command for the state machine. */
+    boolean runsAll() {
+        return exceptions == null;
     }
 
     /** Whether the session entry at {@code index} is a command for the state machine. */
@@ -72,7 +82,8 @@ final class SessionFilter {
     }
 
     private Verdict verdictAt(long index) {
-        return VERDICTS[verdicts[(int) (index - low)]];
+        Verdict verdict = exceptions == null ? null : exceptions[(int) (index - low)];
+        return verdict == null ? Verdict.RUN : verdict;
     }
 
     /** Caches new results, and reports the outcome of every entry to {@code results} unless that is null. */
@@ -85,9 +96,8 @@ final class SessionFilter {
             }
         }
         cursor.release();
-        if (sessionsMayHaveEnded) {
-            sessionsMayHaveEnded = false;
-            cache.releaseUnneeded();
+        if (!runsAll()) {
+            cache.releaseUnneeded(); // a session may have ended
         }
     }
 
@@ -103,7 +113,7 @@ final class SessionFilter {
                     commands.value(index),
                     commands.data(index));
         }
-        sessionsMayHaveEnded |= verdict != null && verdict != Verdict.RUN;
+
         if (results == null) {
             return;
         }

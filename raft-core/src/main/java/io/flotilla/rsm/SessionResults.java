@@ -189,17 +189,27 @@ final class SessionResults {
 
     private void removeIf(IntPredicate condition) {
         int kept = 0;
+        int runStart = 0;
         for (int i = 0; i < size; i++) {
             if (condition.test(i)) {
                 dataBytes -= bytesOf(i) - OVERHEAD_BYTES;
                 bytes -= bytesOf(i);
-            } else {
-                System.arraycopy(rows, i * FIELDS, rows, kept * FIELDS, FIELDS);
-                rowData[kept++] = rowData[i];
+                kept += moveRows(runStart, i, kept);
+                runStart = i + 1;
             }
         }
+        kept += moveRows(runStart, size, kept);
         Arrays.fill(rowData, kept, size, null);
         size = kept;
+    }
+
+    /** Moves the rows {@code [from, to)} to {@code target}, and returns their number. */
+    private int moveRows(int from, int to, int target) {
+        if (from < to && from != target) {
+            System.arraycopy(rows, from * FIELDS, rows, target * FIELDS, (to - from) * FIELDS);
+            System.arraycopy(rowData, from, rowData, target, to - from);
+        }
+        return to - from;
     }
 
     private long bytesOf(int i) {

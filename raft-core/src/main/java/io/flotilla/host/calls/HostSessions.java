@@ -34,9 +34,10 @@ public final class HostSessions implements ManagedSessions {
         if (payload.length > requests.limits().maxSessionBytes()) {
             return requests.metrics().countRefusal(HostMetrics.Operation.PROPOSAL, tooBig(payload));
         }
-        ManagedProposal proposal = new ManagedProposal(groupId, deadlineNs(timeout));
+        long nowNs = requests.nowNs();
+        ManagedProposal proposal = new ManagedProposal(groupId, nowNs + Request.timeoutNs(timeout));
         requests.metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
-        proposal.submit(payload);
+        proposal.submit(payload, nowNs);
         return proposal;
     }
 
@@ -106,10 +107,10 @@ public final class HostSessions implements ManagedSessions {
         }
 
         /** Proposes the command in the group's shared session. Does not retain {@code payload}. */
-        void submit(byte[] payload) {
+        void submit(byte[] payload, long nowNs) {
             ClientSession open = forProposals.find(groupId);
             if (open != null) {
-                send(open, payload);
+                send(open, payload, nowNs);
                 return;
             }
             byte[] copy;
@@ -121,14 +122,14 @@ public final class HostSessions implements ManagedSessions {
             }
             var unused = forProposals.get(groupId, copy.length, deadlineNs).whenComplete((session, failure) -> {
                 if (failure == null) {
-                    send(session, copy);
+                    send(session, copy, requests.nowNs());
                 } else {
                     completeExceptionally(Futures.toFlotillaException(failure));
                 }
             });
         }
 
-        private void send(ClientSession session, byte[] payload) {
+        private void send(ClientSession session, byte[] payload, long nowNs) {
             if (isDone()) {
                 return;
             }
@@ -136,7 +137,7 @@ public final class HostSessions implements ManagedSessions {
             try {
                 proposal = session.newProposal(payload);
             } catch (FlotillaException.SessionExpired e) {
-                submit(payload); // another caller has just found the session expired
+                submit(payload, nowNs); // another caller has just found the session expired
                 return;
             } catch (FlotillaException e) {
                 completeExceptionally(e);
@@ -151,12 +152,12 @@ public final class HostSessions implements ManagedSessions {
                 if (failure == null) {
                     complete(result);
                 } else if (failure instanceof FlotillaException.SessionExpired && !proposal.mayHaveRunEarlier()) {
-                    submit(proposal.command());
+                    submit(proposal.command(), requests.nowNs());
                 } else {
                     completeExceptionally(failure);
                 }
             });
-            var unused = proposal.start(deadlineNs - requests.nowNs());
+            var unused = proposal.start(deadlineNs - nowNs, nowNs);
         }
 
         /** Cancels the future and ends the retries. An attempt that was already sent may still be applied. */

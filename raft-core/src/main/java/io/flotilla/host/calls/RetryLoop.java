@@ -55,7 +55,12 @@ public abstract class RetryLoop<T extends @Nullable Object> extends CallerFuture
 
     /** Starts the first attempt, and returns this future. */
     public final CompletableFuture<T> start(long timeoutNs) {
-        long nowNs = requests.nowNs();
+        return start(timeoutNs, requests.nowNs());
+    }
+
+    /** As {@link #start(long)}, for a caller that has just read the clock. */
+    final CompletableFuture<T> start(long timeoutNs, long nowNs) {
+
         deadlineNs = nowNs + timeoutNs;
         // A retry would send a large request again from its first byte, so its attempt has the whole timeout.
         // The router ends that attempt if the leader falls silent.
