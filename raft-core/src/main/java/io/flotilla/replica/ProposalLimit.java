@@ -2,6 +2,7 @@ package io.flotilla.replica;
 
 import io.flotilla.config.Limits;
 import io.flotilla.model.MemoryBudget;
+import io.flotilla.request.Measurements;
 import io.flotilla.request.MemoryLimit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +36,9 @@ public final class ProposalLimit implements MemoryLimit {
      * it. Races only make it stale.
      */
     private volatile long exemptBytes;
+
+    /** The submission time that new proposals share; 0 if the next one must read the clock. */
+    private volatile long sharedSubmissionNs;
 
     /** Whether {@link #retire} was called. Guarded by {@code this}, as are all changes to the borrowed portions. */
     private boolean retired;
@@ -92,6 +96,8 @@ public final class ProposalLimit implements MemoryLimit {
 
     @Override
     public void release(long bytes) {
+        resetSubmissionTime();
+
         long left = state.addAndGet(-bytes);
         if (exemptBytes > (left & BYTES_MASK)) {
             exemptBytes = (left & BYTES_MASK) > Limits.MAX_FRAME_BYTES ? left & BYTES_MASK : 0;
@@ -99,6 +105,29 @@ public final class ProposalLimit implements MemoryLimit {
         long used = portions(left & BYTES_MASK);
         if (used == 0 || left / ONE_PORTION - used > Math.min(used, 2 * MAX_SPARE_PORTIONS)) {
             returnSparePortions();
+        }
+    }
+
+    /**
+     * Only the time of a batch's oldest proposal is measured. So a proposal that queues up behind another one of its
+     * group shares that one's time, and saves a clock read.
+     */
+    @Override
+    public long submissionNs(Measurements metrics) {
+        long timeNs = sharedSubmissionNs;
+        if (timeNs == 0) {
+            timeNs = metrics.now();
+            if (timeNs != 0) {
+                sharedSubmissionNs = timeNs;
+            }
+        }
+        return timeNs;
+    }
+
+    /** Called when a proposal has left the step worker's queue, because it has reached its replica or has ended. */
+    void resetSubmissionTime() {
+        if (sharedSubmissionNs != 0) {
+            sharedSubmissionNs = 0;
         }
     }
 

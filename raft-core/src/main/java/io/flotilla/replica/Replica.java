@@ -267,6 +267,7 @@ public final class Replica extends Scheduled {
 
     /** Queues a proposal until the end of the iteration. */
     public void propose(Proposal proposal) {
+        handle().limit().resetSubmissionTime();
         requests().add(proposal);
     }
 

@@ -8,6 +8,11 @@ public interface MemoryLimit {
     /** Releases bytes that {@link #tryAcquire} has counted. */
     void release(long bytes);
 
+    /** The submission time of a proposal that has just acquired its permit, as {@link Measurements#now} gives it. */
+    default long submissionNs(Measurements metrics) {
+        return metrics.now();
+    }
+
     /** Called when the group has applied an entry or answered a request. */
     default void onProgress() {}
 

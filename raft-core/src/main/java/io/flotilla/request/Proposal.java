@@ -10,12 +10,12 @@ import io.flotilla.model.EntryKind;
 public sealed class Proposal extends RoutedRequest<ProposalResult> permits FencedProposal {
     private final byte[] payload;
     private final byte kind;
-    private final long submittedNs;
+    private long submittedNs;
 
     /**
      * @param kind an {@link EntryKind}
      * @param payload a copy that belongs to the proposal
-     * @param submittedNs a value of {@link Measurements#now}
+     * @param submittedNs a value of {@link Measurements#now}; ignored if {@link #setSubmittedNs} follows
      */
     public Proposal(long groupId, byte kind, byte[] payload, long timeoutNs, Routing routing, long submittedNs) {
         super(groupId, timeoutNs, routing);
@@ -46,6 +46,11 @@ public sealed class Proposal extends RoutedRequest<ProposalResult> permits Fence
 
     public long submittedNs() {
         return submittedNs;
+    }
+
+    /** Call this before the proposal is queued. */
+    public void setSubmittedNs(long nowNs) {
+        submittedNs = nowNs;
     }
 
     @Override

@@ -3,8 +3,11 @@ package io.flotilla.replica;
 import static io.flotilla.replica.ProposalLimit.PORTION_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.HostMetrics;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.model.MemoryBudget;
+import io.flotilla.request.Measurements;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 /** A group's limit borrows memory from the host's budget. */
@@ -13,7 +16,7 @@ class ProposalLimitTest {
     private final ProposalLimit limit = new ProposalLimit(3 * PORTION_BYTES, memory);
 
     @Test
-    void borrowsWholePortionsAndGivesThemBackWhenNothingIsUnderWay() {
+    void borrowsWholePortionsAndReturnsThemWhenIdle() {
         assertThat(limit.tryAcquire(1)).isTrue();
         assertThat(memory.reservedBytes()).isEqualTo(PORTION_BYTES);
         assertThat(limit.tryAcquire(PORTION_BYTES)).isTrue();
@@ -22,6 +25,19 @@ class ProposalLimitTest {
         assertThat(memory.reservedBytes()).as("near what is used, it is kept").isEqualTo(2 * PORTION_BYTES);
         limit.release(1);
         assertThat(memory.reservedBytes()).isZero();
+    }
+
+    @Test
+    void queuedProposalsShareOneClockReadUntilOneLeavesTheQueue() {
+        AtomicLong reads = new AtomicLong();
+        Measurements metrics = new Measurements(new HostMetrics() {}, reads::incrementAndGet);
+        assertThat(limit.tryAcquire(2)).isTrue();
+        assertThat(limit.submissionNs(metrics)).isEqualTo(1);
+        assertThat(limit.submissionNs(metrics)).isEqualTo(1);
+        limit.resetSubmissionTime();
+        assertThat(limit.submissionNs(metrics)).isEqualTo(2);
+        limit.release(1);
+        assertThat(limit.submissionNs(metrics)).isEqualTo(3);
     }
 
     @Test

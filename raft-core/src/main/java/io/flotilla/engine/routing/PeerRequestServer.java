@@ -154,7 +154,7 @@ public final class PeerRequestServer {
                 propose.payload(),
                 timeoutNs(propose),
                 Routing.LOCAL_ONLY,
-                host.metrics().now());
+                timers.nowNs());
         respondWhenDone(proposal, propose, fromHost, result -> responseTo(propose, result));
         acquirePermitAndSubmit(proposal, handle);
     }

@@ -214,7 +214,7 @@ public final class GroupCalls {
             long group, GroupCall<R> call, Effect effect, Duration timeout) {
         return new RetriedRequest<R>(requests, group, effect) {
             @Override
-            GroupCallRequest<R> newAttempt(long timeoutNs, long nowNs) {
+            GroupCallRequest<R> newAttempt(long timeoutNs) {
                 return new GroupCallRequest<>(groupId, call, timeoutNs, Routing.FORWARD);
             }
 

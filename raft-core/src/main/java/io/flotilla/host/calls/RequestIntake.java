@@ -31,6 +31,7 @@ import io.flotilla.request.TimedRequest;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
@@ -70,13 +71,7 @@ public final class RequestIntake {
         } catch (FlotillaException e) {
             return refuse(e);
         }
-        return countAndOffer(new Proposal(
-                groupId,
-                EntryKind.COMMAND,
-                copy,
-                Request.timeoutNs(timeout),
-                routing,
-                metrics().now()));
+        return countAndOffer(new Proposal(groupId, EntryKind.COMMAND, copy, Request.timeoutNs(timeout), routing, 0));
     }
 
     private Proposal countAndOffer(Proposal proposal) {
@@ -100,13 +95,7 @@ public final class RequestIntake {
         } catch (FlotillaException e) {
             return refuse(e);
         }
-        return countAndOffer(new FencedProposal(
-                groupId,
-                term,
-                EntryKind.COMMAND,
-                copy,
-                Request.timeoutNs(timeout),
-                metrics().now()));
+        return countAndOffer(new FencedProposal(groupId, term, EntryKind.COMMAND, copy, Request.timeoutNs(timeout), 0));
     }
 
     static boolean isLarge(int length) {
@@ -153,9 +142,12 @@ public final class RequestIntake {
         refusal = refusal != null ? refusal : acquirePermit(request);
         if (refusal != null) {
             request.reject(refusal);
-        } else {
-            enqueue(request);
+            return;
         }
+        if (request instanceof Proposal proposal) {
+            proposal.setSubmittedNs(Objects.requireNonNull(proposal.permit()).submissionNs(metrics()));
+        }
+        enqueue(request);
     }
 
     /** Acquires the request's memory permit. Returns null on success, and otherwise the error. */

@@ -27,7 +27,7 @@ public abstract class RetriedRequest<T extends @Nullable Object> extends RetryLo
         this.effect = effect;
     }
 
-    abstract RoutedRequest<T> newAttempt(long timeoutNs, long nowNs);
+    abstract RoutedRequest<T> newAttempt(long timeoutNs);
 
     /** Whether an attempt before the latest one may have been applied. */
     final boolean mayHaveRunEarlier() {
@@ -37,7 +37,7 @@ public abstract class RetriedRequest<T extends @Nullable Object> extends RetryLo
     @Override
     protected final void attempt(long timeoutNs, long nowNs) {
         mayHaveRunEarlier = effect == Effect.POSSIBLE;
-        RoutedRequest<T> attempt = newAttempt(timeoutNs, nowNs);
+        RoutedRequest<T> attempt = newAttempt(timeoutNs);
         attempt.setSpareNs(spareNs(timeoutNs, nowNs));
         attempt.observe(this);
         requests.offer(attempt);

@@ -17,8 +17,8 @@ public class SessionProposal extends RetriedRequest<ProposalResult> {
     }
 
     @Override
-    final Proposal newAttempt(long timeoutNs, long nowNs) {
-        return new Proposal(groupId, EntryKind.SESSION, entry, timeoutNs, Routing.FORWARD, nowNs);
+    final Proposal newAttempt(long timeoutNs) {
+        return new Proposal(groupId, EntryKind.SESSION, entry, timeoutNs, Routing.FORWARD, 0);
     }
 
     @Override

@@ -90,4 +90,16 @@ class ObservationTest implements HostListener, HostMetrics {
         assertThat(samples).containsOnlyKeys(Sample.values());
         assertThat(samples.get(Sample.REPLICATION_NS)).isBetween(5_000_000L, 15_000_000L);
     }
+
+    @Test
+    void queueTimeExcludesTheWaitOfEarlierBatches() {
+        fleet.stage.setDelays(50);
+        var first = fleet.host(1).propose(1, COMMAND, TIMEOUT);
+        fleet.stage.runFor(30);
+        assertThat(first).isNotDone();
+        samples.clear();
+        fleet.write(1);
+
+        assertThat(samples.get(Sample.QUEUE_NS)).isBetween(0L, 10_000_000L);
+    }
 }
