@@ -7,7 +7,9 @@ import io.flotilla.config.LeaderBalancing;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.sim.check.Invariant;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 
 /** Checks {@link Invariant#SERVING_LEADERS} for a host that stays up, but applies nothing or is far from its peers. */
 final class ImpairedHost {
@@ -44,9 +46,27 @@ final class ImpairedHost {
         HostHealth health = victim.runningNode().health();
         groups.forEach(group -> cluster.require(
                 otherVoters(group) == 0
+                        || !halfOfVotersKeepUp(group)
                         || (!health.ready() && health.unreadyGroups().contains(group.id)),
                 Invariant.SERVING_LEADERS,
                 () -> victim + " applies nothing in " + group + ", but reports " + health));
+    }
+
+    /**
+     * Otherwise the victim stays ready, so that an overload cannot make all hosts unready. Another host lags here only
+     * if one of its replicas installs a snapshot.
+     */
+    private boolean halfOfVotersKeepUp(GroupModel group) {
+        Collection<String> voters = Objects.requireNonNull(victim.info(group.id))
+                .membership()
+                .voters()
+                .values();
+        long installing = cluster.hosts.stream()
+                .filter(host -> host != victim && host.isUp() && voters.contains(host.id))
+                .filter(host -> host.runningNode().info().groups().stream()
+                        .anyMatch(info -> info.role().equals("installing")))
+                .count();
+        return installing == 0 || 2 * (voters.size() - 1 - installing) >= voters.size();
     }
 
     /** Blocks until the distant victim reports that it is slow, and the balancer has moved its leaderships. */

@@ -99,6 +99,10 @@ final class HostReplicas {
         } catch (FlotillaException.InvalidRequest e) {
             world.after(RETRY_NS, () -> start(group)); // the previous stop has not finished
         } catch (FlotillaException.Unavailable e) {
+            if (host.node() != running) {
+                return false; // the process has crashed during the call, and its caller with it
+            }
+
             mustBeClosed(group, "was refused");
             expect(
                     host.isExcused()

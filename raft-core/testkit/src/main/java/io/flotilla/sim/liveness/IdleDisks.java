@@ -1,5 +1,7 @@
 package io.flotilla.sim.liveness;
 
+import io.flotilla.engine.flow.Timings;
+import io.flotilla.sim.Setting;
 import io.flotilla.sim.World;
 import io.flotilla.sim.check.Invariant;
 
@@ -12,7 +14,10 @@ final class IdleDisks implements LivenessScenario {
 
     @Override
     public void run(World world, Liveness phase) {
-        world.runFor(SETTLED_NS);
+        // A host also writes once when it forgets a peer that the faults have taken away.
+        Timings timings = new Timings();
+        timings.onReplicaStarted(world.shape().get(Setting.ELECTION_MS) * 1_000_000);
+        world.runFor(SETTLED_NS + timings.peerExpiryNs());
         long before = diskWork(world);
         world.runFor(IDLE_NS);
         long work = diskWork(world) - before;

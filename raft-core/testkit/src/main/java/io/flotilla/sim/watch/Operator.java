@@ -149,8 +149,11 @@ public final class Operator {
             // A fault may have restarted the replica meanwhile, which rebuilds an in-memory state.
             boolean isRebuilt = !isDurable(node, group) && host.hasStartedAfter(group, sinceNs);
             if (delayNs >= SETTLES_WITHIN_NS && !host.isDisturbed(sinceNs) && !isRebuilt) {
-                boolean goesOn =
-                        node.info().groups().stream().anyMatch(info -> info.groupId() == group && !isQuarantined(info));
+                // A replica that its group has removed reports that instead of its quarantine.
+                boolean goesOn = node.info().groups().stream()
+                        .anyMatch(info -> info.groupId() == group
+                                && !isQuarantined(info)
+                                && !info.role().equals("removed"));
                 world.expect(
                         !goesOn,
                         Invariant.LOUD_DAMAGE,
@@ -172,8 +175,9 @@ public final class Operator {
                         threw.remove(group);
                         return;
                     }
+                    // On a host whose store was rolled back, replicas start, but all of them stay disabled.
                     world.expect(
-                            !again,
+                            !again || node.status().startsWith("host is disabled"),
                             Invariant.LOUD_DAMAGE,
                             host + " starts group " + group + " from what failed in memory");
                     if (resumesInPlace && world.numbers().chance(50)) {
