@@ -28,6 +28,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Five simulated hosts, the models of their groups, and a trace of the calls made so far. */
@@ -108,6 +109,14 @@ final class Cluster {
         initial.forEach((replicaId, host) ->
                 configs.put(host, setup.configure(GroupConfig.founding(group.id, replicaId, initial))));
         return configs;
+    }
+
+    /** The ids of the groups whose replica on this host is quarantined. */
+    Set<Long> quarantinedOn(String host) {
+        return allGroups.stream()
+                .filter(group -> group.state(host) == ReplicaState.QUARANTINED)
+                .map(group -> group.id)
+                .collect(Collectors.toSet());
     }
 
     GroupModel group(long id) {

@@ -34,7 +34,9 @@ final class ClusterChecks {
             return; // no reachable host knows that the group was destroyed
         }
         for (String host : Cluster.hosts(cluster::isReachable)) {
-            if (group.state(host) == ReplicaState.RUNNING && !group.members.containsKey(host)) {
+            boolean started =
+                    group.state(host) == ReplicaState.RUNNING || group.state(host) == ReplicaState.QUARANTINED;
+            if (started && !group.members.containsKey(host)) {
                 cluster.awaitUntil(
                         host + " deletes its replica of group " + group.id, () -> isDeleted(cluster, group, host));
                 group.setState(host, ReplicaState.ABSENT);

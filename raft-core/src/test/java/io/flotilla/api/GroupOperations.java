@@ -20,6 +20,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 
 /** Creating, importing, listing, deleting and destroying groups and replicas on running hosts. */
 final class GroupOperations {
@@ -191,12 +193,16 @@ final class GroupOperations {
         Groups groups = step.on(host, "startAll").groups();
         assertThat(groups.startAll(id -> null)).isEmpty();
         checkRecorded(cluster, host);
+        Set<Long> quarantined = cluster.quarantinedOn(host);
+        Set<Long> failing = new TreeSet<>(quarantined);
+        failing.add(step.group.id);
         assertThat(groups.startAll(id -> id == step.group.id
                         ? wrongFactory(step.group)
                         : cluster.machines(cluster.group(id), host).factory()))
-                .containsOnlyKeys(step.group.id);
-        assertThat(groups.startAll(id -> cluster.machines(step.group, host).factory()))
-                .isEmpty();
+                .containsOnlyKeys(failing);
+        assertThat(groups.startAll(id -> cluster.machines(step.group, host).factory())
+                        .keySet())
+                .isEqualTo(quarantined);
         cluster.allGroups.stream()
                 .filter(group -> group.state(host) == ReplicaState.STOPPED)
                 .forEach(group -> group.setState(host, ReplicaState.RUNNING));

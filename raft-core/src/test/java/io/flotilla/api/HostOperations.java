@@ -11,6 +11,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.api.Cluster.HostState;
 import io.flotilla.api.GroupModel.ReplicaState;
 import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StateMachineKind;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -105,9 +106,13 @@ final class HostOperations {
                 if (group.state(host) == ReplicaState.RUNNING || group.state(host) == ReplicaState.QUARANTINED) {
                     factories.put(group.id, cluster.machines(group, host).factory());
                 }
+                // Only a state on disk stays quarantined; the start rebuilds one in memory.
+                if (group.state(host) == ReplicaState.QUARANTINED && group.kind != StateMachineKind.ON_DISK) {
+                    group.setState(host, ReplicaState.RUNNING);
+                }
             }
             if (cluster.setup.resolver()) {
-                assertThat(node.groups().startAll(factories::get)).isEmpty();
+                assertThat(node.groups().startAll(factories::get).keySet()).isEqualTo(cluster.quarantinedOn(host));
             } else {
                 factories.forEach(node::startReplica);
             }

@@ -66,7 +66,7 @@ final class ImpairedHost {
                 .filter(host -> host.runningNode().info().groups().stream()
                         .anyMatch(info -> info.role().equals("installing")))
                 .count();
-        return installing == 0 || 2 * (voters.size() - 1 - installing) >= voters.size();
+        return 2 * (voters.size() - 1 - installing) >= voters.size();
     }
 
     /** Blocks until the distant victim reports that it is slow, and the balancer has moved its leaderships. */
