@@ -20,7 +20,6 @@ public interface HostMetrics {
         /**
          * Nanoseconds that a batch's oldest proposal waited on the leader's host, from its submission to its append.
          * If proposals that queued up together fill several batches, each batch counts from the first submission.
-         *
          */
         QUEUE_NS,
         /** Nanoseconds of one durable write of the log store. */

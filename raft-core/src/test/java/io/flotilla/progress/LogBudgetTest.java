@@ -9,11 +9,13 @@ import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** One budget bounds the logs of a host, and lagging members keep their log within it. */
+@Tag("long")
 class LogBudgetTest {
     private static final int BUDGET = 4 << 20;
     private static final EngineConfig SMALL = EngineConfig.DEFAULT.withLogBudgetBytes(BUDGET);

@@ -10,6 +10,7 @@ import io.flotilla.model.Message;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Members lose power at any point of a membership change, also with entries sent but not yet durable. Afterwards the
  * group has a leader, no change in progress, and every committed entry.
  */
+@Tag("long")
 class InterruptedChangeTest {
     private static final long SECOND = 1_000_000_000L;
     private static final long PATIENCE = 30 * SECOND;

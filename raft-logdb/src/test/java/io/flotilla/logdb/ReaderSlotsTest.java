@@ -34,6 +34,7 @@ import org.lmdbjava.EnvFlags;
 
 /** LMDB has 126 places for readers, of all processes together. */
 @Tag("long")
+@Tag("release")
 class ReaderSlotsTest {
     private static final int READERS = 200;
     private static final int ALL = 126;

@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Names and addresses as machines really have them. Every name leads to 127.0.0.1 here, but for one. */
 @Tag("long")
+@Tag("release")
 class HostNamesTest {
     private static final String DEPLOYMENT = "names";
     private static final String DEBIAN = "vm";

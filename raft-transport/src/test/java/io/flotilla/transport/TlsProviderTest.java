@@ -13,6 +13,7 @@ import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * The choice of the TLS provider, and the release of its native memory. The build runs all TLS tests with and without
  * BoringSSL.
  */
+@Tag("long")
 class TlsProviderTest {
     private static final String DEPLOYMENT = "tls";
     private static final boolean IS_NATIVE = !Boolean.getBoolean("io.netty.handler.ssl.noOpenSsl");

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** User code may take as long as it likes: it costs its own group, and a bounded number of threads. */
+@Tag("long")
 class UserCodeTest {
     private static final byte[] HANG = {'h'};
     private static final byte[] FAIL = {'f'};
@@ -139,7 +140,6 @@ class UserCodeTest {
     }
 
     @Test
-    @Tag("long")
     void aHostClosesAlthoughAStateMachineHangsAndTellsItsCallers() {
         HangingMachine hangs = new HangingMachine();
         HangingMachine lookups = new HangingMachine();

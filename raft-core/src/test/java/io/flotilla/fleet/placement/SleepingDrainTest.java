@@ -23,6 +23,7 @@ class SleepingDrainTest {
 
     @Test
     @Tag("long")
+    @Tag("release")
     void drainMovesAllLeadersIfAPeerHasJustCrashed() {
         Fleet groups = Fleet.manyGroups(9_000, PRODUCTION);
         groups.stage.runFor(12_000);

@@ -72,6 +72,7 @@ class ResultTest {
 
     @Test
     @Tag("long")
+    @Tag("release")
     void rejectedProposalDoesNotCountAgainstTheLimit() {
         Fleet sim = Fleet.ready(92, 1);
         long leader = sim.leaderOf(1, 1);

@@ -17,11 +17,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Snapshots that wait, hang or fail take little from their own group and from others. */
+@Tag("long")
 class SnapshotContainmentTest {
     private static final Duration LONG = Duration.ofHours(1);
     private static final byte[] LARGE = new byte[100_000];

@@ -22,11 +22,13 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The simulator runs the timers and leader callbacks of a user's state machine, and compares replicas after each timer.
  */
+@Tag("long")
 class TimerSimulationTest {
     private final AtomicLong fired = new AtomicLong();
     private final AtomicLong stops = new AtomicLong();

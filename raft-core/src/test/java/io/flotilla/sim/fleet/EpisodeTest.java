@@ -10,6 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs each episode of the campaign with its first seeds. {@code -Depisode.seeds=N} runs more. */
+@Tag("long")
 class EpisodeTest {
     private static final int SEEDS = Integer.getInteger("episode.seeds", 3);
 
@@ -25,7 +26,6 @@ class EpisodeTest {
         forEachSeed(seed -> Histories.run(seed, kind, directory));
     }
 
-    @Tag("long")
     @ParameterizedTest
     @EnumSource
     void snapshotFaultStaysContained(SnapshotFaults.Kind kind) {
@@ -44,13 +44,11 @@ class EpisodeTest {
         forEachSeed(LargeMessages::run);
     }
 
-    @Tag("long")
     @Test
     void directoriesStayWhole() {
         forEachSeed(DirectoryFaults::run);
     }
 
-    @Tag("long")
     @ParameterizedTest
     @EnumSource
     void leadersAvoidABadLink(LinkEpisode.Kind kind) {

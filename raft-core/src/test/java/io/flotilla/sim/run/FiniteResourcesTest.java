@@ -11,9 +11,11 @@ import io.flotilla.sim.Setting;
 import io.flotilla.sim.Setup;
 import io.flotilla.sim.Shape;
 import io.flotilla.sim.Simulation;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Faults on links, disks and state machines of finite speed. The campaign runs many more seeds. */
+@Tag("long")
 class FiniteResourcesTest {
     private static final long EVENTS = Long.getLong("sim.events", 5_000);
 

@@ -9,9 +9,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 
 /** Replays the saved scenarios that once failed. */
+@Tag("long")
 class ReplayTest {
     private static final Path KEPT = Path.of(System.getProperty("project.basedir", "."), "src/test/resources/sim");
 

@@ -29,6 +29,7 @@ import org.lmdbjava.Txn;
 
 /** The commands, as an operator uses them. */
 @Tag("long")
+@Tag("release")
 class CommandLineTest extends NodesTestBase {
     @Test
     void keysAndAdministration() throws IOException {

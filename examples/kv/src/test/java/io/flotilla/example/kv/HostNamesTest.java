@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Host names with TLS. The scenario runs in its own JVM, which resolves names from a hosts file and not through DNS.
  */
 @Tag("long")
+@Tag("release")
 class HostNamesTest {
     @Test
     void namesWithAnUnderscoreOrATrailingDotWorkAndAreVerified(@TempDir Path directory) throws Exception {

@@ -32,12 +32,14 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a single-node deployment in this process: its data directory, and its errors for a foreign one. */
+@Tag("long")
 class KvNodeTest {
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit before each test

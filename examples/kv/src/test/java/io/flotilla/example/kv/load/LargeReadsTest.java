@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Reads within the documented limits do not exhaust the documented heap. */
 @Tag("long")
+@Tag("release")
 class LargeReadsTest {
     private static final List<String> ZEROS = SmallNode.keys("zeros/", 8);
     private static final String ZERO_BATCH = "{\"ops\":[" + jsonGets(ZEROS) + "]}";

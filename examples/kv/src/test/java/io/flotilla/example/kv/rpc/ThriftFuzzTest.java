@@ -17,11 +17,13 @@ import java.util.Arrays;
 import org.apache.thrift.protocol.TBinaryProtocol;
 import org.apache.thrift.protocol.TMessageType;
 import org.apache.thrift.transport.TMemoryInputTransport;
+import org.junit.jupiter.api.Tag;
 
 /**
  * For any bytes in any fragments, every response is valid Thrift, no exception escapes the connection, and memory is
  * proportional to the input.
  */
+@Tag("long")
 class ThriftFuzzTest {
     /**
      * A byte may come alone, and Netty's watch for leaks, in tests at its most thorough, keeps a stack trace of each

@@ -21,6 +21,7 @@ import org.agrona.DirectBuffer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.lmdbjava.LmdbNativeException;
@@ -31,6 +32,7 @@ import org.slf4j.LoggerFactory;
  * A full disk under a node's state causes no permanent failure: applied writes stay in memory until there is space
  * again.
  */
+@Tag("long")
 class KvFullDiskTest {
     private static final int DISK_MB = 192;
     private static final int VALUE_BYTES = 900_000;

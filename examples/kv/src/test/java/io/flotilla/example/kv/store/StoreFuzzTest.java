@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import io.flotilla.testkit.AllocationMeter;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 
 /**
  * Any log entry gives a command that encodes to the same bytes, or an error with a message. Memory is proportional to
  * the entry's size.
  */
+@Tag("long")
 class StoreFuzzTest {
     /** Key and value are copied when a command is read, and again when it is encoded. */
     private static final int FACTOR = 8;
