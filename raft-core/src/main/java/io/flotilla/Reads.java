@@ -98,8 +98,8 @@ public interface Reads {
      *   <li>{@link FlotillaException.GroupDestroyed};
      *   <li>{@link FlotillaException.UnknownGroup}: no connected host ran the group when the subscription began;
      *   <li>{@link FlotillaException.Unsupported}: the members run an older release;
-     *   <li>{@link FlotillaException.Unavailable}: this host is disabled, its replica is disabled and no other member
-     *       answers, or the id now belongs to another group;
+     *   <li>{@link FlotillaException.Unavailable}: this host is disabled, its replica is disabled without a quarantine
+     *       and no other member answers, or the id now belongs to another group;
      *   <li>{@link FlotillaException.Stopped}: this host has closed. Only this error is also signalled without demand,
      *       and on the subscribing thread if the host was already closed.
      * </ul>

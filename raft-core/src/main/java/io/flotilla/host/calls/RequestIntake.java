@@ -206,9 +206,17 @@ public final class RequestIntake {
     /** False if this host or its replica has failed, so that a retry is pointless. */
     public boolean canRoute(long groupId) {
         ReplicaHandle handle = replicas.member(groupId);
-        return !lifecycle.isClosed()
-                && engine.failure() == null
-                && (handle == null || !handle.status().hasFailed());
+        return isOperating() && (handle == null || !handle.status().hasFailed());
+    }
+
+    /** Like {@link #canRoute}, for a membership call, which bypasses a quarantined replica. */
+    public boolean canRouteMembershipCall(long groupId) {
+        ReplicaHandle handle = replicas.member(groupId);
+        return handle != null && handle.status().isQuarantined() ? isOperating() : canRoute(groupId);
+    }
+
+    private boolean isOperating() {
+        return !lifecycle.isClosed() && engine.failure() == null;
     }
 
     /** Whether this host has a full replica of the group that its build can apply, or waits to join it. */

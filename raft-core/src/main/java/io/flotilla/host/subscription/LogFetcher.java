@@ -251,7 +251,7 @@ final class LogFetcher {
                 || cause instanceof FlotillaException.Unsupported
                 || (cause instanceof FlotillaException.UnknownGroup && members.isEmpty())
                 || (cause instanceof FlotillaException.Unavailable
-                        && !host.requests().canRoute(groupId)
+                        && !host.requests().canRouteMembershipCall(groupId)
                         && !anyMemberAnswered());
         if (permanent) {
             onError.accept(cause);
