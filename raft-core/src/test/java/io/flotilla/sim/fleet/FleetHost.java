@@ -13,6 +13,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -40,6 +41,9 @@ final class FleetHost {
     boolean isKnownToPeers = true;
 
     private final Cluster cluster;
+    /** The stopped replicas whose last start failed because of a quarantine. */
+    private final Set<Long> refusedAsQuarantined = new TreeSet<>();
+
     private @Nullable NodeHost node;
     private boolean closing;
     private long stalledUntilMs;
@@ -143,7 +147,8 @@ final class FleetHost {
     /** The operator takes a few seconds to notice a quarantine, so that placement or a rebuild may come first. */
     private void resumeQuarantined() {
         for (long groupId : List.copyOf(application.threw)) {
-            if (isUp() && isQuarantined(groupId) && cluster.numbers.chance(15)) {
+            boolean reported = isQuarantined(groupId) || refusedAsQuarantined.contains(groupId);
+            if (isUp() && reported && cluster.numbers.chance(15)) {
                 cluster.log(id + " resumes group " + groupId);
                 cluster.reach("quarantine resumed");
                 var unused = runningNode().groups().resume(groupId);
@@ -159,11 +164,10 @@ final class FleetHost {
     /** Starts recorded replicas and new initial members. Those that fail are tried again in the next round. */
     private void startReplicas() {
         NodeHost running = runningNode();
+        refusedAsQuarantined.clear();
         try {
-            running.groups()
-                    .startAll(this::factoryUnlessStopped)
-                    .forEach((group, failure) ->
-                            cluster.log(id + " cannot start group " + group + ": " + failure.getMessage()));
+            running.groups().startAll(this::factoryUnlessStopped).forEach(this::onStartFailed);
+
         } catch (FlotillaException.Stopped e) {
             return;
         }
@@ -171,6 +175,13 @@ final class FleetHost {
             if (node == running && group.creation.isDue(this)) {
                 group.creation.start(this, running);
             }
+        }
+    }
+
+    private void onStartFailed(long groupId, FlotillaException failure) {
+        cluster.log(id + " cannot start group " + groupId + ": " + failure.getMessage());
+        if (info(groupId) == null && String.valueOf(failure.getMessage()).contains("is quarantined")) {
+            refusedAsQuarantined.add(groupId);
         }
     }
 

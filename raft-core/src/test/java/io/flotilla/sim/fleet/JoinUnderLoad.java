@@ -45,12 +45,14 @@ final class JoinUnderLoad {
 
     private void run(GroupModel group, FleetHost added) {
         cluster.log(added + " joins " + group + " under load");
-        long deadlineMs = cluster.nowMs() + JOIN_MS;
+        long limitMs = JOIN_MS + catchUpMs(group);
+        long deadlineMs = cluster.nowMs() + limitMs;
+
         keepWriting(group);
         cluster.stage.runFor(SAVE_MS);
         cluster.saveMs = group.kind == StateMachineKind.ON_DISK ? SAVE_MS : 0;
         var joined =
-                cluster.leaderOrAny(group).runningNode().addMember(group.id, added.id, "", Duration.ofMillis(JOIN_MS));
+                cluster.leaderOrAny(group).runningNode().addMember(group.id, added.id, "", Duration.ofMillis(limitMs));
         while (!isVoter(group, added) && !reportsSmallBudget()) {
             cluster.require(
                     cluster.nowMs() < deadlineMs,
@@ -61,6 +63,17 @@ final class JoinUnderLoad {
         cluster.reach(isVoter(group, added) ? "joined under load" : "log budget too small for a join");
         cluster.saveMs = 0;
         ended = true;
+    }
+
+    /**
+     * If a command's parts do not fit the replication window, each entry of the log may take a round trip. The writes
+     * that continue meanwhile take up to half of the round trips.
+     */
+    private long catchUpMs(GroupModel group) {
+        GroupInfo leader = cluster.leaderInfo(group);
+        return leader == null || cluster.settings.extraRoundTrips() == 0
+                ? 0
+                : 2 * (leader.lastIndex() - leader.firstIndex() + 1) * cluster.settings.roundTripMs();
     }
 
     /** Keeps at most one write in flight, so that every member can be faster than the writes. */

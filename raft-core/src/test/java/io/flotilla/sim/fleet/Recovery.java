@@ -85,8 +85,12 @@ final class Recovery {
     }
 
     private void awaitConvergence() {
-        long deadlineMs = cluster.nowMs() + CONVERGE_MS + backlogMs();
+        long deadlineMs = cluster.nowMs() + CONVERGE_MS;
+        long backlogMs = 0;
         while (true) {
+            // Placement may add a replica at any time.
+            backlogMs = Math.max(backlogMs, backlogMs());
+
             cluster.stage.runFor(POLL_MS);
             cluster.hosts.forEach(FleetHost::requireNoFailure);
             cluster.groups.values().forEach(this::repair);
@@ -94,7 +98,7 @@ final class Recovery {
             if (problem == null) {
                 return;
             }
-            cluster.require(cluster.nowMs() < deadlineMs, problem.invariant(), problem::message);
+            cluster.require(cluster.nowMs() < deadlineMs + backlogMs, problem.invariant(), problem::message);
         }
     }
 
