@@ -8,6 +8,7 @@ import io.flotilla.host.calls.Deadline;
 import io.flotilla.host.calls.HostService;
 import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.placement.Placement;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -23,6 +24,12 @@ record HostRegistration(PlacementContext host, HostPlacement placement, Registry
             new ServiceCodec<>(
                     page -> ServiceCodec.concat(ServiceCodec.longs(page.store), RegistryRecord.encode(page.records)),
                     in -> new Page(in.getLong(), RegistryRecord.decode(in))));
+
+    /**
+     * The pages of all hosts may take long to commit on a slow link. A timeout repeats the registration, whose
+     * proposals would queue behind the earlier ones and time out too.
+     */
+    private static final Duration PROPOSAL_TIMEOUT = Duration.ofMinutes(1);
 
     record Page(long store, List<RegistryRecord> records) {}
 
@@ -63,16 +70,13 @@ record HostRegistration(PlacementContext host, HostPlacement placement, Registry
                 .thenCompose(answer -> {
                     List<RegistryRecord> page = answer.records;
                     return registry.propose(
-                                    RegistryState.ADD_EXISTING,
-                                    0,
-                                    RegistryRecord.encode(page),
-                                    host.requests().attemptTimeout())
+                                    RegistryState.ADD_EXISTING, 0, RegistryRecord.encode(page), PROPOSAL_TIMEOUT)
                             .thenCompose(added -> page.size() < RegistryRecord.PAGE
                                     ? registry.propose(
                                             RegistryState.REGISTER_HOST,
                                             answer.store,
                                             hostId.getBytes(UTF_8),
-                                            host.requests().attemptTimeout())
+                                            PROPOSAL_TIMEOUT)
                                     : register(hostId, page.get(page.size() - 1).groupId() + 1));
                 });
     }
