@@ -191,16 +191,25 @@ public final class HandOver {
         if (!urgent || raft.role() != RoleKind.LEADER || raft.isTransferring()) {
             return false;
         }
-        List<Long> successors = replica.successors(nowNs);
         if (!raft.usesLeases()
                 && raft.membership().voters().keySet().stream().anyMatch(voter -> canOthersElect(voter, nowNs))) {
             replica.onInput(STEP_DOWN_AND_WAIT, nowNs);
-        } else if (!successors.isEmpty() && !raft.hasSentTimeoutNow()) {
-            long last = tried.get(tried.size() - 1);
-            cause = why;
-            replica.onInput(new LocalInput.Transfer(successors.contains(last) ? last : successors.get(0)), nowNs);
+        } else if (!raft.hasSentTimeoutNow()) {
+            keepTransferring(why, nowNs);
         }
         return true;
+    }
+
+    /** Starts the next transfer now, or permits it as soon as a successor responds again. */
+    private void keepTransferring(Cause why, long nowNs) {
+        List<Long> successors = replica.successors(nowNs);
+        if (successors.isEmpty()) {
+            endPause();
+            return;
+        }
+        long last = tried.get(tried.size() - 1);
+        cause = why;
+        replica.onInput(new LocalInput.Transfer(successors.contains(last) ? last : successors.get(0)), nowNs);
     }
 
     private boolean canOthersElect(long candidate, long nowNs) {
