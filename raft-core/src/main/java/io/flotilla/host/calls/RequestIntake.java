@@ -212,7 +212,8 @@ public final class RequestIntake {
     /** Like {@link #canRoute}, for a membership call, which bypasses a quarantined replica. */
     public boolean canRouteMembershipCall(long groupId) {
         ReplicaHandle handle = replicas.member(groupId);
-        return handle != null && handle.status().isQuarantined() ? isOperating() : canRoute(groupId);
+        boolean quarantined = handle != null && handle.status().isQuarantined();
+        return quarantined ? isOperating() : canRoute(groupId);
     }
 
     private boolean isOperating() {
