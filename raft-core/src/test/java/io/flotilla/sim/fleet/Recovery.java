@@ -21,6 +21,9 @@ final class Recovery {
     /** Covers the longest backoff after failed restores and moves, and moves that run one at a time. */
     private static final long CONVERGE_MS = 240_000;
 
+    /** The longest pause after a failed snapshot. */
+    private static final long SNAPSHOT_BACKOFF_MS = 320_000;
+
     private static final long POLL_MS = 1000;
     private static final long IDLE_MS = 20_000;
     private static final long SERVE_MS = 30_000;
@@ -85,8 +88,10 @@ final class Recovery {
     }
 
     private void awaitConvergence() {
-        long deadlineMs = cluster.nowMs() + CONVERGE_MS;
+        long beganMs = cluster.nowMs();
         long backlogMs = 0;
+        long backoffMs = 0;
+
         while (true) {
             // Placement may add a replica at any time.
             backlogMs = Math.max(backlogMs, backlogMs());
@@ -98,8 +103,20 @@ final class Recovery {
             if (problem == null) {
                 return;
             }
-            cluster.require(cluster.nowMs() < deadlineMs + backlogMs, problem.invariant(), problem::message);
+            if (reportsFailedSnapshot()) {
+                backoffMs = Math.min(cluster.nowMs() - beganMs, SNAPSHOT_BACKOFF_MS);
+            }
+            cluster.require(
+                    cluster.nowMs() < beganMs + backoffMs + CONVERGE_MS + backlogMs,
+                    problem.invariant(),
+                    problem::message);
         }
+    }
+
+    private boolean reportsFailedSnapshot() {
+        return cluster.hosts.stream()
+                .flatMap(host -> host.runningNode().health().problems().stream())
+                .anyMatch(problem -> problem.contains("cannot take a snapshot:"));
     }
 
     /**
