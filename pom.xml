@@ -476,7 +476,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Runs only the tests tagged "long", which other runs leave out. Tag a test that takes about ten seconds or more,
+      <!-- Runs only the tests tagged "long", which other runs leave out. Tag a test that takes about seven seconds or more,
            with org.junit.jupiter.api.Tag, or with net.jqwik.api.Tag if it is a jqwik property.
            The slowest are also tagged "release": .ci/run leaves them out unless it checks a release. -->
       <id>long</id>

@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs the {@link Scenarios} and prints their figures. Each asserts that no write is lost or applied twice. */
+@Tag("long")
 class ProgressTest {
     private static void atLinkSpeed(Figures figures) {
         figures.assertWithin(1.3, 1.1, 0);

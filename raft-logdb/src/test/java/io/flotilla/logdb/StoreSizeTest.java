@@ -13,6 +13,7 @@ import io.flotilla.spi.WriteBatch;
 import io.flotilla.testkit.Logs;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code -Dflotilla.logdb.size.mb=20000} writes that many megabytes in each test instead of some more than the
  * allowance.
  */
+@Tag("long")
 class StoreSizeTest {
     private static final int MEGABYTES = Integer.getInteger("flotilla.logdb.size.mb", 160);
     private static final long ALLOWANCE = 64L << 20;

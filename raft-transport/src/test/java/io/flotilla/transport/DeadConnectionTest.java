@@ -31,6 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A connection is replaced if it makes no progress or its peer has restarted, and not if it is only slow. */
+@Tag("long")
 class DeadConnectionTest {
     private static final String DEPLOYMENT = "progress";
     private static final int PROGRESS_MS = 1_000;
@@ -152,7 +153,6 @@ class DeadConnectionTest {
         sendOverSlowLink(directory, true, 350_000, 2 * PROGRESS_MS, 2 * PROGRESS_MS);
     }
 
-    @Tag("long")
     @Tag("release")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})

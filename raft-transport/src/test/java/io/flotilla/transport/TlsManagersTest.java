@@ -29,10 +29,12 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An application supplies its own key and trust managers. Its certificates have only a common name. */
+@Tag("long")
 class TlsManagersTest {
     private static final String DEPLOYMENT = "tls";
 

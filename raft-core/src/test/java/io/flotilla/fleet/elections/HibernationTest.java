@@ -22,11 +22,13 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Group 1 on h1 to h3, led by h1. Several cases are hibernation bugs that other Raft implementations have had. */
+@Tag("long")
 class HibernationTest {
     private final Fleet fleet = new Fleet(StateMachineKind.ON_DISK).create(1, 3);
 

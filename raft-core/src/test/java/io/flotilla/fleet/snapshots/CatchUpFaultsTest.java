@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * A fault while a member fetches a snapshot only costs time: the member retries, and other groups are not affected.
  */
+@Tag("long")
 class CatchUpFaultsTest {
     private static final String[] FILES = {"transfer-0", "transfer-1", "transfer-2"};
     private static final String[] RECOVERIES = {"recovery-0", "recovery-1"};

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.sim.Quiet;
 import io.flotilla.sim.RunReport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A few seeds of the fleet simulation. {@code -Dsim.seed=N} replays one seed, with the engine's log. */
+@Tag("long")
 class FleetSimulationTest {
     @Test
     void aSeedRepeatsItsRun() {

@@ -19,9 +19,11 @@ import java.io.OutputStream;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** With low thresholds, in-memory state machines take and restore many snapshots while faults are injected. */
+@Tag("long")
 class SnapshotsUnderFaultsTest {
     private static final long EVENTS = 4_000;
     private static final int SEEDS = 5;
