@@ -18,7 +18,7 @@ import java.util.Set;
 /**
  * Checks a leader's appends to one member (thesis §3.5, §10.2.1). They come from its own log and stay within the
  * window. Acknowledged entries are not sent, and none is repeated without a reason. A probe is no higher than the hint
- * of the last rejection.
+ * of a rejection that arrived since the last append.
  */
 final class FlowChecks implements Checks {
 
@@ -65,7 +65,11 @@ final class FlowChecks implements Checks {
                 flow.acknowledged(ack.matchIndex());
             }
         } else if (message instanceof ReplicateReject reject && reject.rejectedIndex() > flow.match) {
-            if (flow.hint < 0 && flow.probing && reject.rejectedIndex() == flow.previous) {
+            if (flow.hint >= 0) {
+                // The member may have accepted more since its earlier rejection.
+                flow.hint = Math.max(flow.hint, reject.hintIndex());
+            } else if (flow.probing && reject.rejectedIndex() == flow.previous) {
+
                 flow.hint = reject.hintIndex();
             }
             flow.probe();

@@ -46,6 +46,15 @@ class ProtocolProperties {
         assertThat(run.checks().leadersSeen()).isGreaterThan(1);
     }
 
+    /** With this seed, a leader ignores a stale rejection, and then probes at the higher hint of a later one. */
+    @Example
+    void probeMayFollowTheHintOfALaterRejection() {
+        ChaosRun run = new ChaosRun(355);
+        run.storm(STEPS);
+        run.peace();
+        assertThat(run.checks().committedIndex()).isPositive();
+    }
+
     private static String bucket(long count) {
         return count == 0 ? "none" : count < 10 ? "1 to 9" : count < 100 ? "10 to 99" : "100 and more";
     }
