@@ -97,7 +97,17 @@ class SimulationCampaign {
         }
     }
 
+    /** Names a failing seed at once, so that it can be replayed while the campaign continues. */
     private RunReport run(long seed) {
+        try {
+            return simulate(seed);
+        } catch (RuntimeException | Error e) {
+            System.out.println("seed " + seed + " failed; the details follow when the campaign ends");
+            throw e;
+        }
+    }
+
+    private RunReport simulate(long seed) {
         if (!isFleet(seed)) {
             return Simulation.run(scenario(seed));
         }
