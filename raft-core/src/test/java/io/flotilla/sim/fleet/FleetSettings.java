@@ -163,10 +163,18 @@ record FleetSettings(
      * trip carries one window of messages. Zero if the command is not cut, or fits the window.
      */
     int extraRoundTrips() {
-        long blocksPerMessage =
-                Math.max(1, limits.maxMessageBytes() / ((long) limits.maxPartBytes() + PART_HEADER_BYTES));
-        long blocksPerWindow = blocksPerMessage * engine.maxInflightMessages();
-        return (int) ((blocksOf(LONG_COMMAND_BYTES, limits.maxPartBytes()) - 1) / blocksPerWindow);
+        return (int) ((blocksOf(LONG_COMMAND_BYTES, limits.maxPartBytes()) - 1) / blocksPerWindow());
+    }
+
+    /** The time that the replication window needs for this many entries, if each is a block of its own. */
+    long replicationMs(long entries) {
+        return entries * roundTripMs() / blocksPerWindow();
+    }
+
+    /** The number of long commands, or of their parts, that one round trip carries. */
+    private long blocksPerWindow() {
+        int blockBytes = Math.min(LONG_COMMAND_BYTES, limits.maxPartBytes()) + PART_HEADER_BYTES;
+        return Math.max(1L, limits.maxMessageBytes() / blockBytes) * engine.maxInflightMessages();
     }
 
     /** The time of the {@link #extraRoundTrips} between healthy hosts. */

@@ -65,15 +65,10 @@ final class JoinUnderLoad {
         ended = true;
     }
 
-    /**
-     * If a command's parts do not fit the replication window, each entry of the log may take a round trip. The writes
-     * that continue meanwhile take up to half of the round trips.
-     */
+    /** The time that the replication window needs for the log. The writes that continue take up to half of it. */
     private long catchUpMs(GroupModel group) {
         GroupInfo leader = cluster.leaderInfo(group);
-        return leader == null || cluster.settings.extraRoundTrips() == 0
-                ? 0
-                : 2 * (leader.lastIndex() - leader.firstIndex() + 1) * cluster.settings.roundTripMs();
+        return leader == null ? 0 : 2 * cluster.settings.replicationMs(leader.lastIndex() - leader.firstIndex() + 1);
     }
 
     /** Keeps at most one write in flight, so that every member can be faster than the writes. */

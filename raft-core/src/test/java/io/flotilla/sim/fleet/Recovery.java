@@ -119,13 +119,9 @@ final class Recovery {
                 .anyMatch(problem -> problem.contains("cannot take a snapshot:"));
     }
 
-    /**
-     * If a command's parts do not fit the replication window, each entry that a replica lacks may take a round trip.
-     */
+    /** The time that the replication window needs for the most entries that a replica lacks. */
     private long backlogMs() {
-        if (cluster.settings.extraRoundTrips() == 0) {
-            return 0;
-        }
+
         long entries = 0;
         for (GroupModel group : cluster.liveGroups()) {
             for (FleetHost host : cluster.hosts) {
@@ -135,7 +131,7 @@ final class Recovery {
                 }
             }
         }
-        return entries * cluster.settings.roundTripMs();
+        return cluster.settings.replicationMs(entries);
     }
 
     /**
