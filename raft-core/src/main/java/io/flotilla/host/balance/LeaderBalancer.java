@@ -125,7 +125,7 @@ public final class LeaderBalancer implements EngineAgent {
         Collection<ReplicaHandle> all = replicas.all();
         List<ReplicaHandle> led = all.stream().filter(LeaderBalancer::leads).toList();
         if (engine.describeStuckCalls().isEmpty()) { // a host that sends no count is given no leaderships
-            engine.workers().broadcast(new HostMessage.LeaderCount(led.size()));
+            announce(led.size());
         }
         if (eviction.isDue(nowNs)) {
             eviction.run(
@@ -141,6 +141,15 @@ public final class LeaderBalancer implements EngineAgent {
             counts.keySet().removeIf(host -> failedTargets.isPaused(host, nowNs) || hasJustReturned(host));
             balance(led, counts);
         }
+    }
+
+    /** A peer forgets all announcements when it reconnects. It must not learn the count before the slowness. */
+    private void announce(int leaders) {
+        HostMessage.Condition condition = engine.incarnations().loads().lastCondition(self);
+        if (condition != null && condition.slow()) {
+            engine.workers().broadcast(condition);
+        }
+        engine.workers().broadcast(new HostMessage.LeaderCount(leaders));
     }
 
     /**
