@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * writes.
  *
  * <p>A slow or draining host cannot wait for that, because its link may never deliver the log in time. Its leader steps
- * down if the others can elect a successor, which needs no message from this host. Otherwise it keeps transferring, so
+ * down if the others can elect a successor, which needs no message from this host. A slow host also does that if no
+ * transfer can start. Otherwise it keeps transferring, so
  * that the backlog only shrinks. So does a leader with a lease, whose voters would have to wait for the lease to
  * expire. The safety argument is in {@code io.flotilla.raft.WithheldCandidacy}.
  */
@@ -191,12 +192,32 @@ public final class HandOver {
         if (!urgent || raft.role() != RoleKind.LEADER || raft.isTransferring()) {
             return false;
         }
-        if (!raft.usesLeases()
-                && raft.membership().voters().keySet().stream().anyMatch(voter -> canOthersElect(voter, nowNs))) {
-            replica.onInput(STEP_DOWN_AND_WAIT, nowNs);
-        } else if (!raft.hasSentTimeoutNow()) {
+        if (!tryStepDown(nowNs) && !raft.hasSentTimeoutNow()) {
             keepTransferring(why, nowNs);
         }
+        return true;
+    }
+
+    /**
+     * Follows up on a balancer's transfer that could not start. A slow host does not wait for a successor, because
+     * its link may keep delaying the responses that would show one. A new leader has yet to hear from its voters.
+     */
+    void onRefused(long nowNs) {
+        if (services.isSlow(services.hostId())
+                && !raft.isTransferring()
+                && raft.hasCommittedInTerm()
+                && replica.successors(nowNs).isEmpty()) {
+            tryStepDown(nowNs);
+        }
+    }
+
+    /** Steps down if the others can elect a successor at once. Returns whether it did. */
+    private boolean tryStepDown(long nowNs) {
+        if (raft.usesLeases()
+                || raft.membership().voters().keySet().stream().noneMatch(voter -> canOthersElect(voter, nowNs))) {
+            return false;
+        }
+        replica.onInput(STEP_DOWN_AND_WAIT, nowNs);
         return true;
     }
 

@@ -222,6 +222,9 @@ final class PendingRequests {
         FlotillaException refusal = next.refusal(nowNs);
         if (refusal != null) {
             next.fail(refusal);
+            if (request.isOptional()) {
+                replica.handOver().onRefused(nowNs);
+            }
         } else if (transfer != null) {
             next.fail(new FlotillaException.Busy("a leadership transfer of " + key + " is in progress"));
         } else if (next.advance(nowNs)) {

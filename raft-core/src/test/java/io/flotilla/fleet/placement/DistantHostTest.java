@@ -52,6 +52,33 @@ class DistantHostTest {
     }
 
     @Test
+    void slowLeaderStepsDownIfItsLinksLeaveItWithoutASuccessor() {
+        preferredForFirstGroup = Set.of("h3");
+        start(false);
+        setDistance(40);
+        write(20);
+        assertThat(ledBy("h3")).containsExactly(1L);
+
+        // After the connections break, the leader must probe both voters. Only its heartbeats get through.
+        var unused = fleet.host(3).propose(1, Fleet.COMMAND, Fleet.TIMEOUT);
+        fleet.stage.runFor(10);
+        fleet.stage.partition(List.of("h3"), List.of("h1", "h2"));
+        fleet.stage.runFor(100);
+        fleet.stage.heal();
+        setDistance(40);
+        long untilNs = fleet.stage.world().nowNs() + 10_000_000_000L;
+        fleet.stage.world().network().link(3, 1).holdData(untilNs);
+        fleet.stage.world().network().link(3, 2).holdData(untilNs);
+        fleet.stage.runFor(1_000);
+
+        assertThat(ledBy("h3")).containsExactly(1L);
+
+        preferredForFirstGroup = Set.of();
+        fleet.stage.runFor(4_000);
+        assertThat(fleet.host(1).leader(1).hostId()).isIn("h1", "h2");
+    }
+
+    @Test
     void nothingMovesWhenAllHostsAreSlow() {
         start(false);
         long terms = terms();
