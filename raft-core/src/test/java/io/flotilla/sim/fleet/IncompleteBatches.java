@@ -93,6 +93,11 @@ final class IncompleteBatches {
     }
 
     private void keepWriting() {
+        if (kind == Kind.BATCH_LEFT_EARLY && !faulty.isEmpty()) {
+            // The writers may be spread so evenly that each batch has one command, which leaves none unread.
+            var unused = host("h5").propose(GROUP, new byte[1], Duration.ofSeconds(3));
+        }
+
         var unused = host("h5")
                 .propose(GROUP, new byte[1], Duration.ofSeconds(3))
                 .whenComplete((result, failure) -> {
