@@ -130,7 +130,8 @@
       <properties>
         <seeds>1000000000</seeds>
         <minutes>10</minutes>
-        <flotilla.test.flags>-Xmx1g -ea</flotilla.test.flags>
+        <!-- Two seeds run at once, and the simulated disks of a seed with large values can hold 1 GiB. -->
+        <flotilla.test.flags>-Xmx4g -ea</flotilla.test.flags>
       </properties>
       <build>
         <plugins>
