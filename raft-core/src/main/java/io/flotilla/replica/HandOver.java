@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A slow or draining host cannot wait for that, because its link may never deliver the log in time. Its leader steps
  * down if the others can elect a successor, which needs no message from this host. A slow host also does that if no
- * transfer can start. Otherwise it keeps transferring, so
- * that the backlog only shrinks. So does a leader with a lease, whose voters would have to wait for the lease to
- * expire. The safety argument is in {@code io.flotilla.raft.WithheldCandidacy}.
+ * transfer can start. If the others cannot elect one, the leader keeps transferring, so that the backlog only shrinks.
+ * So does a leader with a lease, whose voters would have to wait for the lease to expire. The safety argument is in
+ * {@code io.flotilla.raft.WithheldCandidacy}.
  */
 public final class HandOver {
     /** Why the leadership should move. */

@@ -69,7 +69,6 @@ final class FlowChecks implements Checks {
                 // The member may have accepted more since its earlier rejection.
                 flow.hint = Math.max(flow.hint, reject.hintIndex());
             } else if (flow.probing && reject.rejectedIndex() == flow.previous) {
-
                 flow.hint = reject.hintIndex();
             }
             flow.probe();

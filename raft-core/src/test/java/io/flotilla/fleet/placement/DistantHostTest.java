@@ -70,7 +70,6 @@ class DistantHostTest {
         fleet.stage.world().network().link(3, 1).holdData(untilNs);
         fleet.stage.world().network().link(3, 2).holdData(untilNs);
         fleet.stage.runFor(1_000);
-
         assertThat(ledBy("h3")).containsExactly(1L);
 
         preferredForFirstGroup = Set.of();

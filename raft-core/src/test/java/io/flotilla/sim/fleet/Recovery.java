@@ -121,7 +121,6 @@ final class Recovery {
 
     /** The time that the replication window needs for the most entries that a replica lacks. */
     private long backlogMs() {
-
         long entries = 0;
         for (GroupModel group : cluster.liveGroups()) {
             for (FleetHost host : cluster.hosts) {
