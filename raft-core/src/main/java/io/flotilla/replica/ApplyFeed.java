@@ -239,7 +239,16 @@ final class ApplyFeed {
         return reused;
     }
 
-    /** Drops the buffered blocks of a disabled replica. */
+    /** Whether blocks from the log store are buffered here, or wait for an apply thread. */
+    boolean holdsReadEntries() {
+        return !fromStore.isEmpty() || heldBytes() > 0;
+    }
+
+    boolean isWaitingForAThread() {
+        return busy && !task().started;
+    }
+
+    /** Drops the buffered blocks. They are read again if they are needed. */
     void discard() {
         fromStore = List.of();
     }

@@ -593,6 +593,20 @@ public final class Replica extends Scheduled {
         return failure != null ? 0 : raft.heldBytes() + feed.heldBytes();
     }
 
+    /** Whether entries from the log store wait for the state machine. */
+    public boolean holdsReadEntries() {
+        return isActive() && feed.holdsReadEntries();
+    }
+
+    /** Drops the entries that were read for the state machine. Returns false if they wait for an apply thread. */
+    public boolean tryDiscardReadEntries() {
+        if (feed.isWaitingForAThread()) {
+            return false;
+        }
+        feed.discard();
+        return true;
+    }
+
     public long appliedIndex() {
         return feed.appliedIndex();
     }

@@ -29,7 +29,7 @@ public final class AppendFlow {
     private final Outbound outbound;
     private final LogReader reader;
     private final Inbox inbox;
-    /** The reads for other members. The log reader completes a worker's reads in order. */
+    /** The reads for other members. The log reader completes them in order. */
     private final ArrayDeque<Read> reads = new ArrayDeque<>();
     /** The size of the last read. The next one holds that much credit, because its own size is not known in advance. */
     private long expectedBytes = Limits.MAX_BLOCK_BYTES;
@@ -102,7 +102,7 @@ public final class AppendFlow {
             groups.onRange(result);
             return;
         }
-        groups.memory().onDelivered(result.blocks());
+        groups.memory().onDelivered(result);
         if (needed) {
             awaitRead(result.replica(), read.range, bytes);
         }

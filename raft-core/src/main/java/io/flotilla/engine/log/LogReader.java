@@ -20,7 +20,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads old entries for lagging followers and for replay. Has a dedicated thread, because page faults can block it. */
 public final class LogReader implements EngineAgent {
-    private record Task(Replica replica, Update.RangeWanted range, Inbox owner, LogMemory memory) {}
+    private record Task(Replica replica, Update.RangeWanted range, Inbox owner, LogMemory memory) {
+        boolean isForStateMachine() {
+            return range.member() == 0;
+        }
+    }
 
     private static final long RETRY_NS = 2_000_000L;
 
@@ -29,7 +33,10 @@ public final class LogReader implements EngineAgent {
     /** Bounded, because a replica has at most one read in flight per member, and one for itself. */
     private final ManyToOneConcurrentLinkedQueue<Task> inbox = new ManyToOneConcurrentLinkedQueue<>();
 
-    /** The reads that wait for memory: one FIFO queue per step worker with such reads. */
+    /**
+     * The reads that wait for memory. A step worker has one FIFO queue for its state machines and one for members, so
+     * that stuck apply threads do not hold up replication. The queue that was served last is at the end.
+     */
     private final List<ArrayDeque<Task>> waiting = new ArrayList<>();
 
     private long retryAtNs = Long.MAX_VALUE;
@@ -75,23 +82,28 @@ public final class LogReader implements EngineAgent {
     @Override
     public int doWork() {
         for (Task task = inbox.poll(); task != null; task = inbox.poll()) {
-            queueOf(task.memory).add(task);
+            queueOf(task).add(task);
         }
         int count = 0;
-        for (ArrayDeque<Task> queue : waiting) {
-            if (queue.element().memory.mayRead(clock.nanoTime())) {
+        for (ArrayDeque<Task> queue : List.copyOf(waiting)) {
+            Task next = queue.element();
+            if (next.memory.tryStartRead(next.replica, next.isForStateMachine(), clock.nanoTime())) {
                 read(queue.remove());
                 count++;
+                waiting.remove(queue);
+                if (!queue.isEmpty()) {
+                    waiting.add(queue);
+                }
             }
         }
-        waiting.removeIf(ArrayDeque::isEmpty);
         retryAtNs = waiting.isEmpty() ? Long.MAX_VALUE : clock.nanoTime() + RETRY_NS;
         return count;
     }
 
-    private ArrayDeque<Task> queueOf(LogMemory memory) {
+    private ArrayDeque<Task> queueOf(Task task) {
         for (ArrayDeque<Task> queue : waiting) {
-            if (queue.element().memory.equals(memory)) {
+            Task first = queue.element();
+            if (first.memory.equals(task.memory) && first.isForStateMachine() == task.isForStateMachine()) {
                 return queue;
             }
         }

@@ -260,7 +260,7 @@ public final class ActiveReplicas {
             reschedule(replica);
         }
         touched.clear();
-        memory.publish();
+        memory.publish(timers.nowNs());
     }
 
     /** Delivers a finished apply task. Most leave no other work, and then the replica is not processed. */
@@ -294,7 +294,7 @@ public final class ActiveReplicas {
 
     /** Delivers the result of a log read, unless its replica was removed in the meantime. */
     public void onRange(WorkerEvent.Range range) {
-        memory.onDelivered(range.blocks());
+        memory.onDelivered(range);
         Replica replica = range.replica();
         if (!contains(replica)) {
             return;

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Above half of the limit, a replica that holds more than its share evicts the entries that are already in the log
  * store. Above the limit, a replica refuses new entries beyond its share (see {@link RefusedAppends}), and reads
  * from the log store wait. Neither affects safety. Both let one request through per {@link #PROGRESS_NS}, so that
- * groups make progress even if memory is never freed.
+ * groups make progress even if memory is never freed. The entries of the previous such request must have left first.
  *
  * <p>The entries that a state machine is applying are not counted, so that one hung group does not slow the others.
  */
@@ -46,6 +46,15 @@ public final class LogMemory {
     private long acceptedIndex;
     /** The time of the last read. Owned by the log reader. */
     private long readNs;
+
+    /**
+     * The replica whose read for its state machine has passed above the limit, until it gives up these entries. The log
+     * reader sets it, and the step worker clears it.
+     */
+    private volatile @Nullable Replica excessReader;
+
+    private volatile long excessReadNs;
+    private boolean excessDelivered;
 
     LogMemory(long limitBytes, long nowNs) {
         this.limitBytes = limitBytes;
@@ -144,9 +153,23 @@ public final class LogMemory {
                         < Math.min(acceptedIndex, last.raft().lastIndex());
     }
 
-    /** Whether a read for this step worker may start now. Called by the log reader. */
-    public boolean mayRead(long nowNs) {
-        return readBytes.get() + publishedBytes <= limitBytes || nowNs - readNs >= PROGRESS_NS;
+    /**
+     * Whether a read for this step worker may start now. If so, the log reader must start it.
+     *
+     * @param forStateMachine whether the entries stay until they are applied, instead of being sent to a member
+     */
+    public boolean tryStartRead(Replica replica, boolean forStateMachine, long nowNs) {
+        if (readBytes.get() + publishedBytes <= limitBytes) {
+            return true;
+        }
+        if (nowNs - readNs < PROGRESS_NS || (forStateMachine && excessReader != null)) {
+            return false;
+        }
+        if (forStateMachine) {
+            excessReadNs = nowNs;
+            excessReader = replica;
+        }
+        return true;
     }
 
     /** Counts the blocks of a completed read against the limit. Called by the log reader. */
@@ -156,12 +179,30 @@ public final class LogMemory {
     }
 
     /** Called when the result of a read has reached the step worker. */
-    public void onDelivered(List<EntryBlock> blocks) {
-        deliveredBytes += bytesOf(blocks);
+    public void onDelivered(WorkerEvent.Range read) {
+        deliveredBytes += bytesOf(read.blocks());
+        excessDelivered |= read.member() == 0 && read.replica().equals(excessReader);
+    }
+
+    /**
+     * Permits the next read above the limit once the last one is applied. A replica that takes longer must read the
+     * rest again, unless it waits for an apply thread, which the next replica would do too.
+     */
+    private void releaseExcessRead(long nowNs) {
+        Replica reader = excessReader;
+        if (reader == null || !excessDelivered) {
+            return;
+        }
+        if (!reader.holdsReadEntries() || (nowNs - excessReadNs >= PROGRESS_NS && reader.tryDiscardReadEntries())) {
+            setCountedBytes(reader, Math.min(reader.countedBytes, reader.heldBytes()));
+            excessDelivered = false;
+            excessReader = null;
+        }
     }
 
     /** Publishes {@link #heldBytes} to the log reader. Call when all replicas have been processed. */
-    void publish() {
+    void publish(long nowNs) {
+        releaseExcessRead(nowNs);
         if (publishedBytes != heldBytes) {
             publishedBytes = heldBytes;
         }

@@ -7,8 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.NodeHost;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.Fleet;
+import io.flotilla.testkit.CounterMachine;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -79,6 +81,23 @@ class LogMemoryTest {
         awaitCatchUp();
 
         assertThat(mostBytes).isBetween((long) COMMAND.length, LIMIT_BYTES + SLACK_BYTES);
+    }
+
+    @Test
+    void replayReadsLittleWhileNoApplyThreadRunsAndFinishesLater() {
+        writeToEachGroup();
+        writeToEachGroup(); // stores the commit index of the first writes
+        groups.crash(3);
+        groups.startHost(3, CounterMachine.factory());
+        groups.stage.hang(
+                "h3",
+                IntStream.range(0, 100).mapToObj(number -> "apply-" + number).toArray(String[]::new));
+        groups.stage.runFor(20_000);
+        measure();
+        groups.stage.hang("h3");
+        awaitCatchUp();
+
+        assertThat(mostBytes).isBetween(LIMIT_BYTES, LIMIT_BYTES + SLACK_BYTES);
     }
 
     @Test
