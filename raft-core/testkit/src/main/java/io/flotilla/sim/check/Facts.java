@@ -428,6 +428,10 @@ public final class Facts {
         ReplicaFacts replica = group(groupId).replica(replicaId);
         world.expect(
                 !replica.witness, Invariant.WITNESS, group(groupId) + " witness " + replicaId + " has a state machine");
+        world.expect(
+                !replica.machineOpen,
+                Invariant.BOUNDED,
+                group(groupId) + " replica " + replicaId + " has two open state machines");
         replica.machineOpen = true;
     }
 

@@ -33,11 +33,15 @@ final class StopReplica implements FaultKind {
         }
         long life = host.life();
         long waitNs = numbers[3] == 1 ? 0 : numbers[2] * Faults.MS;
+        long stopNs = world.nowNs();
         var stopped = node.groups().stopReplica(group);
         host.mustEnd(stopped, ENDS_WITHIN_NS, "a stop of group " + group);
         var unused = stopped.whenComplete((nothing, cause) -> {
             if (cause == null && host.life() == life) {
-                host.mustBeClosed(group, "was stopped");
+                // The retry of an earlier start may succeed before this callback runs.
+                if (!host.hasStartedAfter(group, stopNs)) {
+                    host.mustBeClosed(group, "was stopped");
+                }
                 world.after(waitNs, () -> startAgain(host, group, life));
             }
         });
