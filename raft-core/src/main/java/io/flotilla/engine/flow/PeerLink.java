@@ -61,6 +61,7 @@ public final class PeerLink {
     private long resentBytes;
     private volatile boolean sendsReceipts;
     private volatile long roundTripNs;
+    private volatile long lastRoundTripNs;
 
     PeerLink(String hostId, PeerLinks host, long firstConnection) {
         this.hostId = hostId;
@@ -82,6 +83,11 @@ public final class PeerLink {
     /** The shortest recent round trip; 0 if it is unknown. */
     public long roundTripNs() {
         return roundTripNs;
+    }
+
+    /** The round trip of the last receipt, including its time in queues. */
+    public long lastRoundTripNs() {
+        return lastRoundTripNs;
     }
 
     // ---- credit -----------------------------------------------------------------------------------------------------
@@ -221,7 +227,8 @@ public final class PeerLink {
         bulk.confirmed = request.bulkBytes();
         awaitsReceipt = request.sentNs() != requestedNs;
         awaitedSinceNs = nowNs;
-        roundTrips.add(Math.min(-1, request.sentNs() - nowNs), ROUND_TRIP_PERIOD_NS, nowNs);
+        lastRoundTripNs = Math.max(1, nowNs - request.sentNs());
+        roundTrips.add(-lastRoundTripNs, ROUND_TRIP_PERIOD_NS, nowNs);
         roundTripNs = -roundTrips.get(nowNs);
         window.onReceipt(receipt, host.maxWindowBytes(hostId), host.timings().maxQueueingDelayNs(), nowNs);
         window.onWaitStarted(nowNs);

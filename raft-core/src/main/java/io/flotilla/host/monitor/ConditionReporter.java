@@ -2,6 +2,7 @@ package io.flotilla.host.monitor;
 
 import io.flotilla.codec.HostMessage;
 import io.flotilla.engine.Engine;
+import io.flotilla.engine.flow.PeerLink;
 import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.identity.PeerLoads;
 import io.flotilla.host.replicas.ReplicaRegistry;
@@ -130,7 +131,7 @@ public final class ConditionReporter implements EngineAgent {
         List<Long> commitsNs = new ArrayList<>();
         for (String host : otherVoters(members, nowNs)) {
             HostMessage.Condition peer = loads.lastCondition(host);
-            long roundTripNs = engine.links().link(host).roundTripNs();
+            long roundTripNs = roundTripNs(host);
             if (peer == null || roundTripNs == 0) {
                 return Optional.empty();
             }
@@ -146,6 +147,17 @@ public final class ConditionReporter implements EngineAgent {
         return needed == 0 || responsesNs.size() < needed
                 ? Optional.empty()
                 : Optional.of(new Estimate(Math.max(flushNs, responsesNs.get(needed - 1)), peersNs));
+    }
+
+    /**
+     * The shortest recent round trip, which ignores ordinary queues but takes seconds to rise. Flow control keeps such
+     * queues far below an election timeout, so a longer round trip counts at once. Zero if it is unknown.
+     */
+    private long roundTripNs(String host) {
+        PeerLink link = engine.links().link(host);
+        long shortestNs = link.roundTripNs();
+        long lastNs = link.lastRoundTripNs();
+        return shortestNs > 0 && lastNs > engine.links().timings().electionTimeoutNs() ? lastNs : shortestNs;
     }
 
     /** The hosts of the other voters that are not silent. */

@@ -78,6 +78,14 @@ class DistantHostTest {
     }
 
     @Test
+    void roundTripAboveTheElectionTimeoutCountsAtOnce() {
+        start(false);
+        setDistance(600);
+        write(6);
+        assertThat(fleet.host(3).status()).contains("this host is slow");
+    }
+
+    @Test
     void nothingMovesWhenAllHostsAreSlow() {
         start(false);
         long terms = terms();
