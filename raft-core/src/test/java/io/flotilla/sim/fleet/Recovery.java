@@ -18,8 +18,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The recovery phase: all faults end, and the fleet must converge, release its memory and serve through every host. */
 final class Recovery {
-    /** Covers the longest backoff after failed restores and moves, and moves that run one at a time. */
+    /** Covers the longest backoff after failed restores and moves. */
     private static final long CONVERGE_MS = 240_000;
+
+    /** A move takes the planner's rounds, an invitation, the catch-up and three membership entries. */
+    private static final long ROUND_TRIPS_PER_MOVE = 25;
 
     /** The longest pause after a failed snapshot. */
     private static final long SNAPSHOT_BACKOFF_MS = 320_000;
@@ -91,7 +94,7 @@ final class Recovery {
         long beganMs = cluster.nowMs();
         long backlogMs = 0;
         long backoffMs = 0;
-
+        long movesMs = movesMs();
         while (true) {
             // Placement may add a replica at any time.
             backlogMs = Math.max(backlogMs, backlogMs());
@@ -107,7 +110,7 @@ final class Recovery {
                 backoffMs = Math.min(cluster.nowMs() - beganMs, SNAPSHOT_BACKOFF_MS);
             }
             cluster.require(
-                    cluster.nowMs() < beganMs + backoffMs + CONVERGE_MS + backlogMs,
+                    cluster.nowMs() < beganMs + backoffMs + CONVERGE_MS + backlogMs + movesMs,
                     problem.invariant(),
                     problem::message);
         }
@@ -117,6 +120,12 @@ final class Recovery {
         return cluster.hosts.stream()
                 .flatMap(host -> host.runningNode().health().problems().stream())
                 .anyMatch(problem -> problem.contains("cannot take a snapshot:"));
+    }
+
+    /** The time that placement needs to move each of its groups once, if it runs one move at a time. */
+    private long movesMs() {
+        long groups = cluster.liveGroups().stream().filter(cluster::isManaged).count();
+        return groups * ROUND_TRIPS_PER_MOVE * cluster.settings.roundTripMs();
     }
 
     /** The time that the replication window needs for the most entries that a replica lacks. */
