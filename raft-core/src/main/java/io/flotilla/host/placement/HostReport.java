@@ -30,7 +30,8 @@ import java.util.TreeMap;
  * What one host reports about its replicas. The report is fetched in pages. A page has the {@link #acceptsLeaders}
  * flag, then rows that each start with the byte 1, then the byte 0, and a flag for whether more pages follow. The last
  * page ends with the host's problems, which release 0.3 neither writes nor reads. Then come the host's application
- * version and the highest that one of its groups requires, unless both are 0.
+ * version and the highest that one of its groups requires, unless both are 0 and nothing follows. A {@link #slow} host
+ * appends the byte 1.
  */
 final class HostReport {
     private static final int PAGE_BYTES = 512 << 10;
@@ -55,6 +56,9 @@ final class HostReport {
     final TreeMap<Long, Row> rows = new TreeMap<>();
 
     boolean acceptsLeaders;
+    /** Also announced every second, but the driver forgets that when the host reconnects. False from older hosts. */
+    boolean slow;
+
     int applicationVersion;
     /** The highest application version that a group on the host requires. */
     int requiredVersion;
@@ -93,7 +97,7 @@ final class HostReport {
             out.writeBoolean(rest.hasNext());
             if (!rest.hasNext()) {
                 writeProblems(out, host, replicas);
-                writeVersions(out, engine.applicationVersion(), replicas);
+                writeTrailer(out, engine, replicas);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -146,16 +150,23 @@ final class HostReport {
         write(out, leaderProblems);
     }
 
-    private static void writeVersions(DataOutputStream out, int own, Collection<ReplicaHandle> replicas)
+    private static void writeTrailer(DataOutputStream out, Engine engine, Collection<ReplicaHandle> replicas)
             throws IOException {
         int required = replicas.stream()
                 .filter(handle -> !handle.isRemoved())
                 .mapToInt(handle -> handle.membership().features().applicationVersion())
                 .max()
                 .orElse(0);
-        if (own > 0 || required > 0) {
+        int own = engine.applicationVersion();
+        boolean slow = engine.incarnations()
+                .loads()
+                .isSlow(engine.identity().hostId(), engine.clock().nanoTime());
+        if (own > 0 || required > 0 || slow) {
             out.writeInt(own);
             out.writeInt(required);
+        }
+        if (slow) {
+            out.writeBoolean(true);
         }
     }
 
@@ -250,6 +261,9 @@ final class HostReport {
             if (in.available() > 0) {
                 applicationVersion = in.readInt();
                 requiredVersion = in.readInt();
+            }
+            if (in.available() > 0) {
+                slow = in.readBoolean();
             }
             return more && rows.size() > before;
         } catch (IOException e) {

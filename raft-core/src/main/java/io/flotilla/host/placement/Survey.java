@@ -204,7 +204,7 @@ final class Survey {
                         Duration.ZERO,
                         report.storeProblem.isEmpty() && report.applicationVersion >= requiredVersion,
                         report.stoppedGroups,
-                        loads.isSlow(host, nowNs),
+                        report.slow || loads.isSlow(host, nowNs),
                         loads.downLinks().peersOf(host, nowNs),
                         loads.badLinks().peersOf(host, nowNs))));
         return new ClusterView(

@@ -78,6 +78,49 @@ class DistantHostTest {
     }
 
     @Test
+    void slowLeaderRetriesAFailedTransferAsSoonAsItHasASuccessorAgain() {
+        preferredForFirstGroup = Set.of("h3");
+        start(false);
+        setDistance(40);
+        write(20);
+        // The others cannot elect a leader while h2 drains, so h3 does not step down.
+        fleet.await(fleet.host(2).drain(Fleet.TIMEOUT));
+        long untilNs = fleet.stage.world().nowNs() + 3_000_000_000L;
+        fleet.stage.world().network().link(3, 1).holdData(untilNs);
+        var unused = fleet.host(3).propose(1, Fleet.COMMAND, Fleet.TIMEOUT);
+        preferredForFirstGroup = Set.of();
+        fleet.stage.runFor(1_100);
+
+        // The transfer to h1 fails while h1 accepts no leaderships.
+        var unusedDrain = fleet.host(1).drain(Fleet.SHORT);
+        fleet.stage.runFor(1_900);
+        assertThat(ledBy("h3")).contains(1L);
+        fleet.host(1).undrain();
+
+        fleet.until(() -> ledBy("h1").contains(1L), 1_500);
+    }
+
+    @ParameterizedTest(name = "placement: {0}")
+    @ValueSource(booleans = {false, true})
+    void slowHostGetsNoLeadershipAfterItReconnects(boolean placement) {
+        start(placement);
+        setDistance(40);
+        write(20);
+        assertThat(ledBy("h3")).isEmpty();
+        long terms = terms();
+
+        for (int i = 0; i < 10; i++) {
+            fleet.stage.partition(List.of("h3"), List.of("h1", "h2"));
+            fleet.stage.runFor(50 + 10 * i);
+            fleet.stage.heal();
+            setDistance(40);
+            write(15);
+        }
+
+        assertThat(terms()).isEqualTo(terms);
+    }
+
+    @Test
     void roundTripAboveTheElectionTimeoutCountsAtOnce() {
         start(false);
         setDistance(600);
