@@ -206,6 +206,23 @@ class GroupRegistryTest {
     }
 
     @Test
+    void registrationThatCommitsSlowlyIsNotProposedAgain() {
+        fleet.await(fleet.host(1).transferLeadership(Placement.METADATA_GROUP, 1, TIMEOUT));
+        fleet.await(fleet.host(1).placement().update(config(5), TIMEOUT));
+        long configIndex = fleet.host(1).info(Placement.METADATA_GROUP).lastIndex();
+        List<String> followers = List.of("h2", "h3");
+        followers.forEach(host -> fleet.stage.hangStore(host, true));
+
+        fleet.stage.runFor(15_000);
+
+        assertThat(fleet.host(1).info(Placement.METADATA_GROUP).lastIndex() - configIndex)
+                .as("proposals for five hosts")
+                .isBetween(1L, 5L);
+        followers.forEach(host -> fleet.stage.hangStore(host, false));
+        assertThat(fleet.await(groups(1).list(TIMEOUT))).isEmpty();
+    }
+
+    @Test
     void destructionIsRecordedAfterItsCallerDies() {
         enableWithGroupOneOn("h5");
         fleet.await(groups(1).create(1, TIMEOUT));

@@ -403,6 +403,39 @@ class SubscriptionTest {
     }
 
     @Test
+    void subscriptionSurvivesAQuarantineDuringItsMembershipRead() {
+        fleet = Fleet.blocking(IN_MEMORY, (host, config) -> {}).create(1, 1);
+        fleet.await(fleet.host(1).groups().setMember(1, "h2", MemberSpec.witness(""), TIMEOUT));
+        fleet.await(fleet.host(1).groups().setMember(1, "h3", MemberSpec.learner(""), TIMEOUT));
+        write(1, 3, 3);
+        var subscriber = subscribe(1);
+        assertReceivesAll(subscriber);
+        fleet.stage.setDelays(10);
+        fleet.mute(1, 3);
+        fleet.await(fleet.host(1).groups().stopReplica(1));
+        fleet.stage.runFor(100);
+
+        // The subscription gives up on the learner and reads the membership. The leader fails before it can answer.
+        fleet.disk("h1", 1).duringNextUpdate(() -> {
+            while (!fleet.host(1).leader(1).isKnown()) {
+                fleet.stage.block("h1", 10);
+            }
+            fleet.mute(1, 2);
+            fleet.stage.block("h1", 600);
+            throw new IllegalStateException("expected by the test");
+        });
+        fleet.host(1).groups().startReplica(1, fleet.factory("h1", 1));
+        fleet.until(() -> fleet.host(1).status().contains("quarantined"));
+        fleet.stage.heal();
+        fleet.stage.runFor(1_000);
+        fleet.await(fleet.host(1).groups().resume(1));
+        fleet.host(1).groups().startReplica(1, fleet.factory("h1", 1));
+
+        write(1, 1, 3);
+        assertReceivesAll(subscriber);
+    }
+
+    @Test
     void subscriptionBesideAQuarantinedReplicaReportsCompaction() {
         start(IN_MEMORY, 0);
         quarantineHost3();
