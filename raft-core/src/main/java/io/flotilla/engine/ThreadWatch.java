@@ -48,6 +48,7 @@ final class ThreadWatch implements EngineAgent, AgentRunner.FailureListener {
         this.runs = runs;
         this.fenced = new boolean[workers.size()];
         this.answered = new boolean[workers.size()];
+        threadEnded.setStackTrace(new StackTraceElement[0]); // it would point to the start of the host
     }
 
     /**
