@@ -193,14 +193,17 @@ final class PlacementOperations {
         cluster.after(WATCH_MS, this::watch);
     }
 
+    /** A voter that was lost with its disk never votes again, so its group does not need that host. */
     private void requireNotNeeded(String hostId, GroupModel group) {
         MembershipEntry committed = group.copies.committed();
         if (committed != null && !group.destroyRequested && group.copies.isRecoverable()) {
             Membership membership = committed.membership();
+            boolean isEmpty = group.copies.on(hostId) == null;
             cluster.require(
                     membership.members().entrySet().stream()
-                            .noneMatch(member ->
-                                    member.getValue().hostId().equals(hostId) && membership.isVoter(member.getKey())),
+                            .noneMatch(member -> member.getValue().hostId().equals(hostId)
+                                    && membership.isVoter(member.getKey())
+                                    && !(isEmpty && group.copies.wasWiped(member.getKey()))),
                     Invariant.DELETED_SAFELY,
                     () -> hostId + " is dropped while it votes in " + group + ": " + committed);
         }
