@@ -288,8 +288,13 @@ public final class Engine {
     /**
      * Records that this host runs an initial member of a group whose other initial members are on {@code otherHosts}.
      */
-    public void onBootstrapped(List<String> otherHosts) {
-        rollbackDetector.onBootstrapped(otherHosts);
+    public void onBootstrapped(long groupId, List<String> otherHosts) {
+        rollbackDetector.onBootstrapped(groupId, otherHosts);
+    }
+
+    /** Undoes {@link #onBootstrapped} for an initial member that is deleted while it waits. */
+    public void onBootstrapAbandoned(long groupId) {
+        rollbackDetector.onBootstrapAbandoned(groupId);
     }
 
     /** Tells the peers that this host is closing and has never had a replica, so that they can forget it. */

@@ -20,11 +20,12 @@ import io.flotilla.spi.StoreFullException;
 import io.flotilla.spi.Transport;
 import io.flotilla.spi.WriteBatch;
 import io.flotilla.spi.WriteBatch.RecordWrite;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.agrona.collections.LongHashSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,8 +61,8 @@ final class RollbackDetector implements LogWriter.Companion {
     private volatile @Nullable String rollbackReason;
     private volatile boolean splitBrain;
 
-    /** The other initial members of each group that this store has bootstrapped. Guarded by this. */
-    private final Set<List<String>> bootstrapped = new LinkedHashSet<>();
+    /** The groups that this store has bootstrapped, by the hosts of their other initial members. Guarded by this. */
+    private final Map<List<String>, LongHashSet> bootstrapped = new LinkedHashMap<>();
     /** A peer that remembers an earlier log store of this host; null if none has connected. Guarded by this. */
     private @Nullable SeenRecord formerStore;
 
@@ -134,7 +135,7 @@ final class RollbackDetector implements LogWriter.Companion {
      * first.
      */
     synchronized boolean hasBootstrapped() {
-        return bootstrapped.stream()
+        return bootstrapped.keySet().stream()
                 .anyMatch(hosts -> incarnations.hostsYetToPin(hosts).isEmpty());
     }
 
@@ -232,10 +233,17 @@ final class RollbackDetector implements LogWriter.Companion {
     /**
      * Records that this host runs an initial member of a group whose other initial members are on {@code otherHosts}.
      */
-    synchronized void onBootstrapped(List<String> otherHosts) {
-        if (bootstrapped.add(otherHosts)) {
+    synchronized void onBootstrapped(long groupId, List<String> otherHosts) {
+        boolean isNew = !bootstrapped.containsKey(otherHosts);
+        bootstrapped.computeIfAbsent(otherHosts, hosts -> new LongHashSet()).add(groupId);
+        if (isNew) {
             checkForSplitBrain();
         }
+    }
+
+    /** Forgets an initial member that is deleted while it waits. It cannot have started a second cluster. */
+    synchronized void onBootstrapAbandoned(long groupId) {
+        bootstrapped.values().removeIf(groups -> groups.remove(groupId) && groups.isEmpty());
     }
 
     /** Call when an initial member on this host may have become active. */

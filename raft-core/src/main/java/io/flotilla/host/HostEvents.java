@@ -140,6 +140,11 @@ public final class HostEvents implements GroupEvents {
     }
 
     @Override
+    public void onBootstrapAbandoned(long groupId) {
+        engine.join().onBootstrapAbandoned(groupId);
+    }
+
+    @Override
     public Map<String, Integer> leaderCounts() {
         Map<String, Integer> counts = new TreeMap<>();
         registry.all().forEach(handle -> counts.merge(handle.leader().hostId(), 1, Integer::sum));

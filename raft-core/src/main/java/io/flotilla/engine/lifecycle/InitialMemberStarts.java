@@ -241,6 +241,7 @@ public final class InitialMemberStarts {
 
     private void delete(ReplicaHandle handle) {
         lifecycle.discardWaiting(handle.config().groupId());
+        events.onBootstrapAbandoned(handle.config().groupId());
         deletion.onRemoved(handle, handle.membership());
     }
 

@@ -75,6 +75,9 @@ public interface GroupEvents {
      */
     default void onStoreAccepted() {}
 
+    /** Reports that an initial member is deleted while it waits for the others. Called on the step worker. */
+    default void onBootstrapAbandoned(long groupId) {}
+
     /**
      * Reports a removal notice or an invitation for a group whose replica has failed or is not running. Called on the
      * step worker.

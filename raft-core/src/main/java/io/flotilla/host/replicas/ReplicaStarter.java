@@ -146,7 +146,7 @@ public final class ReplicaStarter {
         GroupRecord record = prepared.entry.group;
         CurrentMembers.ofStopped(prepared.entry).forEach(engine.addresses()::onMembership);
         if (needsAcceptance(record)) {
-            engine.onBootstrapped(otherHosts(record.initialMembership()));
+            engine.onBootstrapped(group.groupId(), otherHosts(record.initialMembership()));
         }
         return prepared;
     }

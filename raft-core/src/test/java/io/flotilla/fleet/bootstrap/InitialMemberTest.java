@@ -129,6 +129,24 @@ class InitialMemberTest {
     }
 
     @Test
+    void rejectedInitialMemberIsNoSecondClusterWhenItsPeersAreWipedLater() {
+        fleet.write(1);
+        // The peers dial first, so their handshakes tell h3 that it had a former store.
+        fleet.stage.setPeerAddresses("h3", Map.of());
+        wipe(3);
+        fleet.stage.runFor(2_000);
+        bootstrap(1, 3);
+        fleet.until(() -> groupsOn(3).isEmpty());
+
+        // Both now record the new store of h3 as its first, as the hosts of a second cluster would.
+        wipe(1);
+        wipe(2);
+        fleet.stage.runFor(5_000);
+
+        assertThat(fleet.host(3).status()).doesNotContain("disabled");
+    }
+
+    @Test
     void wipedHostStopsWaitingForInitialMembersThatAreGone() {
         fleet.await(fleet.host(1).reconfigure(1, Map.of("h4", MemberSpec.voter("")), TIMEOUT));
         fleet.crash(1);
