@@ -9,18 +9,24 @@ import io.flotilla.sim.check.Invariant;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 
 /** Checks {@link Invariant#SERVING_LEADERS} for a host that stays up, but applies nothing or is far from its peers. */
 final class ImpairedHost {
     /** For the estimates to settle, and for a balancer to move a few groups in each round. */
     private static final long MOVE_MS = 120_000;
+    /** A host announces a lag for 6 s after its end, and its peers keep an announcement for 3 s. */
+    private static final long LAG_ANNOUNCED_MS = 10_000;
 
     private final Cluster cluster;
     private final FleetHost victim;
 
     /** The groups under load. */
     private final List<GroupModel> groups;
+    /** By host: when one of its replicas was last seen to lag. */
+    private final Map<String, Long> laggedAtMs = new TreeMap<>();
 
     ImpairedHost(Cluster cluster, FleetHost victim, List<GroupModel> groups) {
         this.cluster = cluster;
@@ -30,6 +36,7 @@ final class ImpairedHost {
 
     /** Requires that the victim has handed over, and tries to make it the leader again. */
     void offerLeaderships(FleetHost via) {
+        recordLags();
         for (GroupModel group : groups) {
             if (otherVoters(group) > 0) {
                 cluster.require(
@@ -43,6 +50,7 @@ final class ImpairedHost {
     }
 
     void requireUnready() {
+        recordLags();
         HostHealth health = victim.runningNode().health();
         groups.forEach(group -> cluster.require(
                 otherVoters(group) == 0
@@ -52,21 +60,29 @@ final class ImpairedHost {
                 () -> victim + " applies nothing in " + group + ", but reports " + health));
     }
 
-    /**
-     * Otherwise the victim stays ready, so that an overload cannot make all hosts unready. Another host lags here only
-     * if one of its replicas installs a snapshot.
-     */
+    /** Another host lags here only while one of its replicas catches up, from a snapshot or from the log. */
+    private void recordLags() {
+        for (FleetHost host : cluster.hosts) {
+            if (host != victim
+                    && host.isUp()
+                    && host.runningNode().info().groups().stream()
+                            .anyMatch(info -> info.role().equals("installing")
+                                    || info.status().contains("the state machine is behind"))) {
+                laggedAtMs.put(host.id, cluster.nowMs());
+            }
+        }
+    }
+
+    /** Otherwise the victim stays ready, so that an overload cannot make all hosts unready. */
     private boolean halfOfVotersKeepUp(GroupModel group) {
         Collection<String> voters = Objects.requireNonNull(victim.info(group.id))
                 .membership()
                 .voters()
                 .values();
-        long installing = cluster.hosts.stream()
-                .filter(host -> host != victim && host.isUp() && voters.contains(host.id))
-                .filter(host -> host.runningNode().info().groups().stream()
-                        .anyMatch(info -> info.role().equals("installing")))
+        long lagging = laggedAtMs.entrySet().stream()
+                .filter(lag -> voters.contains(lag.getKey()) && cluster.nowMs() - lag.getValue() < LAG_ANNOUNCED_MS)
                 .count();
-        return 2 * (voters.size() - 1 - installing) >= voters.size();
+        return 2 * (voters.size() - 1 - lagging) >= voters.size();
     }
 
     /** Blocks until the distant victim reports that it is slow, and the balancer has moved its leaderships. */
