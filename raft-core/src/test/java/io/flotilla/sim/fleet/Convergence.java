@@ -33,7 +33,16 @@ final class Convergence {
     }
 
     boolean isRecoverable() {
-        return cluster.groups.values().stream().allMatch(group -> group.destroyed || group.copies.isRecoverable());
+        return cluster.groups.values().stream().allMatch(this::isRecoverable);
+    }
+
+    /** The remaining replicas of a destroyed group cannot learn of that if every record of it was wiped. */
+    private boolean isRecoverable(GroupModel group) {
+        if (!group.destroyed) {
+            return group.copies.isRecoverable();
+        }
+        boolean isKnown = !group.isDestructionForgotten() || (group.destroyAcknowledged && cluster.hasRegistry);
+        return isKnown || (group.destroyAcknowledged && leftover(group, hostId -> false) == null);
     }
 
     /** Returns the first problem; null if there is none. */
@@ -42,10 +51,10 @@ final class Convergence {
         for (GroupModel group : cluster.groups.values()) {
             GroupInfo leader = cluster.leaderInfo(group);
             String problem;
-            if (group.destroyed) {
-                problem = leftover(group, hostId -> false);
-            } else if (!group.copies.isRecoverable()) {
+            if (!isRecoverable(group)) {
                 continue;
+            } else if (group.destroyed) {
+                problem = leftover(group, hostId -> false);
             } else if (leader == null) {
                 return new Problem(Invariant.ELECTABLE, group + " has no leader");
             } else {

@@ -250,7 +250,10 @@ final class FleetHost {
         wasWiped = true;
         cluster.upgrades.onWiped(this);
         isKnownToPeers = false;
-        cluster.groups.values().forEach(group -> group.copies.onLost(id));
+        for (GroupModel group : cluster.groups.values()) {
+            group.copies.onLost(id);
+            group.anyTombstoneWiped |= group.tombstoneHosts.remove(id);
+        }
     }
 
     void pause(long ms) {

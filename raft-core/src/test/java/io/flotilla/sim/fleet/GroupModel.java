@@ -5,7 +5,9 @@ import io.flotilla.placement.Placement;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /** The simulation's model of one group. */
 final class GroupModel {
@@ -23,6 +25,12 @@ final class GroupModel {
     boolean destroyForced;
     /** A destruction was acknowledged, or some host has its tombstone. */
     boolean destroyed;
+    /** Whether a caller was told of the destruction, so that the registry has recorded it, if there is one. */
+    boolean destroyAcknowledged;
+    /** The hosts that have deleted a replica of the destroyed group, and have not been wiped since. */
+    final Set<String> tombstoneHosts = new TreeSet<>();
+
+    boolean anyTombstoneWiped;
     /** The longest lease that was requested, in milliseconds. */
     long longestLeaseMs;
 
@@ -63,5 +71,10 @@ final class GroupModel {
     @Override
     public String toString() {
         return isMetadata() ? "the metadata group" : "group " + id;
+    }
+
+    /** Whether every host that has deleted a replica of the destroyed group has been wiped since. */
+    boolean isDestructionForgotten() {
+        return anyTombstoneWiped && tombstoneHosts.isEmpty();
     }
 }

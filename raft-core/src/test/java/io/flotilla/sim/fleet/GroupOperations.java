@@ -154,7 +154,10 @@ final class GroupOperations {
                     (node, timeout) -> force
                             ? node.groups().forceDestroy(group.id, timeout)
                             : node.groups().destroy(group.id, timeout),
-                    done -> group.destroyed = true);
+                    done -> {
+                        group.destroyed = true;
+                        group.destroyAcknowledged = true;
+                    });
         }
     }
 

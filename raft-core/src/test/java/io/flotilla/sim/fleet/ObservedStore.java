@@ -80,6 +80,7 @@ final class ObservedStore implements LogDb {
                 && committed.membership().members().containsKey(key.replicaId());
         if (committed.membership().features().destroyed() || aborted) {
             group.destroyed = true;
+            group.tombstoneHosts.add(host.id);
             return;
         }
         cluster.require(

@@ -182,7 +182,7 @@ final class Subscribers {
         boolean isSettled() {
             return hasEnded()
                     || (group.destroyed
-                            ? isEveryTombstoneLost()
+                            ? isEveryTombstoneLost() || (group.isDestructionForgotten() && !group.destroyAcknowledged)
                             : !group.copies.isRecoverable() || group.history.commandFrom(nextIndex) == null);
         }
 
