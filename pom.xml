@@ -69,9 +69,6 @@
     <flotilla.unchecked>false</flotilla.unchecked>
     <flotilla.unchecked.marker.phase>none</flotilla.unchecked.marker.phase>
     <flotilla.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:DoNotCallSuggester:OFF -Xep:InlineMeSuggester:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.flotilla -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepExcludedPaths:.*/generated(-sources)?/.*</flotilla.errorprone>
-    <maven.compiler.fork>true</maven.compiler.fork>
-    <!-- The compiler of the JDK that runs Maven. Without this and JAVA_HOME, the plugin warns and searches the PATH. -->
-    <maven.compiler.executable>${java.home}/bin/javac</maven.compiler.executable>
     <!-- Set by the profiles of later JDKs. -->
     <flotilla.lint.later/>
     <!-- Test runs are too short to repay the optimizing compiler. A fixed heap on huge pages (Linux only) saves GC time.
@@ -213,6 +210,7 @@
         </executions>
       </plugin>
       <plugin>
+        <!-- Runs in Maven's process, so that the compiler is warm for all modules. .mvn/jvm.config opens it to Error Prone. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.16.0</version>
@@ -225,25 +223,6 @@
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>${flotilla.errorprone}</arg>
-            <!-- As for tests. -->
-            <arg>-J-Dsun.misc.unsafe.memory.access=allow</arg>
-            <arg>-J-XX:TieredStopAtLevel=1</arg>
-            <arg>-J-XX:+NeverActAsServerClassMachine</arg>
-            <arg>-J-Xms1g</arg>
-            <!-- Overrides a maximum in JAVA_TOOL_OPTIONS, which may be below the initial size. -->
-            <arg>-J-Xmx4g</arg>
-            <arg>-J-XX:+IgnoreUnrecognizedVMOptions</arg>
-            <arg>-J-XX:+UseTransparentHugePages</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-            <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-            <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
           </compilerArgs>
           <annotationProcessorPaths>
             <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
@@ -348,7 +327,6 @@
           <plugin>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
-              <fork>false</fork>
               <compilerArgs combine.self="override"><arg>-parameters</arg></compilerArgs>
               <annotationProcessorPaths combine.self="override"/>
             </configuration>
@@ -400,7 +378,6 @@
         <flotilla.unchecked>true</flotilla.unchecked>
         <flotilla.unchecked.marker.phase>initialize</flotilla.unchecked.marker.phase>
         <flotilla.errorprone/>
-        <maven.compiler.fork>false</maven.compiler.fork>
       </properties>
     </profile>
     <profile>
@@ -410,7 +387,6 @@
         <flotilla.unchecked>true</flotilla.unchecked>
         <flotilla.unchecked.marker.phase>initialize</flotilla.unchecked.marker.phase>
         <flotilla.errorprone/>
-        <maven.compiler.fork>false</maven.compiler.fork>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
         <maven.source.skip>true</maven.source.skip>
         <maven.javadoc.skip>true</maven.javadoc.skip>
