@@ -14,6 +14,7 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import javax.tools.JavaCompiler;
+import javax.tools.JavaFileManager;
 import javax.tools.SimpleJavaFileObject;
 import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
@@ -29,10 +30,15 @@ final class JavaMethods {
      */
     record Method(String name, int firstLine, int lastLine) {}
 
+    private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
+    /** Shared, because each new one opens every jar of the class path in search of compiler plugins. */
+    private static final JavaFileManager FILES = COMPILER.getStandardFileManager(null, null, null);
+
+    private static final List<String> OPTIONS = List.of("-proc:none", "--processor-path", "");
+
     private JavaMethods() {}
 
     static List<Method> of(SourceText file) {
-        JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
         SimpleJavaFileObject source =
                 new SimpleJavaFileObject(URI.create("string:///Source.java"), SimpleJavaFileObject.Kind.SOURCE) {
                     @Override
@@ -40,8 +46,7 @@ final class JavaMethods {
                         return file.text();
                     }
                 };
-        JavacTask task = (JavacTask)
-                compiler.getTask(null, null, diagnostic -> {}, List.of("-proc:none"), null, List.of(source));
+        JavacTask task = (JavacTask) COMPILER.getTask(null, FILES, diagnostic -> {}, OPTIONS, null, List.of(source));
         SourcePositions positions = Trees.instance(task).getSourcePositions();
         List<Method> methods = new ArrayList<>();
         try {

@@ -7,6 +7,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -21,6 +23,8 @@ class PagesTest {
      * may be an ordinary word.
      */
     private static final Pattern CLASS = Pattern.compile("`([A-Z][a-z]+(?:[A-Z][a-z]+)+)(?:\\.(\\w+))?`");
+
+    private static final Pattern DECLARATION = Pattern.compile("\\b(?:class|record|interface|enum) ([A-Z]\\w*)");
 
     private static final Path ROOT = Path.of(System.getProperty("project.basedir", "."))
             .toAbsolutePath()
@@ -50,7 +54,7 @@ class PagesTest {
 
     @Test
     void everyClassThatIsNamedExistsWithTheMemberThatIsNamed() {
-        List<SourceText> files = SourceText.under(ROOT);
+        Map<String, List<SourceText>> files = filesByDeclaredType();
         List<String> missing = new ArrayList<>();
         int named = 0;
         for (SourceText page : pages()) {
@@ -58,11 +62,7 @@ class PagesTest {
             while (name.find()) {
                 named++;
                 String member = name.group(2) == null ? "" : name.group(2);
-                Pattern declared = Pattern.compile("\\b(?:class|record|interface|enum) " + name.group(1) + "\\b");
-                if (files.stream()
-                        .filter(SourceText::isHandwrittenJava)
-                        .filter(file -> file.text().contains(name.group(1)))
-                        .filter(file -> declared.matcher(file.text()).find())
+                if (files.getOrDefault(name.group(1), List.of()).stream()
                         .noneMatch(file -> file.text().contains(member))) {
                     missing.add(page.path() + ": " + name.group());
                 }
@@ -70,6 +70,17 @@ class PagesTest {
         }
         assertThat(missing).isEmpty();
         assertThat(named).isPositive();
+    }
+
+    private static Map<String, List<SourceText>> filesByDeclaredType() {
+        Map<String, List<SourceText>> files = new TreeMap<>();
+        for (SourceText file : SourceText.under(ROOT)) {
+            Matcher type = DECLARATION.matcher(file.text());
+            while (file.isHandwrittenJava() && type.find()) {
+                files.computeIfAbsent(type.group(1), name -> new ArrayList<>()).add(file);
+            }
+        }
+        return files;
     }
 
     private static List<SourceText> pages() {
