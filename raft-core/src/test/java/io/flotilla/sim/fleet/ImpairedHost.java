@@ -17,6 +17,8 @@ import java.util.TreeMap;
 final class ImpairedHost {
     /** For the estimates to settle, and for a balancer to move a few groups in each round. */
     private static final long MOVE_MS = 120_000;
+    /** A host announces a lag once it has lasted 5 s. Samples that are 1 s apart miss up to 1 s at each end. */
+    private static final long LASTING_LAG_MS = 3_000;
     /** A host announces a lag for 6 s after its end, and its peers keep an announcement for 3 s. */
     private static final long LAG_ANNOUNCED_MS = 10_000;
 
@@ -25,7 +27,9 @@ final class ImpairedHost {
 
     /** The groups under load. */
     private final List<GroupModel> groups;
-    /** By host: when one of its replicas was last seen to lag. */
+    /** By host that lags now: the first sample that showed the lag. */
+    private final Map<String, Long> laggingSinceMs = new TreeMap<>();
+    /** By host: the last sample that showed a lasting lag. */
     private final Map<String, Long> laggedAtMs = new TreeMap<>();
 
     ImpairedHost(Cluster cluster, FleetHost victim, List<GroupModel> groups) {
@@ -62,15 +66,21 @@ final class ImpairedHost {
 
     /** Another host lags here only while one of its replicas catches up, from a snapshot or from the log. */
     private void recordLags() {
+        long nowMs = cluster.nowMs();
         for (FleetHost host : cluster.hosts) {
-            if (host != victim
-                    && host.isUp()
-                    && host.runningNode().info().groups().stream()
-                            .anyMatch(info -> info.role().equals("installing")
-                                    || info.status().contains("the state machine is behind"))) {
-                laggedAtMs.put(host.id, cluster.nowMs());
+            if (host == victim || !isLagging(host)) {
+                laggingSinceMs.remove(host.id);
+            } else if (nowMs - laggingSinceMs.computeIfAbsent(host.id, id -> nowMs) >= LASTING_LAG_MS) {
+                laggedAtMs.put(host.id, nowMs);
             }
         }
+    }
+
+    private static boolean isLagging(FleetHost host) {
+        return host.isUp()
+                && host.runningNode().info().groups().stream()
+                        .anyMatch(info -> info.role().equals("installing")
+                                || info.status().contains("the state machine is behind"));
     }
 
     /** Otherwise the victim stays ready, so that an overload cannot make all hosts unready. */
