@@ -41,8 +41,8 @@ final class Convergence {
         if (!group.destroyed) {
             return group.copies.isRecoverable();
         }
-        boolean isKnown = !group.isDestructionForgotten() || (group.destroyAcknowledged && cluster.hasRegistry);
-        return isKnown || (group.destroyAcknowledged && leftover(group, hostId -> false) == null);
+        return !group.isDestructionForgotten()
+                || (group.destroyAcknowledged && leftover(group, hostId -> false) == null);
     }
 
     /** Returns the first problem; null if there is none. */

@@ -96,6 +96,16 @@ final class Copies {
         return all.stream().anyMatch(copy -> !copy.present && copy.hostId.equals(hostId));
     }
 
+    boolean anyPresent() {
+        return all.stream().anyMatch(copy -> copy.present);
+    }
+
+    /** Whether a membership was committed, and none of its members has a replica. */
+    boolean areAllMembersGone() {
+        return committed != null
+                && committed.membership().members().values().stream().allMatch(member -> on(member.hostId()) == null);
+    }
+
     boolean anyLost() {
         return all.stream().anyMatch(copy -> copy.lost);
     }

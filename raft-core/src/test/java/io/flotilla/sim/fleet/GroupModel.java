@@ -36,7 +36,10 @@ final class GroupModel {
 
     int repairCount;
 
+    private final Cluster cluster;
+
     private GroupModel(Cluster cluster, long id, List<FleetHost> members, StateMachineKind kind, ChainState initial) {
+        this.cluster = cluster;
         this.id = id;
         this.kind = kind;
         this.creation = new Creation(cluster, this, members);
@@ -64,6 +67,15 @@ final class GroupModel {
         versions.onRepair(history.latest().count());
     }
 
+    /**
+     * Whether no host can tell the destroyed group from one whose replicas are stopped: the tombstones were wiped, or
+     * the members were wiped before they wrote one. The registry announces a destruction only while a replica is left.
+     */
+    boolean isDestructionForgotten() {
+        boolean isAnnounced = destroyAcknowledged && cluster.hasRegistry && copies.anyPresent();
+        return !isAnnounced && tombstoneHosts.isEmpty() && (anyTombstoneWiped || copies.areAllMembersGone());
+    }
+
     boolean isMetadata() {
         return id == Placement.METADATA_GROUP;
     }
@@ -71,10 +83,5 @@ final class GroupModel {
     @Override
     public String toString() {
         return isMetadata() ? "the metadata group" : "group " + id;
-    }
-
-    /** Whether every host that has deleted a replica of the destroyed group has been wiped since. */
-    boolean isDestructionForgotten() {
-        return anyTombstoneWiped && tombstoneHosts.isEmpty();
     }
 }

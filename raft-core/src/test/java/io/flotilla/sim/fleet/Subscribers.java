@@ -2,7 +2,6 @@ package io.flotilla.sim.fleet;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
-import io.flotilla.model.MembershipEntry;
 import io.flotilla.sim.check.Invariant;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -182,26 +181,8 @@ final class Subscribers {
         boolean isSettled() {
             return hasEnded()
                     || (group.destroyed
-                            ? isEveryTombstoneLost() || (group.isDestructionForgotten() && !group.destroyAcknowledged)
+                            ? group.isDestructionForgotten()
                             : !group.copies.isRecoverable() || group.history.commandFrom(nextIndex) == null);
-        }
-
-        /** Without a tombstone, no host can tell a destroyed group from one whose replicas are stopped. */
-        private boolean isEveryTombstoneLost() {
-            MembershipEntry last = group.copies.committed();
-            return last != null
-                    && last.membership().members().values().stream()
-                            .map(member -> cluster.host(member.hostId()))
-                            .allMatch(member -> member.wasWiped && !hasTombstone(member));
-        }
-
-        private boolean hasTombstone(FleetHost member) {
-            try {
-                var unused = member.runningNode().staleRead(group.id, "");
-                return false;
-            } catch (FlotillaException e) {
-                return e instanceof FlotillaException.GroupDestroyed;
-            }
         }
 
         void require(boolean holds, String problem) {
