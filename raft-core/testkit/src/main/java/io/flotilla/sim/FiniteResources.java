@@ -10,6 +10,9 @@ public final class FiniteResources {
 
     private static final int HEARTBEATS_PER_ELECTION_TIMEOUT = 10;
 
+    /** The approximate size of a heartbeat, and of its response. */
+    private static final int HEARTBEAT_BYTES = 70;
+
     private FiniteResources() {}
 
     /**
@@ -19,8 +22,11 @@ public final class FiniteResources {
     public static Shape draw(SeededNumbers numbers, Shape shape) {
         long roundTripUs = numbers.pick(200, 2_000, 20_000, 80_000, 250_000);
         long flushUs = numbers.pick(200, 2_000, 10_000, 50_000);
-        long electionMs = Math.max(
-                shape.get(Setting.ELECTION_MS), VOTES_PER_ELECTION_TIMEOUT * (roundTripUs + 4 * flushUs) / 1000);
+        long linkKbit = numbers.pick(5_000, 20_000, 100_000, 1_000_000);
+        long leastElectionMs = Math.max(
+                VOTES_PER_ELECTION_TIMEOUT * (roundTripUs + 4 * flushUs) / 1000,
+                HEARTBEATS_PER_ELECTION_TIMEOUT * heartbeatBytesPerHost(shape) * Byte.SIZE / linkKbit);
+        long electionMs = Math.max(shape.get(Setting.ELECTION_MS), leastElectionMs);
         Shape drawn = shape.with(Setting.ROUND_TRIP_US, roundTripUs)
                 .with(Setting.FLUSH_US, flushUs)
                 .with(Setting.ELECTION_MS, electionMs)
@@ -28,7 +34,7 @@ public final class FiniteResources {
                         Setting.HEARTBEAT_MS,
                         Math.max(shape.get(Setting.HEARTBEAT_MS), electionMs / HEARTBEATS_PER_ELECTION_TIMEOUT))
                 .with(Setting.TIMEOUT_MS, Math.max(shape.get(Setting.TIMEOUT_MS), electionMs))
-                .with(Setting.LINK_KBIT, numbers.pick(5_000, 20_000, 100_000, 1_000_000))
+                .with(Setting.LINK_KBIT, linkKbit)
                 .with(Setting.SOCKET_KB, numbers.pick(256, 5 << 10))
                 .with(Setting.SEND_QUEUE_KB, numbers.pick(1 << 10, 64 << 10))
                 .with(Setting.DISK_KB_PER_S, numbers.pick(20_000, 125_000, 1_000_000))
@@ -37,6 +43,15 @@ public final class FiniteResources {
                 .with(Setting.SNAPSHOT_KB_PER_S, numbers.pick(0, 0, 1_000, 10_000))
                 .with(Setting.STEADY_LOAD, numbers.pick(0, 10, 50));
         return drawn.with(Setting.PAYLOAD_BYTES, Math.min(shape.get(Setting.PAYLOAD_BYTES), maxCommandBytes(drawn)));
+    }
+
+    /**
+     * What a host with its share of the leaders sends if every group exchanges one round of heartbeats. The manual
+     * requires that its link carries this in a heartbeat interval.
+     */
+    private static long heartbeatBytesPerHost(Shape shape) {
+        long voters = shape.get(Setting.VOTERS);
+        return 2 * HEARTBEAT_BYTES * shape.get(Setting.GROUPS) * (voters - 1) / voters;
     }
 
     /**
