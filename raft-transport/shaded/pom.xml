@@ -13,6 +13,8 @@
     <flotilla.module>io.flotilla.transport</flotilla.module>
     <!-- The classes are those of the transport; its sources are here for the jars with sources and Javadoc. -->
     <maven.main.skip>true</maven.main.skip>
+    <!-- The shaded jar replaces this module's jar. Without a new jar, the next build would shade its own output. -->
+    <maven.jar.forceCreation>true</maven.jar.forceCreation>
   </properties>
 
   <dependencies>
