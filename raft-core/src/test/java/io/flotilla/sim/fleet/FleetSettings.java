@@ -159,21 +159,22 @@ record FleetSettings(
     }
 
     /**
-     * The round trips that a long command needs to reach a member, beyond the first. Each part is a block, and a round
-     * trip carries one window of messages. Zero if the command is not cut, or fits the window.
+     * The round trips that the run's longest command needs to reach a member, beyond the first. Each part is a block,
+     * and a round trip carries one window of messages. Zero if the command is not cut, or fits the window.
      */
     int extraRoundTrips() {
-        return (int) ((blocksOf(LONG_COMMAND_BYTES, limits.maxPartBytes()) - 1) / blocksPerWindow());
+        int commandBytes = hasLargeCommands() ? LARGE_COMMAND_BYTES : LONG_COMMAND_BYTES;
+        return (int) ((blocksOf(commandBytes, limits.maxPartBytes()) - 1) / blocksPerWindow(commandBytes));
     }
 
     /** The time that the replication window needs for this many entries, if each is a block of its own. */
     long replicationMs(long entries) {
-        return entries * roundTripMs() / blocksPerWindow();
+        return entries * roundTripMs() / blocksPerWindow(LONG_COMMAND_BYTES);
     }
 
-    /** The number of long commands, or of their parts, that one round trip carries. */
-    private long blocksPerWindow() {
-        int blockBytes = Math.min(LONG_COMMAND_BYTES, limits.maxPartBytes()) + PART_HEADER_BYTES;
+    /** The number of commands of this size, or of their parts, that one round trip carries. */
+    private long blocksPerWindow(int commandBytes) {
+        int blockBytes = Math.min(commandBytes, limits.maxPartBytes()) + PART_HEADER_BYTES;
         return Math.max(1L, limits.maxMessageBytes() / blockBytes) * engine.maxInflightMessages();
     }
 
