@@ -58,11 +58,14 @@ final class GroupModel {
         return group;
     }
 
-    /** Forgets what happened after the survivor's last log entry. */
-    void onRepair(FleetHost survivor, long lastIndex) {
+    /**
+     * Forgets what the survivor's log lacks: higher indexes and later terms. That log may end with timer entries that
+     * a later leader has replaced on the other members.
+     */
+    void onRepair(FleetHost survivor, long lastIndex, long lastTerm) {
         repairCount++;
-        history.truncateAfter(lastIndex);
-        leaderships.truncateAfter(history.latest().count());
+        history.truncate(state -> state.index() > lastIndex || leaderships.termOf(state) > lastTerm);
+        leaderships.truncateAfter(history.latest().count(), lastTerm);
         copies.onRepair(survivor.id);
         versions.onRepair(history.latest().count());
     }

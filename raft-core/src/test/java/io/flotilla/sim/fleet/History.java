@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,13 +86,13 @@ final class History {
         }
     }
 
-    /** Drops the commands that a repair loses. */
-    void truncateAfter(long index) {
-        if (states.subList(1, states.size()).removeIf(state -> state.index() > index)) {
+    /** Drops the commands that a repair loses. {@code isLost} must hold for a suffix of the states. */
+    void truncate(Predicate<ChainState> isLost) {
+        if (states.subList(1, states.size()).removeIf(isLost)) {
             cluster.reach("writes lost in a repair");
         }
-        applied.values().removeIf(state -> state.index() > index);
-        commandsByIndex.tailMap(index, false).clear();
+        applied.values().removeIf(isLost);
+        commandsByIndex.tailMap(latest().index(), false).clear();
     }
 
     void requireKnown(ChainState state, String what) {

@@ -15,6 +15,8 @@ final class Leaderships {
     private final Cluster cluster;
     private final long groupId;
     private final TreeMap<Long, Start> byTerm = new TreeMap<>();
+    /** By term: the position in the history at which its leadership started, unless a repair has lost that term. */
+    private final TreeMap<Long, Long> startPositions = new TreeMap<>();
     /** The term of each command, by its position in the history. */
     private final Map<Long, Long> terms = new HashMap<>();
     /** The expected term of each fenced command, by id. */
@@ -28,6 +30,7 @@ final class Leaderships {
     void onStart(TimedChainMachine machine, long term) {
         long count = machine.state.count();
         require(byTerm.put(term, new Start(machine, term, count)) == null, () -> "term " + term + " starts twice");
+        startPositions.put(term, count);
         require(
                 terms.getOrDefault(count, 0L) < term && terms.getOrDefault(count + 1, term) >= term,
                 () -> "term " + term + " starts at the wrong position " + count);
@@ -38,9 +41,15 @@ final class Leaderships {
         return byTerm.descendingMap().values().stream().limit(2).toList();
     }
 
-    /** Drops the terms of the commands that a repair loses. */
-    void truncateAfter(long count) {
+    /** The term of the command that led to a state; 0 for the initial state. */
+    long termOf(ChainState state) {
+        return terms.getOrDefault(state.count(), 0L);
+    }
+
+    /** Drops the commands after {@code count} and the leaderships after {@code lastTerm}, which a repair loses. */
+    void truncateAfter(long count, long lastTerm) {
         terms.keySet().removeIf(position -> position > count);
+        startPositions.tailMap(lastTerm, false).clear();
     }
 
     void onFenced(long commandId, long term) {
@@ -55,9 +64,9 @@ final class Leaderships {
                         && terms.getOrDefault(count - 1, 1L) <= term
                         && expectedTerms.getOrDefault(commandId, term) == term,
                 () -> "command " + commandId + " has the wrong term " + term);
-        Map.Entry<Long, Start> later = byTerm.higherEntry(term);
+        Map.Entry<Long, Long> later = startPositions.higherEntry(term);
         require(
-                later == null || later.getValue().count >= count,
+                later == null || later.getValue() >= count,
                 () -> "command " + commandId + " of term " + term + " follows the start of a later term");
     }
 

@@ -44,7 +44,8 @@ final class QuorumRepair {
         try (StoppedHost stopped = cluster.stage.stopped(survivor.id)) {
             RepairPlan plan = stopped.plan(group.id);
             cluster.log(survivor + ": repair " + plan);
-            group.onRepair(survivor, requireNonNull(group.copies.on(survivor.id)).lastIndex);
+            Copies.Copy copy = requireNonNull(group.copies.on(survivor.id));
+            group.onRepair(survivor, copy.lastIndex, copy.lastTerm);
             stopped.repair(plan);
         }
         cluster.reach(group.repairCount == 1 ? "group repaired" : "group repaired again");
@@ -55,7 +56,7 @@ final class QuorumRepair {
         return true;
     }
 
-    /** The survivor crashes while its log is committed, so that log stays a prefix of the group's history. */
+    /** The survivor crashes after all requests have ended, so only timer entries in its log can be uncommitted. */
     private void missWrites(GroupModel group, FleetHost survivor) {
         cluster.stage.runFor(SETTLE_MS);
         survivor.crash();
