@@ -49,7 +49,10 @@ public final class Link implements AutoCloseable {
         start("accept", this::accept);
     }
 
-    /** Listens on a free port, and adds no delay. */
+    /**
+     * Listens on an ephemeral port, and adds no delay. That may be a port which {@link Ports#free} returned and nobody
+     * has bound yet, so choose the nodes' ports with {@link Ports#nonEphemeral}.
+     */
     public static Link to(int target) throws IOException {
         return new Link("to " + target, 0, target, 0, List.of());
     }

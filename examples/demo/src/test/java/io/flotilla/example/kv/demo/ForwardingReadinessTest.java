@@ -43,7 +43,7 @@ class ForwardingReadinessTest {
 
     @BeforeEach
     void startNodes() throws IOException {
-        List<Integer> ports = Ports.free(2 * IDS.size());
+        List<Integer> ports = Ports.nonEphemeral(2 * IDS.size());
         for (int from = 0; from < IDS.size(); from++) {
             StringJoiner members = new StringJoiner(",");
             for (int to = 0; to < IDS.size(); to++) {

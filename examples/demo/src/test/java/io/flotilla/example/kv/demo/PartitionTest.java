@@ -54,7 +54,7 @@ class PartitionTest {
 
     @BeforeEach
     void startNodes() throws IOException {
-        List<Integer> ports = Ports.free(2 * NODES);
+        List<Integer> ports = Ports.nonEphemeral(2 * NODES);
         for (int from = 0; from < NODES; from++) {
             StringBuilder members = new StringBuilder();
             for (int to = 0; to < NODES; to++) {

@@ -37,7 +37,7 @@ class SmallHeapTest {
     }
 
     private void start(int groups) throws IOException {
-        List<Integer> ports = Ports.free(2 * NODES);
+        List<Integer> ports = Ports.nonEphemeral(2 * NODES);
         String members = IntStream.range(0, NODES)
                 .mapToObj(i -> "n" + i + "=127.0.0.1:" + ports.get(i))
                 .collect(Collectors.joining(","));

@@ -51,7 +51,7 @@ class ThriftClusterTest {
 
     @BeforeEach
     void startNodes() throws IOException {
-        List<Integer> ports = Ports.free(3 * NODES);
+        List<Integer> ports = Ports.nonEphemeral(3 * NODES);
         List<String> members = new ArrayList<>();
         for (int i = 0; i < NODES; i++) {
             members.add("n" + i + "=127.0.0.1:" + ports.get(i));
