@@ -17,22 +17,22 @@ import io.flotilla.engine.log.LogBudget;
 import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
-import io.flotilla.engine.runtime.ApplyPool;
 import io.flotilla.engine.runtime.BackgroundThreads;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.MemoryShares;
 import io.flotilla.engine.runtime.SnapshotThreads;
 import io.flotilla.engine.runtime.StartWatch;
+import io.flotilla.engine.runtime.TaskPool;
 import io.flotilla.engine.runtime.ThreadRunner;
-import io.flotilla.engine.snapshot.SnapshotTransfers;
+import io.flotilla.engine.snapshot.SnapshotResources;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Control;
 import io.flotilla.engine.worker.Gauges;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.replica.Completions;
-import io.flotilla.replica.RequestMemory;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.MessageLimits;
+import io.flotilla.request.RequestMemory;
 import io.flotilla.snapshot.FileSnapshotStorage;
 import io.flotilla.snapshot.HostSnapshots;
 import io.flotilla.snapshot.MeteredWork;
@@ -86,12 +86,12 @@ public final class Engine {
     private final LogWriter logWriter;
     private final LogReader logReader;
     private final RequestMemory memory;
-    private final ApplyPool applyPool;
-    private final ApplyPool readPool;
-    private final ApplyPool callbackPool;
+    private final TaskPool applyPool;
+    private final TaskPool readPool;
+    private final TaskPool callbackPool;
     private final SnapshotThreads snapshotThreads;
     private final HostSnapshots snapshots;
-    private final SnapshotTransfers transfers;
+    private final SnapshotResources transfers;
     private final AgentRunner threads;
     /** Whether user code runs on its own threads, not on the step workers. */
     private final boolean hasApplyThreads;
@@ -155,12 +155,12 @@ public final class Engine {
         EngineConfig engine = config.engine();
         this.memory = new RequestMemory(engine.maxBytesInMemory(), clock);
         long stuckNs = TimeUnit.MILLISECONDS.toNanos(engine.stuckAfterMs());
-        this.applyPool = new ApplyPool("apply", engine.applyWorkers(), stuckNs, clock);
-        this.readPool = new ApplyPool("read", engine.readWorkers(), stuckNs, clock);
-        this.callbackPool = new ApplyPool("callback", engine.applyWorkers(), stuckNs, clock);
+        this.applyPool = new TaskPool("apply", engine.applyWorkers(), stuckNs, clock);
+        this.readPool = new TaskPool("read", engine.readWorkers(), stuckNs, clock);
+        this.callbackPool = new TaskPool("callback", engine.applyWorkers(), stuckNs, clock);
         this.snapshots = new HostSnapshots(FileSnapshotStorage.of(config));
         this.snapshotThreads = new SnapshotThreads(engine.applyWorkers(), clock);
-        this.transfers = new SnapshotTransfers(
+        this.transfers = new SnapshotResources(
                 config.snapshotLimits(),
                 MemoryShares.snapshotChunks(engine),
                 InternalLimits.of(config.agentRunner()).smallFileBytes(),

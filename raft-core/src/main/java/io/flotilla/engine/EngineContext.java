@@ -11,19 +11,19 @@ import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
 import io.flotilla.engine.routing.RoutingContext;
-import io.flotilla.engine.runtime.ApplyPool;
 import io.flotilla.engine.runtime.BackgroundThreads;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.MemoryShares;
 import io.flotilla.engine.runtime.SnapshotThreads;
 import io.flotilla.engine.runtime.StartWatch;
-import io.flotilla.engine.snapshot.SnapshotTransfers;
+import io.flotilla.engine.runtime.TaskPool;
+import io.flotilla.engine.snapshot.SnapshotResources;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.replica.Completions;
-import io.flotilla.replica.RequestMemory;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.MessageLimits;
+import io.flotilla.request.RequestMemory;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.RandomSource;
 import io.flotilla.spi.Transport;
@@ -48,15 +48,15 @@ record EngineContext(
         PeerLinks links,
         LogWriter logWriter,
         LogReader logReader,
-        ApplyPool applyPool,
-        ApplyPool readPool,
-        ApplyPool callbackPool,
+        TaskPool applyPool,
+        TaskPool readPool,
+        TaskPool callbackPool,
         SnapshotThreads snapshotThreads,
         BackgroundThreads hashThreads,
         BackgroundThreads cleanupThreads,
         StartWatch starts,
 
-        SnapshotTransfers transfers,
+        SnapshotResources transfers,
         Completions completions,
         StoreStall storeStall,
         RequestMemory memory,

@@ -1,7 +1,7 @@
 package io.flotilla.engine;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.engine.runtime.ApplyPool;
+import io.flotilla.engine.runtime.TaskPool;
 import io.flotilla.engine.runtime.Uninterruptible;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.EngineAgent;
@@ -95,7 +95,7 @@ final class EngineShutdown {
 
     /** Waits for as long as state machines keep closing, and gives up once none has closed for the stop timeout. */
     private void closeStateMachines(List<Runnable> closeMachines) {
-        ApplyPool pool = context.applyPool();
+        TaskPool pool = context.applyPool();
         AtomicInteger open = new AtomicInteger(closeMachines.size());
         CompletableFuture<?> closed = submitCloseTasks(closeMachines, pool, open);
         int fewest = Integer.MAX_VALUE;
@@ -118,7 +118,7 @@ final class EngineShutdown {
      * replica.
      */
     private static CompletableFuture<?> submitCloseTasks(
-            List<Runnable> closeMachines, ApplyPool pool, AtomicInteger open) {
+            List<Runnable> closeMachines, TaskPool pool, AtomicInteger open) {
         List<CompletableFuture<@Nullable Void>> tasks = new ArrayList<>();
         Queue<Runnable> remaining = new ConcurrentLinkedQueue<>(closeMachines);
         for (int i = 0; i < Math.min(closeMachines.size(), CLOSING_TASKS); i++) {

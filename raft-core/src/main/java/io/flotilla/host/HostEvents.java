@@ -8,10 +8,10 @@ import io.flotilla.engine.Engine;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.engine.worker.Invitation;
 import io.flotilla.host.calls.HostCallRouter;
+import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaJoins;
 import io.flotilla.host.replicas.ReplicaLifecycle;
-import io.flotilla.host.replicas.ReplicaRegistry;
 import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** Passes the engine's events to the parts of the host, which are built after the engine. Thread safe. */
 public final class HostEvents implements GroupEvents {
     private final boolean hasResolver;
-    private final ReplicaRegistry registry;
+    private final LocalReplicas registry;
     /**
      * No event arrives before this future completes, because until then no replica is started and {@link #hasResolver}
      * is false.
@@ -41,7 +41,7 @@ public final class HostEvents implements GroupEvents {
     private volatile Consumer<Message> inactiveReplicas = message -> {};
     private volatile Consumer<HostMessage.Destroyed> destructions = group -> {};
 
-    public HostEvents(boolean hasResolver, ReplicaRegistry registry) {
+    public HostEvents(boolean hasResolver, LocalReplicas registry) {
         this.registry = registry;
         this.hasResolver = hasResolver;
     }

@@ -18,9 +18,9 @@ import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.host.consistency.ConsistencyChecks;
 import io.flotilla.host.recovery.Rebuilds;
+import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
-import io.flotilla.host.replicas.ReplicaRegistry;
 import io.flotilla.host.replicas.StartQueue;
 import io.flotilla.model.Compression;
 import io.flotilla.model.GroupFeatures;
@@ -60,7 +60,7 @@ public final class HostGroups implements Groups {
     private final Engine engine;
     private final RequestIntake requests;
     private final ReplicaCatalog catalog;
-    private final ReplicaRegistry replicas;
+    private final LocalReplicas replicas;
     private final ReplicaLifecycle lifecycle;
     private final GroupCalls calls;
     private final InactiveMembers inactiveMembers;
@@ -75,7 +75,7 @@ public final class HostGroups implements Groups {
             Engine engine,
             RequestIntake requests,
             ReplicaCatalog catalog,
-            ReplicaRegistry replicas,
+            LocalReplicas replicas,
             ReplicaLifecycle lifecycle,
             GroupCalls calls,
             InactiveMembers inactiveMembers,

@@ -65,7 +65,7 @@ final class PendingRequests {
 
     private final List<ReadyRequest> awaitingReady = new ArrayList<>(1);
     private final PendingChanges changes;
-    private @Nullable PendingTransfer transfer;
+    private @Nullable PendingLeadershipTransfer transfer;
 
     /**
      * @param firstReadId as for {@link PendingReads}
@@ -218,7 +218,7 @@ final class PendingRequests {
             services.runCallback(() -> request.answer(null));
             return;
         }
-        PendingTransfer next = new PendingTransfer(replica, services, request, nowNs);
+        PendingLeadershipTransfer next = new PendingLeadershipTransfer(replica, services, request, nowNs);
         FlotillaException refusal = next.refusal(nowNs);
         if (refusal != null) {
             next.fail(refusal);
@@ -460,7 +460,7 @@ final class PendingRequests {
             }
             return over;
         });
-        PendingTransfer asked = transfer;
+        PendingLeadershipTransfer asked = transfer;
         if (asked != null && asked.deadlineNs() - nowNs <= 0) {
             transfer = null;
             asked.fail(timeoutError(Outcome.UNKNOWN));
@@ -511,7 +511,7 @@ final class PendingRequests {
         awaitingReady.forEach(request -> services.fail(request, cause));
         awaitingReady.clear();
         changes.fail(cause);
-        PendingTransfer asked = transfer;
+        PendingLeadershipTransfer asked = transfer;
         if (asked != null) {
             transfer = null;
             asked.fail(cause);

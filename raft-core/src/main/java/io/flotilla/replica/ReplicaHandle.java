@@ -13,6 +13,8 @@ import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.MemoryBudget;
 import io.flotilla.model.ReplicaKey;
+import io.flotilla.request.ProposalLimit;
+import io.flotilla.request.RequestMemory;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.rsm.SkippedEntries;
 import io.flotilla.spi.LogSize;

@@ -10,17 +10,17 @@ import io.flotilla.engine.log.LogBudget;
 import io.flotilla.engine.log.LogReader;
 import io.flotilla.engine.log.LogWriter;
 import io.flotilla.engine.log.StoreStall;
-import io.flotilla.engine.runtime.ApplyPool;
 import io.flotilla.engine.runtime.BackgroundThreads;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.SnapshotThreads;
 import io.flotilla.engine.runtime.StartWatch;
-import io.flotilla.engine.snapshot.SnapshotTransfers;
+import io.flotilla.engine.runtime.TaskPool;
+import io.flotilla.engine.snapshot.SnapshotResources;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.replica.Completions;
-import io.flotilla.replica.RequestMemory;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.MessageLimits;
+import io.flotilla.request.RequestMemory;
 import io.flotilla.snapshot.HostSnapshots;
 import io.flotilla.spi.Clock;
 import io.flotilla.spi.StoreCapacity;
@@ -51,7 +51,7 @@ final class StillWorker {
                 event -> {},
                 LogWriter.Companion.NONE,
                 Measurements.OFF);
-        ApplyPool pool = new ApplyPool("apply", 1, Long.MAX_VALUE, clock);
+        TaskPool pool = new TaskPool("apply", 1, Long.MAX_VALUE, clock);
         return new EngineContext(
                 EngineConfig.DEFAULT,
                 InternalLimits.PRODUCTION,
@@ -69,7 +69,7 @@ final class StillWorker {
                 BackgroundThreads.forHashes(clock),
                 BackgroundThreads.forCleanup(clock),
                 new StartWatch(),
-                new SnapshotTransfers(
+                new SnapshotResources(
                         SnapshotLimits.DEFAULT,
                         1 << 20,
                         16 << 20,

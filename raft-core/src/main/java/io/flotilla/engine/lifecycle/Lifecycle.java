@@ -8,8 +8,8 @@ import io.flotilla.engine.log.PendingWrites;
 import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.snapshot.SnapshotInstaller;
+import io.flotilla.engine.snapshot.SnapshotResources;
 import io.flotilla.engine.snapshot.SnapshotScheduler;
-import io.flotilla.engine.snapshot.SnapshotTransfers;
 import io.flotilla.engine.snapshot.TransferWatch;
 import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Control;
@@ -72,7 +72,7 @@ public final class Lifecycle {
             InternalLimits limits,
             RandomSource random,
             PeerIncarnations incarnations,
-            SnapshotTransfers transfers,
+            SnapshotResources transfers,
             GroupEvents events) {}
 
     private final Host host;

@@ -102,7 +102,7 @@ public final class RequestRouter {
     private final LeaderLookup lookup;
     private final LeadershipTransferPacer transfers;
     private final StalledRequests stalled;
-    private final LargeTransfers large;
+    private final LargeRequests large;
 
     private long nextRequestId;
     private long nextTransferPosition;
@@ -131,7 +131,7 @@ public final class RequestRouter {
         this.userCode = userCode;
         this.lookup = new LeaderLookup(host.peers(), timers, outbound);
         this.transfers = new LeadershipTransferPacer(host.maxTransfers());
-        this.large = new LargeTransfers(
+        this.large = new LargeRequests(
                 new IncomingResults(host.messageLimits(), host.memory().incomingResults()),
                 table,
                 outbound,

@@ -15,7 +15,7 @@ import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.model.GroupFeatures;
-import io.flotilla.replica.ResultBudget;
+import io.flotilla.request.ResultBudget;
 import java.util.Map;
 import java.util.TreeMap;
 

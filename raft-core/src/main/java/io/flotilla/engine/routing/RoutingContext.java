@@ -3,9 +3,9 @@ package io.flotilla.engine.routing;
 import io.flotilla.engine.identity.DestroyedGroups;
 import io.flotilla.engine.identity.Peers;
 import io.flotilla.engine.worker.GroupEvents;
-import io.flotilla.replica.RequestMemory;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.MessageLimits;
+import io.flotilla.request.RequestMemory;
 
 /**
  * The host-wide parts that routing needs.

@@ -2,9 +2,9 @@ package io.flotilla.engine.routing;
 
 import io.flotilla.engine.routing.RequestTable.State;
 import io.flotilla.engine.runtime.CallbackExecutor;
-import io.flotilla.replica.RequestMemory;
 import io.flotilla.request.MemoryLimit;
 import io.flotilla.request.Request;
+import io.flotilla.request.RequestMemory;
 import io.flotilla.request.RoutedRequest;
 import java.util.List;
 import java.util.function.Predicate;

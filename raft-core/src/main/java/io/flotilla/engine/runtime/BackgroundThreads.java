@@ -15,14 +15,14 @@ public final class BackgroundThreads {
     /** A task counts as stuck after this long. The limit is high because a large state is slow to hash or delete. */
     private static final long STUCK_NS = 600_000_000_000L;
 
-    private final ApplyPool pool;
+    private final TaskPool pool;
     /** Starts the pool; null before {@link #start} and once it has run. Guarded by {@code this}. */
     private @Nullable Runnable starter;
 
     private volatile boolean stopped;
 
     private BackgroundThreads(String role, String taskName, Clock clock) {
-        this.pool = new ApplyPool(role, THREADS, STUCK_NS, clock, taskName);
+        this.pool = new TaskPool(role, THREADS, STUCK_NS, clock, taskName);
     }
 
     public static BackgroundThreads forHashes(Clock clock) {
@@ -63,7 +63,7 @@ public final class BackgroundThreads {
         pool.checkForStuckTasks(nowNs);
     }
 
-    /** As {@link ApplyPool#replaceBlockedThreads}. */
+    /** As {@link TaskPool#replaceBlockedThreads}. */
     public void replaceBlockedThreads(long nowNs) {
         pool.replaceBlockedThreads(nowNs);
     }

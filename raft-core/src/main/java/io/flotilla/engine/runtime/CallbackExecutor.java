@@ -24,8 +24,7 @@ public final class CallbackExecutor {
     /** Why the worker has stopped; null while it runs. */
     private volatile @Nullable FlotillaException ended;
 
-    public CallbackExecutor(
-            Completions completions, ApplyPool applyPool, ApplyPool callbackPool, boolean applyWithStep) {
+    public CallbackExecutor(Completions completions, TaskPool applyPool, TaskPool callbackPool, boolean applyWithStep) {
         this.completions = completions;
         this.applyPool = new BufferedPool(applyPool);
         this.callbackPool = new BufferedPool(callbackPool);
@@ -92,10 +91,10 @@ public final class CallbackExecutor {
 
     /** A pool, and the tasks that are not in its queue yet. */
     private final class BufferedPool {
-        private final ApplyPool pool;
+        private final TaskPool pool;
         private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
 
-        BufferedPool(ApplyPool pool) {
+        BufferedPool(TaskPool pool) {
             this.pool = pool;
         }
 
@@ -103,7 +102,7 @@ public final class CallbackExecutor {
             FlotillaException cause = ended;
             if (cause != null) {
                 if (!pool.offer(work)) {
-                    ApplyPool.abandon(work, cause);
+                    TaskPool.abandon(work, cause);
                 }
             } else {
                 waiting.add(work);
@@ -117,7 +116,7 @@ public final class CallbackExecutor {
         void abandon(FlotillaException cause) {
             List<Runnable> buffered = List.copyOf(waiting);
             waiting.clear();
-            buffered.forEach(work -> ApplyPool.abandon(work, cause));
+            buffered.forEach(work -> TaskPool.abandon(work, cause));
         }
     }
 }

@@ -11,15 +11,15 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class SnapshotThreads {
 
-    private final ApplyPool pool;
+    private final TaskPool pool;
     private final AtomicInteger free;
 
     public SnapshotThreads(int count, Clock clock) {
-        this.pool = ApplyPool.forSnapshots("snapshot", count, clock, "saving a snapshot");
+        this.pool = TaskPool.forSnapshots("snapshot", count, clock, "saving a snapshot");
         this.free = new AtomicInteger(count);
     }
 
-    public ApplyPool pool() {
+    public TaskPool pool() {
         return pool;
     }
 

@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
  * thus blocks only one thread. Thread safe.
  */
 final class ChunkReads {
-    private final SnapshotTransfers transfers;
+    private final SnapshotResources transfers;
     private final ArrayDeque<Runnable> queued = new ArrayDeque<>();
     private boolean running;
 
-    ChunkReads(SnapshotTransfers transfers) {
+    ChunkReads(SnapshotResources transfers) {
         this.transfers = transfers;
     }
 

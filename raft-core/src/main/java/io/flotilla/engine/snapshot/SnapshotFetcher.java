@@ -41,7 +41,7 @@ public final class SnapshotFetcher {
     /** A transfer that is paused for this long is deleted. */
     private static final long MAX_PAUSE_NS = 600_000_000_000L;
 
-    private final SnapshotTransfers transfers;
+    private final SnapshotResources transfers;
     private final Inbox inbox;
     private final Timers timers;
     private final ActiveReplicas groups;
@@ -51,7 +51,7 @@ public final class SnapshotFetcher {
     private final TreeMap<Long, Download> byGroup = new TreeMap<>();
 
     public SnapshotFetcher(
-            SnapshotTransfers transfers,
+            SnapshotResources transfers,
             Inbox inbox,
             Timers timers,
             ActiveReplicas groups,

@@ -85,7 +85,7 @@ public final class SnapshotInstaller {
         }
     }
 
-    private final SnapshotTransfers transfers;
+    private final SnapshotResources transfers;
     private final GroupEvents events;
     private final ActiveReplicas groups;
     private final StartingReplicas starting;
@@ -97,7 +97,7 @@ public final class SnapshotInstaller {
     private final TreeMap<Long, Install> byGroup = new TreeMap<>();
 
     public SnapshotInstaller(
-            SnapshotTransfers transfers,
+            SnapshotResources transfers,
             GroupEvents events,
             ActiveReplicas groups,
             StartingReplicas starting,

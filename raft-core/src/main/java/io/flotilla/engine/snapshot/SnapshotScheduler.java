@@ -29,7 +29,7 @@ public final class SnapshotScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotScheduler.class);
 
     private final SnapshotThreads threads;
-    private final SnapshotTransfers transfers;
+    private final SnapshotResources transfers;
     private final Inbox inbox;
     private final ActiveReplicas groups;
     private final PendingWrites writes;
@@ -40,7 +40,7 @@ public final class SnapshotScheduler {
 
     public SnapshotScheduler(
             SnapshotThreads threads,
-            SnapshotTransfers transfers,
+            SnapshotResources transfers,
             Inbox inbox,
             ActiveReplicas groups,
             PendingWrites writes,

@@ -71,7 +71,7 @@ public final class SnapshotSender {
     /** A chunk that is delayed by the rate limit. */
     private record Waiting(Requests requests, long untilNs) {}
 
-    private final SnapshotTransfers transfers;
+    private final SnapshotResources transfers;
     private final Inbox inbox;
     private final Timers timers;
     private final ActiveReplicas groups;
@@ -80,7 +80,7 @@ public final class SnapshotSender {
     private final List<Waiting> waiting = new ArrayList<>(0);
 
     public SnapshotSender(
-            SnapshotTransfers transfers, Inbox inbox, Timers timers, ActiveReplicas groups, Outbound outbound) {
+            SnapshotResources transfers, Inbox inbox, Timers timers, ActiveReplicas groups, Outbound outbound) {
         this.outbound = outbound;
         this.transfers = transfers;
         this.inbox = inbox;

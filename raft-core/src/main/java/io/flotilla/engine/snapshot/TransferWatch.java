@@ -17,10 +17,10 @@ import java.util.TreeMap;
 public final class TransferWatch {
     private final ActiveReplicas groups;
     private final PendingWrites writes;
-    private final SnapshotTransfers transfers;
+    private final SnapshotResources transfers;
     private final TreeMap<Long, Replica> byGroup = new TreeMap<>();
 
-    TransferWatch(ActiveReplicas groups, PendingWrites writes, SnapshotTransfers transfers) {
+    TransferWatch(ActiveReplicas groups, PendingWrites writes, SnapshotResources transfers) {
         this.groups = groups;
         this.writes = writes;
         this.transfers = transfers;

@@ -38,11 +38,11 @@ import io.flotilla.host.placement.PlacementContext;
 import io.flotilla.host.recovery.RecoveryContext;
 import io.flotilla.host.recovery.ReplicaRecovery;
 import io.flotilla.host.replicas.CurrentMembers;
+import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.MachineOpener;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaJoins;
 import io.flotilla.host.replicas.ReplicaLifecycle;
-import io.flotilla.host.replicas.ReplicaRegistry;
 import io.flotilla.host.subscription.HostSubscriptions;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.spi.AgentRunner;
@@ -72,7 +72,7 @@ public final class HostAssembly {
     /** How long shutdown waits for an agent to stop. A listener that takes longer is left running. */
     private static final long AGENT_STOP_MS = 1_000;
 
-    public final ReplicaRegistry replicas = new ReplicaRegistry();
+    public final LocalReplicas replicas = new LocalReplicas();
     public final Transport transport;
     public final Engine engine;
     public final ReplicaLifecycle lifecycle;

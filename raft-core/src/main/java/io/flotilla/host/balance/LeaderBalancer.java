@@ -6,7 +6,7 @@ import io.flotilla.config.LeaderBalancing;
 import io.flotilla.engine.Engine;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.RequestIntake;
-import io.flotilla.host.replicas.ReplicaRegistry;
+import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.model.Membership;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
@@ -44,7 +44,7 @@ public final class LeaderBalancer implements EngineAgent {
 
     private final LeaderBalancing settings;
     private final Engine engine;
-    private final ReplicaRegistry replicas;
+    private final LocalReplicas replicas;
     private final RequestIntake requests;
     private final String self;
     private final boolean balancesAlone;
@@ -69,7 +69,7 @@ public final class LeaderBalancer implements EngineAgent {
     public LeaderBalancer(
             @Nullable LeaderBalancing configured,
             Engine engine,
-            ReplicaRegistry replicas,
+            LocalReplicas replicas,
             RequestIntake requests,
             Supplier<@Nullable PlacementConfig> placement) {
         this.placement = placement;

@@ -7,9 +7,9 @@ import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.HostService;
 import io.flotilla.host.calls.ServiceCodec;
+import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
-import io.flotilla.host.replicas.ReplicaRegistry;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
@@ -53,7 +53,7 @@ public final class InactiveMembers {
     private record Period(long replicaId, long firstNs, long lastNs) {}
 
     private final Engine engine;
-    private final ReplicaRegistry replicas;
+    private final LocalReplicas replicas;
     private final ReplicaLifecycle lifecycle;
     private final GroupCalls calls;
     private final HostCallRouter hostCalls;
@@ -63,7 +63,7 @@ public final class InactiveMembers {
 
     public InactiveMembers(
             Engine engine,
-            ReplicaRegistry replicas,
+            LocalReplicas replicas,
             ReplicaCatalog catalog,
             ReplicaLifecycle lifecycle,
             GroupCalls calls,

@@ -9,7 +9,7 @@ import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.SessionEntry;
 import io.flotilla.engine.runtime.SplitMixRandom;
 import io.flotilla.host.calls.RetriedRequest.Effect;
-import io.flotilla.host.replicas.ReplicaRegistry;
+import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.HostIds;
 import io.flotilla.model.MemberRole;
@@ -37,11 +37,11 @@ import org.jspecify.annotations.Nullable;
 /** Calls that work on any host: they use the local replica if there is one, and otherwise the leader's. Thread safe. */
 public final class GroupCalls {
     private final RequestIntake requests;
-    private final ReplicaRegistry replicas;
+    private final LocalReplicas replicas;
     /** The source of random tokens. Guarded by its own monitor. */
     private final RandomSource tokens;
 
-    public GroupCalls(RequestIntake requests, ReplicaRegistry replicas, long seed) {
+    public GroupCalls(RequestIntake requests, LocalReplicas replicas, long seed) {
         this.requests = requests;
         this.replicas = replicas;
         this.tokens = new SplitMixRandom(seed);

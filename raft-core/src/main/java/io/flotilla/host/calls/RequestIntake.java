@@ -10,8 +10,8 @@ import io.flotilla.engine.Engine;
 import io.flotilla.engine.flow.Timings;
 import io.flotilla.engine.routing.RoutingErrors;
 import io.flotilla.engine.worker.Inbox;
+import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.ReplicaLifecycle;
-import io.flotilla.host.replicas.ReplicaRegistry;
 import io.flotilla.host.replicas.ReplicaStarter;
 import io.flotilla.model.EntryKind;
 import io.flotilla.replica.MembershipTargets;
@@ -42,9 +42,9 @@ public final class RequestIntake {
     private final String hostId;
     private final Engine engine;
     private final ReplicaLifecycle lifecycle;
-    private final ReplicaRegistry replicas;
+    private final LocalReplicas replicas;
 
-    public RequestIntake(String hostId, Engine engine, ReplicaLifecycle lifecycle, ReplicaRegistry replicas) {
+    public RequestIntake(String hostId, Engine engine, ReplicaLifecycle lifecycle, LocalReplicas replicas) {
         this.hostId = hostId;
         this.engine = engine;
         this.lifecycle = lifecycle;

@@ -5,7 +5,7 @@ import io.flotilla.engine.Engine;
 import io.flotilla.engine.flow.PeerLink;
 import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.identity.PeerLoads;
-import io.flotilla.host.replicas.ReplicaRegistry;
+import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.model.Membership;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.spi.EngineAgent;
@@ -35,7 +35,7 @@ public final class ConditionReporter implements EngineAgent {
     private record Estimate(long ownNs, long peersNs) {}
 
     private final Engine engine;
-    private final ReplicaRegistry replicas;
+    private final LocalReplicas replicas;
     private final PeerLoads loads;
     private final String self;
     private final Slowness slowness = new Slowness();
@@ -46,7 +46,7 @@ public final class ConditionReporter implements EngineAgent {
     private long flushNs;
     private int idlePeriods = TRAILING_PERIODS;
 
-    public ConditionReporter(Engine engine, ReplicaRegistry replicas) {
+    public ConditionReporter(Engine engine, LocalReplicas replicas) {
         this.engine = engine;
         this.replicas = replicas;
         this.linkReporter = new LinkReporter(engine, replicas);

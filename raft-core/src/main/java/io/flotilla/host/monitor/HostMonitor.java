@@ -4,7 +4,7 @@ import io.flotilla.HostListener;
 import io.flotilla.SnapshotInfo;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.engine.Engine;
-import io.flotilla.host.replicas.ReplicaRegistry;
+import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaStatus;
@@ -38,7 +38,7 @@ public final class HostMonitor implements EngineAgent {
 
     private final Engine engine;
     private final Transport transport;
-    private final ReplicaRegistry replicas;
+    private final LocalReplicas replicas;
     private final Clock clock;
     private final HostLog log;
     private final @Nullable HostListener listener;
@@ -60,7 +60,7 @@ public final class HostMonitor implements EngineAgent {
     public HostMonitor(
             Engine engine,
             Transport transport,
-            ReplicaRegistry replicas,
+            LocalReplicas replicas,
             Clock clock,
             HostLog log,
             @Nullable HostListener listener) {

@@ -4,9 +4,9 @@ import io.flotilla.HostHealth;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.flow.Timings;
 import io.flotilla.host.recovery.Rebuilds;
+import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.ReplicaJoins;
 import io.flotilla.host.replicas.ReplicaLifecycle;
-import io.flotilla.host.replicas.ReplicaRegistry;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.replica.ReplicaHandle;
@@ -32,7 +32,7 @@ public final class HostStatus {
     private final Transport transport;
     private final ReplicaLifecycle lifecycle;
     private final ReplicaJoins joins;
-    private final ReplicaRegistry replicas;
+    private final LocalReplicas replicas;
     private final Rebuilds rebuilds;
     private final Supplier<List<String>> agentProblems;
 
@@ -42,7 +42,7 @@ public final class HostStatus {
             Transport transport,
             ReplicaLifecycle lifecycle,
             ReplicaJoins joins,
-            ReplicaRegistry replicas,
+            LocalReplicas replicas,
             Rebuilds rebuilds,
             Supplier<List<String>> agentProblems) {
         this.rebuilds = rebuilds;

@@ -5,7 +5,7 @@ import io.flotilla.engine.Engine;
 import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.engine.flow.Silences;
 import io.flotilla.engine.identity.PeerLoads;
-import io.flotilla.host.replicas.ReplicaRegistry;
+import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.model.Member;
 import io.flotilla.replica.ReplicaHandle;
 import java.util.List;
@@ -30,7 +30,7 @@ final class LinkReporter {
     private static final int REPORTS_PER_SEARCH = 10;
 
     private final Engine engine;
-    private final ReplicaRegistry replicas;
+    private final LocalReplicas replicas;
     private final PeerLinks links;
     private final PeerLoads loads;
     private final Map<String, Outages> peers = new TreeMap<>();
@@ -39,7 +39,7 @@ final class LinkReporter {
 
     private long reports;
 
-    LinkReporter(Engine engine, ReplicaRegistry replicas) {
+    LinkReporter(Engine engine, LocalReplicas replicas) {
         this.replicas = replicas;
         this.engine = engine;
         this.links = engine.links();

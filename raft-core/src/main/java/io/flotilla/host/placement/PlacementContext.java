@@ -9,9 +9,9 @@ import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.host.recovery.FailedReplicas;
+import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
-import io.flotilla.host.replicas.ReplicaRegistry;
 import io.flotilla.spi.Transport;
 
 /**
@@ -22,7 +22,7 @@ import io.flotilla.spi.Transport;
 public record PlacementContext(
         Engine engine,
         Transport transport,
-        ReplicaRegistry replicas,
+        LocalReplicas replicas,
         ReplicaLifecycle lifecycle,
         RequestIntake requests,
         GroupCalls calls,

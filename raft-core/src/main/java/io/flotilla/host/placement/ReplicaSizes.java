@@ -2,7 +2,7 @@ package io.flotilla.host.placement;
 
 import io.flotilla.host.calls.HostService;
 import io.flotilla.host.calls.ServiceCodec;
-import io.flotilla.host.replicas.ReplicaRegistry;
+import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.Futures;
@@ -25,7 +25,7 @@ final class ReplicaSizes {
 
     private ReplicaSizes() {}
 
-    static CompletableFuture<List<Long>> serve(ReplicaRegistry replicas, List<Long> groupIds) {
+    static CompletableFuture<List<Long>> serve(LocalReplicas replicas, List<Long> groupIds) {
         return CompletableFuture.completedFuture(groupIds.stream()
                 .map(id -> {
                     ReplicaHandle handle = replicas.get(id);

@@ -5,9 +5,9 @@ import io.flotilla.engine.Engine;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.RequestIntake;
+import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
-import io.flotilla.host.replicas.ReplicaRegistry;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.statemachine.StateMachineKind;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record RecoveryContext(
         Engine engine,
-        ReplicaRegistry replicas,
+        LocalReplicas replicas,
         ReplicaLifecycle lifecycle,
         RequestIntake requests,
         GroupCalls calls,

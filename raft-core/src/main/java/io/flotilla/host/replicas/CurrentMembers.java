@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /** Finds the hosts that are in the current membership of a host's replicas, running or stopped. Thread safe. */
-public record CurrentMembers(ReplicaCatalog catalog, ReplicaRegistry replicas) {
+public record CurrentMembers(ReplicaCatalog catalog, LocalReplicas replicas) {
     /** Looks at every replica. */
     public Set<String> hosts() {
         Set<String> hosts = new TreeSet<>();

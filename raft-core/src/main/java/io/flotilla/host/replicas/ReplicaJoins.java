@@ -24,13 +24,13 @@ public final class ReplicaJoins {
 
     private final Engine engine;
 
-    private final ReplicaRegistry replicas;
+    private final LocalReplicas replicas;
     private final ReplicaLifecycle lifecycle;
     private final StartFailures failures;
     private final @Nullable ReplicaResolver resolver;
 
     public ReplicaJoins(
-            Engine engine, ReplicaRegistry replicas, ReplicaLifecycle lifecycle, @Nullable ReplicaResolver resolver) {
+            Engine engine, LocalReplicas replicas, ReplicaLifecycle lifecycle, @Nullable ReplicaResolver resolver) {
 
         this.engine = engine;
 

@@ -59,7 +59,7 @@ public final class ReplicaLifecycle {
     final StateCleanup cleanup;
     private final StartFailures failures;
     private final Completions completions;
-    private final ReplicaRegistry replicas;
+    private final LocalReplicas replicas;
     /** Guards {@link #slots} and their states. {@link ReplicaJoins} and {@link ReplicaRestarts} share it. */
     final Object lock = new Object();
 
@@ -71,7 +71,7 @@ public final class ReplicaLifecycle {
             NodeHostConfig config,
             Engine engine,
             ReplicaCatalog catalog,
-            ReplicaRegistry replicas,
+            LocalReplicas replicas,
             @Nullable ReplicaResolver resolver) {
         this.hostId = config.hostId();
         this.engine = engine;

@@ -23,9 +23,9 @@ public final class ReplicaRestarts {
     private final ReplicaLifecycle lifecycle;
     private final Engine engine;
     private final ReplicaCatalog catalog;
-    private final ReplicaRegistry replicas;
+    private final LocalReplicas replicas;
 
-    ReplicaRestarts(ReplicaLifecycle lifecycle, Engine engine, ReplicaCatalog catalog, ReplicaRegistry replicas) {
+    ReplicaRestarts(ReplicaLifecycle lifecycle, Engine engine, ReplicaCatalog catalog, LocalReplicas replicas) {
         this.engine = engine;
         this.lifecycle = lifecycle;
         this.catalog = catalog;

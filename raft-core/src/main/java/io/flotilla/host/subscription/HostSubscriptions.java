@@ -10,7 +10,7 @@ import io.flotilla.host.HostReads;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.RequestIntake;
-import io.flotilla.host.replicas.ReplicaRegistry;
+import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.request.Futures;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.Request;
@@ -42,7 +42,7 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
 
     public HostSubscriptions(
             Engine engine,
-            ReplicaRegistry replicas,
+            LocalReplicas replicas,
             RequestIntake requests,
             GroupCalls calls,
             HostCallRouter hostCalls,

@@ -5,12 +5,12 @@ import io.flotilla.engine.Engine;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.RequestIntake;
-import io.flotilla.host.replicas.ReplicaRegistry;
+import io.flotilla.host.replicas.LocalReplicas;
 
 /** The parts of a host that its subscriptions share. */
 record SubscriptionContext(
         Engine engine,
-        ReplicaRegistry replicas,
+        LocalReplicas replicas,
         RequestIntake requests,
         GroupCalls calls,
         HostCallRouter hostCalls,

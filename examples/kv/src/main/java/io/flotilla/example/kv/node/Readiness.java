@@ -55,7 +55,7 @@ public final class Readiness implements AutoCloseable {
     private final boolean awaitsConfig;
 
     private final GroupReplicas replicas;
-    private final Rebuild rebuild;
+    private final RebuildReadiness rebuild;
     private final Reachability peers;
     private final HiddenLeaders hiddenLeaders;
     /** Null unless this host is joining. */
@@ -78,7 +78,7 @@ public final class Readiness implements AutoCloseable {
                 && host.groups().recorded().isEmpty();
         this.replicas = replicas;
         this.joining = joining;
-        this.rebuild = new Rebuild(host, config.hostId());
+        this.rebuild = new RebuildReadiness(host, config.hostId());
         this.peers = new Reachability(
                 node -> NodeCalls.PING.call(host.calls(), node, Empty.EMPTY, Reachability.PING_TIMEOUT),
                 System::nanoTime);

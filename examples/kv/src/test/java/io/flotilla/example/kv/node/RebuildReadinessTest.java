@@ -9,9 +9,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Which states of a group keep node n3 unready after its start. */
-class RebuildTest {
+class RebuildReadinessTest {
     private static String pending(ClusterView.Replica... others) {
-        return Rebuild.describePending(Views.CONFIG, Views.with(others), "n3");
+        return RebuildReadiness.describePending(Views.CONFIG, Views.with(others), "n3");
     }
 
     @Test
@@ -27,7 +27,7 @@ class RebuildTest {
 
     @Test
     void nodeWaitsWhileAGroupIsNotReported() {
-        assertThat(Rebuild.describePending(
+        assertThat(RebuildReadiness.describePending(
                         Views.CONFIG, new ClusterView(Views.with().hosts(), List.of()), "n3"))
                 .contains("only 0 of 1 groups");
     }
@@ -41,9 +41,10 @@ class RebuildTest {
 
     @Test
     void pausedMovesAreNamedAsTheCause() {
-        assertThat(Rebuild.describePending(Views.PAUSED, Views.with(Views.lost("n3")), "n3"))
+        assertThat(RebuildReadiness.describePending(Views.PAUSED, Views.with(Views.lost("n3")), "n3"))
                 .contains("paused", "maxMoves");
-        assertThat(Rebuild.describePending(Views.PAUSED, Views.with(Views.voter("n3", ReplicaRole.FOLLOWER)), "n3"))
+        assertThat(RebuildReadiness.describePending(
+                        Views.PAUSED, Views.with(Views.voter("n3", ReplicaRole.FOLLOWER)), "n3"))
                 .isEmpty();
     }
 }

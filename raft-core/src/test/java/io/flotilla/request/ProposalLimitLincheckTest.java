@@ -1,4 +1,4 @@
-package io.flotilla.replica;
+package io.flotilla.request;
 
 import io.flotilla.model.MemoryBudget;
 import org.jetbrains.kotlinx.lincheck.LinChecker;

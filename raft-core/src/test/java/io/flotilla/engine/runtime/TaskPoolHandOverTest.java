@@ -16,12 +16,12 @@ import org.junit.jupiter.api.Test;
  * Work that is given to a pool whose workers are about to park runs exactly once. Uses real threads. Lincheck cannot
  * test this, because the workers park, and a lost wake-up shows only as a delay.
  */
-class ApplyPoolHandOverTest {
+class TaskPoolHandOverTest {
     private static final int ROUNDS = 20_000;
     /** Nothing is done for so long only when nothing will be. */
     private static final long DEADLINE_NS = TimeUnit.SECONDS.toNanos(30);
 
-    private final ApplyPool pool = new ApplyPool("apply", 2, Long.MAX_VALUE, System::nanoTime);
+    private final TaskPool pool = new TaskPool("apply", 2, Long.MAX_VALUE, System::nanoTime);
 
     @Test
     void everyPieceIsDoneOnceHoweverCloselyHandOverAndParkingFallTogether() throws Exception {
@@ -59,7 +59,7 @@ class ApplyPoolHandOverTest {
 
     @Test
     void workThatWaitsForAnApplyThreadIsDoneBeforeThePoolEnds() throws Exception {
-        ApplyPool pool = new ApplyPool("apply", 1, Long.MAX_VALUE, System::nanoTime);
+        TaskPool pool = new TaskPool("apply", 1, Long.MAX_VALUE, System::nanoTime);
         pool.start(new ThreadRunner(System::nanoTime, "stop-test"), (agent, cause) -> fail("an agent died", cause));
         CountDownLatch begun = new CountDownLatch(1);
         CountDownLatch goOn = new CountDownLatch(1);

@@ -1,12 +1,11 @@
-package io.flotilla.replica;
+package io.flotilla.request;
 
-import static io.flotilla.replica.ProposalLimit.PORTION_BYTES;
+import static io.flotilla.request.ProposalLimit.PORTION_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.HostMetrics;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.model.MemoryBudget;
-import io.flotilla.request.Measurements;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 

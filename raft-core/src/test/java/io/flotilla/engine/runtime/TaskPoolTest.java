@@ -19,12 +19,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Threads that hang are replaced, a bounded number of times, and end when they come back. */
-class ApplyPoolTest {
+class TaskPoolTest {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
     private final FlotillaException cause = ActiveReplicas.stoppedError("this test");
 
     private final Clock clock = () -> 1;
-    private final ApplyPool pool = new ApplyPool("apply", 1, 1_000, clock);
+    private final TaskPool pool = new TaskPool("apply", 1, 1_000, clock);
     private final CountDownLatch gate = new CountDownLatch(1);
     private final AtomicInteger hanging = new AtomicInteger();
     private final AtomicInteger done = new AtomicInteger();
@@ -138,7 +138,7 @@ class ApplyPoolTest {
     void workBehindAPieceThatMayHangWakesAnotherThread() {
         List<EngineAgent> agents = new ArrayList<>();
         List<Integer> woken = new ArrayList<>();
-        ApplyPool byHand = new ApplyPool("apply", 2, 1_000, clock);
+        TaskPool byHand = new TaskPool("apply", 2, 1_000, clock);
         byHand.start(
                 (agent, listener) -> {
                     int number = agents.size();

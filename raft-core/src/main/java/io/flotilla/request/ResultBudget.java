@@ -1,4 +1,4 @@
-package io.flotilla.replica;
+package io.flotilla.request;
 
 import java.util.Map;
 import java.util.TreeMap;

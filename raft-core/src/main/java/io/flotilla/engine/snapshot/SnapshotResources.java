@@ -2,7 +2,7 @@ package io.flotilla.engine.snapshot;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.config.SnapshotLimits;
-import io.flotilla.engine.runtime.ApplyPool;
+import io.flotilla.engine.runtime.TaskPool;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.snapshot.HostSnapshots;
 import io.flotilla.snapshot.MeteredWork;
@@ -22,7 +22,7 @@ import org.agrona.IoUtil;
  * write and restore snapshots. Replicas without a snapshot open on threads of their own, so they never wait for a
  * restore. Thread safe.
  */
-public final class SnapshotTransfers {
+public final class SnapshotResources {
     /** A task counts as stuck after this long. The limit is high because a large file is slow to verify. */
     private static final long STUCK_NS = 600_000_000_000L;
 
@@ -36,16 +36,16 @@ public final class SnapshotTransfers {
     private final TransferFileQuota quota;
     private final SendRate rate;
     private final long maxChunkBytes;
-    private final ApplyPool files;
-    private final ApplyPool recoveries;
-    private final ApplyPool openings;
+    private final TaskPool files;
+    private final TaskPool recoveries;
+    private final TaskPool openings;
     private final ObsoleteFiles obsolete;
 
     /**
      * @param smallFileBytes see {@link TransferFileQuota}
      * @param scratch a directory for the files that state machines add to snapshots; what it holds is deleted
      */
-    public SnapshotTransfers(
+    public SnapshotResources(
             SnapshotLimits limits,
             long maxChunkBytes,
             long smallFileBytes,
@@ -63,9 +63,9 @@ public final class SnapshotTransfers {
         this.rate = new SendRate(limits.bytesPerSecond());
         // One thread per incoming transfer, plus one so that chunks are still sent while the others verify received
         // files.
-        this.files = new ApplyPool("transfer", limits.taken() + 1, STUCK_NS, clock, "a call of the snapshot storage");
-        this.recoveries = ApplyPool.forSnapshots("recovery", limits.taken(), clock, "restoring a snapshot");
-        this.openings = new ApplyPool("open", OPENING_THREADS, STUCK_NS, clock, "the start of a new replica");
+        this.files = new TaskPool("transfer", limits.taken() + 1, STUCK_NS, clock, "a call of the snapshot storage");
+        this.recoveries = TaskPool.forSnapshots("recovery", limits.taken(), clock, "restoring a snapshot");
+        this.openings = new TaskPool("open", OPENING_THREADS, STUCK_NS, clock, "the start of a new replica");
         this.obsolete = new ObsoleteFiles(storage, files::offer, clock.nanoTime());
     }
 

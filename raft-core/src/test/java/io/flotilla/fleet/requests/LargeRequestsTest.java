@@ -25,7 +25,7 @@ import java.util.concurrent.Flow;
 import org.junit.jupiter.api.Test;
 
 /** Large messages with silent peers, slow links and little memory. A result's value counts the commands so far. */
-class LargeTransfersTest {
+class LargeRequestsTest {
     private static final int MIB = 1 << 20;
     private static final Duration LONG = Duration.ofSeconds(100);
 

@@ -1,9 +1,7 @@
-package io.flotilla.replica;
+package io.flotilla.request;
 
 import io.flotilla.config.Limits;
 import io.flotilla.model.MemoryBudget;
-import io.flotilla.request.Measurements;
-import io.flotilla.request.MemoryLimit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -125,7 +123,7 @@ public final class ProposalLimit implements MemoryLimit {
     }
 
     /** Called when a proposal has left the step worker's queue, because it has reached its replica or has ended. */
-    void resetSubmissionTime() {
+    public void resetSubmissionTime() {
         if (sharedSubmissionNs != 0) {
             sharedSubmissionNs = 0;
         }
@@ -195,17 +193,17 @@ public final class ProposalLimit implements MemoryLimit {
     }
 
     /** Grants no more permits, and returns all portions to the host's budget. */
-    synchronized void retire() {
+    public synchronized void retire() {
         retired = true;
         returnSparePortions();
     }
 
-    synchronized boolean isRetired() {
+    public synchronized boolean isRetired() {
         return retired;
     }
 
     /** The bytes held by unreleased permits. */
-    long bytes() {
+    public long bytes() {
         return state.get() & BYTES_MASK;
     }
 

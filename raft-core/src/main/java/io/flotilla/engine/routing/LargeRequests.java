@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Sends the router's large requests in pieces, joins their large results, and ends the transfers with silent peers.
  * Owned by the step worker.
  */
-final class LargeTransfers {
+final class LargeRequests {
     private static final class LargeTransfer {
         final long startNs;
         /** Whether the whole request has left. Until then, the other host cannot run it. */
@@ -45,7 +45,7 @@ final class LargeTransfers {
     /** The forwarded requests that depend on a large transfer, by request id. */
     private final Map<Long, LargeTransfer> largeTransfers = new TreeMap<>();
 
-    LargeTransfers(
+    LargeRequests(
             IncomingResults results,
             RequestTable table,
             Outbound outbound,

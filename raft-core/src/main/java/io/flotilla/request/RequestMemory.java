@@ -1,7 +1,6 @@
-package io.flotilla.replica;
+package io.flotilla.request;
 
 import io.flotilla.model.MemoryBudget;
-import io.flotilla.request.MemoryLimit;
 import io.flotilla.spi.Clock;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -73,7 +72,7 @@ public final class RequestMemory {
         return remoteGroups.computeIfAbsent(groupId, id -> newLimit(MAX_REMOTE_BYTES));
     }
 
-    ProposalLimit newLimit(long limitBytes) {
+    public ProposalLimit newLimit(long limitBytes) {
         return new ProposalLimit(limitBytes, budget, this);
     }
 

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  * Keeps a node that has lost its disk unready until placement has rebuilt its replicas as voters. An
  * orchestrator would otherwise stop the next node, and those groups would lose their quorum. Thread safe.
  */
-final class Rebuild {
+final class RebuildReadiness {
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(2);
 
     private final NodeHost host;
@@ -29,7 +29,7 @@ final class Rebuild {
     /** Why the node is not ready. Once empty, it stays empty: later moves do not affect readiness. */
     private volatile String reason = "this node is checking whether it has lost replicas";
 
-    Rebuild(NodeHost host, String self) {
+    RebuildReadiness(NodeHost host, String self) {
         this.host = host;
         this.self = self;
     }

@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
  * thread, up to a limit. A replaced thread exits when its task returns. {@link #replaceBlockedThreads} does so much
  * sooner if other tasks are waiting, and {@link #replaceSlowThreads} for saves and restores that do not load the disk.
  */
-public final class ApplyPool {
-    private static final Logger LOG = LoggerFactory.getLogger(ApplyPool.class);
+public final class TaskPool {
+    private static final Logger LOG = LoggerFactory.getLogger(TaskPool.class);
     /** The maximum number of queued tasks. The step workers buffer any further tasks. */
     private static final int QUEUE_CAPACITY = 1 << 12;
 
@@ -78,22 +78,22 @@ public final class ApplyPool {
     private @Nullable AgentRunner runner;
     private AgentRunner.@Nullable FailureListener onFailure;
 
-    public ApplyPool(String role, int count, long stuckNs, Clock clock) {
+    public TaskPool(String role, int count, long stuckNs, Clock clock) {
         this(role, count, stuckNs, clock, "a caller's callback");
     }
 
-    public ApplyPool(String role, int count, long stuckNs, Clock clock, String taskName) {
+    public TaskPool(String role, int count, long stuckNs, Clock clock, String taskName) {
         this(role, count, stuckNs, clock, taskName, Limits.MAX_REPLACED_THREADS);
     }
 
     /**
      * A pool for tasks with a {@link MeteredWork#meter}. {@code taskName} says what they do, as in "saving a snapshot".
      */
-    public static ApplyPool forSnapshots(String role, int count, Clock clock, String taskName) {
-        return new ApplyPool(role, count, SNAPSHOT_STUCK_NS, clock, taskName, MAX_REPLACED_SNAPSHOT_THREADS);
+    public static TaskPool forSnapshots(String role, int count, Clock clock, String taskName) {
+        return new TaskPool(role, count, SNAPSHOT_STUCK_NS, clock, taskName, MAX_REPLACED_SNAPSHOT_THREADS);
     }
 
-    private ApplyPool(String role, int count, long stuckNs, Clock clock, String taskName, int maxReplaced) {
+    private TaskPool(String role, int count, long stuckNs, Clock clock, String taskName, int maxReplaced) {
         this.threads = count;
         this.maxReplaced = maxReplaced;
         this.role = role;
@@ -425,7 +425,7 @@ public final class ApplyPool {
             try {
                 return runIteration();
             } catch (Throwable e) {
-                synchronized (ApplyPool.this) {
+                synchronized (TaskPool.this) {
                     dead = true;
                 }
                 throw e;
@@ -556,7 +556,7 @@ public final class ApplyPool {
         }
 
         private void publishReturn(Runnable work) {
-            synchronized (ApplyPool.this) {
+            synchronized (TaskPool.this) {
                 if (stuck != null) {
                     LOG.info("the stuck call has returned: {}", stuck);
                     stuck = null;

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * A caller's leadership transfer at a leader. It goes to {@link HandOver} once its target can serve, and the group
  * keeps writing until then. Owned by the step worker.
  */
-final class PendingTransfer {
+final class PendingLeadershipTransfer {
     private final Replica replica;
     private final RaftNode raft;
     private final ReplicaServices services;
@@ -23,7 +23,7 @@ final class PendingTransfer {
 
     private boolean started;
 
-    PendingTransfer(Replica replica, ReplicaServices services, TransferRequest request, long nowNs) {
+    PendingLeadershipTransfer(Replica replica, ReplicaServices services, TransferRequest request, long nowNs) {
         this.replica = replica;
         this.raft = replica.raft();
         this.services = services;

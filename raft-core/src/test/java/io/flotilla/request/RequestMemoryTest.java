@@ -1,8 +1,7 @@
-package io.flotilla.replica;
+package io.flotilla.request;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.request.MemoryLimit;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

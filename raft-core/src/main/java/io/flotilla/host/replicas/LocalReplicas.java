@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * A host's replicas by group id. Lookups, which every request needs, are lock-free; listings are ordered by group id.
  * Thread safe.
  */
-public final class ReplicaRegistry {
+public final class LocalReplicas {
     private final ConcurrentHashMap<Long, ReplicaHandle> byGroup = new ConcurrentHashMap<>();
     /** The same replicas, ordered by group id. Guarded by itself. */
     private final TreeMap<Long, ReplicaHandle> inOrder = new TreeMap<>();
