@@ -1,6 +1,7 @@
 package io.flotilla.statemachine;
 
 import java.nio.file.Path;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,26 @@ public interface DirectoryStateMachine extends AutoCloseable {
      * @throws StoppedException if {@code stop} was signalled
      */
     long open(Path directory, StopSignal stop) throws Exception;
+
+    /**
+     * Reads the whole state, and checks it for damage. It directly follows {@link #open}, and only if the state came
+     * from an import or from a host older than 0.7. Check {@code stop} every few seconds.
+     *
+     * @throws DamagedStateException to mark the replica as damaged; it still starts. Other exceptions fail the start
+     * @throws StoppedException if {@code stop} was signalled
+     * @since 0.7
+     */
+    default void verify(StopSignal stop) throws Exception {}
+
+    /**
+     * Problems that {@link #open} has found and tolerated, such as an unsafe setting, each with its remedy. The host's
+     * health lists them while this instance runs. Called once, after {@code open}.
+     *
+     * @since 0.7
+     */
+    default List<String> warnings() {
+        return List.of();
+    }
 
     /** Applies committed commands in order, giving each its result. Need not be durable when it returns. */
     void update(CommandBatch batch) throws Exception;
@@ -72,6 +93,7 @@ public interface DirectoryStateMachine extends AutoCloseable {
      * Check it every few seconds: each check counts as progress, and after 30 s without any, another replica is asked
      * for the snapshot.
      *
+     * @throws DamagedStateException if the checkpoint is damaged. Verify it here, so that damage does not spread
      * @throws StoppedException if {@code stop} was signalled
      */
     default void finishCheckpoint(Path target, StopSignal stop) throws Exception {}

@@ -1,0 +1,27 @@
+package io.flotilla.statemachine;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports that this replica's stored state is damaged, for example because a checksum does not match. Any state machine
+ * may throw it, also as the cause of another exception. Do not throw it for a bad query or a full disk.
+ *
+ * <p>From {@code update}, it quarantines the replica, as any exception does. From a lookup, a state hash or a snapshot,
+ * it fails that call and marks the replica as damaged. A damaged replica still votes and applies commands. It appears
+ * in its host's health, hands over leadership if it can, and supplies no snapshot.
+ *
+ * @since 0.7
+ */
+public final class DamagedStateException extends UncheckedIOException {
+    /** @param message names the damaged file or record */
+    public DamagedStateException(String message) {
+        this(message, null);
+    }
+
+    /** @param message names the damaged file or record */
+    public DamagedStateException(String message, @Nullable Throwable cause) {
+        super(message, cause instanceof IOException io ? io : new IOException(message, cause));
+    }
+}
