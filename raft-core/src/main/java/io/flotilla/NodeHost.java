@@ -95,7 +95,7 @@ public final class NodeHost implements AutoCloseable {
      */
     @Deprecated(since = "0.6")
     public CompletableFuture<@Nullable Void> stopReplica(long groupId) {
-        return host.lifecycle.stop(groupId);
+        return host.lifecycle.slots.stop(groupId);
     }
 
     /**

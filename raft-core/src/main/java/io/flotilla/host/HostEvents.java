@@ -94,7 +94,7 @@ public final class HostEvents implements GroupEvents {
 
     @Override
     public void onRemoved(ReplicaKey key) {
-        lifecycle.join().onRemoved(key);
+        lifecycle.join().slots.onRemoved(key);
     }
 
     @Override

@@ -194,7 +194,7 @@ public final class HostGroups implements Groups {
                 try {
                     lifecycle.restarts.startRecorded(entry, factories, meter);
                 } catch (RuntimeException e) {
-                    lifecycle.onStartFailed(groupId, e);
+                    lifecycle.slots.onStartFailed(groupId, e);
                     throw e;
                 }
             });
@@ -233,7 +233,7 @@ public final class HostGroups implements Groups {
     public CompletableFuture<@Nullable Void> deleteReplica(long groupId) {
         lifecycle.requireOpen();
         CompletableFuture<@Nullable Void> cancelled = rebuilds.cancel(groupId);
-        return cancelled != null ? cancelled : lifecycle.delete(groupId);
+        return cancelled != null ? cancelled : lifecycle.slots.delete(groupId);
     }
 
     @Override
@@ -335,7 +335,7 @@ public final class HostGroups implements Groups {
 
     @Override
     public CompletableFuture<@Nullable Void> stopReplica(long groupId) {
-        return catchIntoFuture(() -> lifecycle.stop(groupId));
+        return catchIntoFuture(() -> lifecycle.slots.stop(groupId));
     }
 
     @Override

@@ -116,7 +116,7 @@ public final class HostAssembly {
             this.engine = running;
             this.catalog = new ReplicaCatalog(store, engine.snapshots());
             this.lifecycle = new ReplicaLifecycle(config, engine, catalog, replicas, resolver);
-            ReplicaJoins joins = new ReplicaJoins(engine, replicas, lifecycle, resolver);
+            ReplicaJoins joins = new ReplicaJoins(engine, lifecycle, resolver);
             this.requests = new RequestIntake(config.hostId(), engine, lifecycle, replicas);
             this.calls = new GroupCalls(requests, replicas, random.nextLong());
             this.sessions = new HostSessions(requests, calls);
@@ -141,14 +141,7 @@ public final class HostAssembly {
             this.reads = new HostReads(requests, calls, store, subscriptions);
             this.condition = new ConditionReporter(engine, replicas);
             this.status = new HostStatus(
-                    config.hostId(),
-                    engine,
-                    transport,
-                    lifecycle,
-                    joins,
-                    replicas,
-                    recovery.rebuilds,
-                    this::agentProblems);
+                    config.hostId(), engine, transport, lifecycle, replicas, recovery.rebuilds, this::agentProblems);
             events.connect(
                     engine, catalog, lifecycle, joins, new GroupCallServer(requests, config.placement()), hostCalls);
             this.placement = config.placement() ? new HostPlacement(placementContext(creator), store.records()) : null;
@@ -318,7 +311,7 @@ public final class HostAssembly {
     }
 
     private void shutDown() {
-        lifecycle.close();
+        lifecycle.slots.close();
         boolean interrupted = Thread.interrupted();
         try {
             agents.forEach(agent -> agent.stop(AGENT_STOP_MS));
@@ -334,11 +327,11 @@ public final class HostAssembly {
                     var unused = MachineOpener.release(handle);
                 });
             }
-            if (engine.close(lifecycle.startsEnded(), closing, lifecycle.starter::unsavedRecords)) {
+            if (engine.close(lifecycle.slots.startsEnded(), closing, lifecycle.starter::unsavedRecords)) {
                 release(directory);
             }
         } finally {
-            lifecycle.abandonStops();
+            lifecycle.slots.abandonStops();
             closed.countDown();
             if (interrupted) {
                 Thread.currentThread().interrupt();

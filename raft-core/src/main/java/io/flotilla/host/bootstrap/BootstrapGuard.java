@@ -10,6 +10,7 @@ import io.flotilla.host.calls.HostService;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.host.replicas.ReplicaLifecycle;
+import io.flotilla.host.replicas.StartChecks;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.placement.Placement;
 import io.flotilla.request.Futures;
@@ -73,7 +74,7 @@ public record BootstrapGuard(
 
     public CompletableFuture<Report> serve(long groupId) {
         return CompletableFuture.completedFuture(new Report(
-                lifecycle.isRegistryEnabled(),
+                lifecycle.checks.isRegistryEnabled(),
                 lifecycle.hasReplicaOrTombstone(groupId),
                 List.copyOf(engine.incarnations().hostsPinningCurrentStore())));
     }
@@ -100,7 +101,7 @@ public record BootstrapGuard(
     CompletableFuture<@Nullable Void> requireUnused(long groupId, Collection<String> initialHosts, Deadline deadline) {
         return askAll(groupId, deadline).thenAccept(reports -> {
             if (reports.registryEnabled()) {
-                throw ReplicaLifecycle.registryEnabledError(groupId);
+                throw StartChecks.registryEnabledError(groupId);
             }
             reports.byHost.forEach((hostId, report) -> {
                 if (report.knowsGroup && !initialHosts.contains(hostId)) {

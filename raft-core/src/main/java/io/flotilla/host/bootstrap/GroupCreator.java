@@ -82,7 +82,7 @@ public record GroupCreator(
     /** Creates a group without the registry. Throws if the arguments are invalid. */
     public CompletableFuture<@Nullable Void> createOn(long groupId, Collection<String> hostIds, Duration timeout) {
         requireApplicationGroup(groupId);
-        lifecycle.requireBootstrapAllowed(groupId);
+        lifecycle.checks.requireBootstrapAllowed(groupId);
         if (hostIds.isEmpty()) {
             throw new FlotillaException.InvalidRequest("group " + groupId + " needs at least one host");
         }

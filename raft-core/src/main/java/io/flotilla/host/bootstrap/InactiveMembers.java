@@ -186,7 +186,7 @@ public final class InactiveMembers {
         if (catalog.get(groupId) == null) {
             // Only a wiped host reports a missing replica as inactive. On other hosts the group's creator may just be
             // late.
-            return wasWiped() && (lifecycle.isLocal(groupId) || !lifecycle.wasEverHere(groupId));
+            return wasWiped() && (lifecycle.slots.isLocal(groupId) || !lifecycle.wasEverHere(groupId));
         }
         ReplicaHandle handle = replicas.member(groupId);
         return handle != null

@@ -62,7 +62,7 @@ public final class ManualStarts {
             return;
         }
         if (engine.await(found.isEnabled(attemptTimeout()), REGISTRY_TIMEOUT)) {
-            lifecycle.onRegistryEnabled();
+            lifecycle.checks.onRegistryEnabled();
         }
         nextSearchNs = engine.clock().nanoTime() + SEARCH_VALID_NS;
     }
@@ -71,14 +71,14 @@ public final class ManualStarts {
         searchRegistry(group);
         long groupId = group.groupId();
         GroupRegistry found = registry.get();
-        if (found == null || !lifecycle.needsRegistry(groupId)) {
+        if (found == null || !lifecycle.checks.needsRegistry(groupId)) {
             lifecycle.start(group, factory, file, null);
             return;
         }
         lifecycle.requireOpen();
         lifecycle.starter.validate(group);
-        if (!lifecycle.isVacant(groupId)
-                || lifecycle.decide(StartRule.Origin.ASSIGNED, groupId, group.replicaId(), 0)
+        if (!lifecycle.slots.isVacant(groupId)
+                || lifecycle.checks.decide(StartRule.Origin.ASSIGNED, groupId, group.replicaId(), 0)
                         != StartRule.Decision.START) {
             throw new FlotillaException.InvalidRequest(
                     "group " + groupId + " has or had a replica on this host; import under another group id");

@@ -223,7 +223,7 @@ public final class RequestIntake {
     /** Whether this host has a full replica of the group that its build can apply, or waits to join it. */
     public boolean hasData(long groupId) {
         ReplicaHandle handle = replicas.member(groupId);
-        return handle == null ? lifecycle.isLocal(groupId) : !handle.isWitness() && !handle.awaitsUpgrade();
+        return handle == null ? lifecycle.slots.isLocal(groupId) : !handle.isWitness() && !handle.awaitsUpgrade();
     }
 
     /** Whether the group has an active voter on this host. */
@@ -256,7 +256,7 @@ public final class RequestIntake {
     /** Passes a request to the local replica of its group. */
     public <T extends @Nullable Object> CompletableFuture<T> submit(TimedRequest<T> request) {
         FlotillaException refusal = refusal(request.timeoutNs());
-        if (refusal == null && !lifecycle.isLocal(request.groupId())) {
+        if (refusal == null && !lifecycle.slots.isLocal(request.groupId())) {
             refusal = noReplica(request.groupId());
         }
         if (refusal != null) {

@@ -5,7 +5,6 @@ import io.flotilla.engine.Engine;
 import io.flotilla.engine.flow.Timings;
 import io.flotilla.host.recovery.Rebuilds;
 import io.flotilla.host.replicas.LocalReplicas;
-import io.flotilla.host.replicas.ReplicaJoins;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
@@ -31,7 +30,6 @@ public final class HostStatus {
     private final Engine engine;
     private final Transport transport;
     private final ReplicaLifecycle lifecycle;
-    private final ReplicaJoins joins;
     private final LocalReplicas replicas;
     private final Rebuilds rebuilds;
     private final Supplier<List<String>> agentProblems;
@@ -41,7 +39,6 @@ public final class HostStatus {
             Engine engine,
             Transport transport,
             ReplicaLifecycle lifecycle,
-            ReplicaJoins joins,
             LocalReplicas replicas,
             Rebuilds rebuilds,
             Supplier<List<String>> agentProblems) {
@@ -51,7 +48,6 @@ public final class HostStatus {
         this.engine = engine;
         this.transport = transport;
         this.lifecycle = lifecycle;
-        this.joins = joins;
         this.replicas = replicas;
     }
 
@@ -65,7 +61,7 @@ public final class HostStatus {
                 && !engine.isStoreFull()
                 && engine.pendingWriteAgeMs() < TimeUnit.NANOSECONDS.toMillis(Timings.STORE_STALL_NS)
                 && lifecycle.failures().openFailures().isEmpty()
-                && joins.describePendingJoins().isEmpty()
+                && lifecycle.slots.describePendingJoins().isEmpty()
                 && rebuilds.unfinishedGroups().isEmpty()
                 && unready.isEmpty();
         return new HostHealth(live, ready, problems(), Objects.requireNonNullElse(engine.fatalFailure(), ""), unready);
@@ -130,7 +126,7 @@ public final class HostStatus {
         if (commitMs >= SLOW_COMMIT_MS) {
             lines.add("the log store has not answered for " + commitMs + " ms: the disk is slow or stalled");
         }
-        lines.addAll(joins.describePendingJoins());
+        lines.addAll(lifecycle.slots.describePendingJoins());
         lifecycle
                 .failures()
                 .joinFailures()

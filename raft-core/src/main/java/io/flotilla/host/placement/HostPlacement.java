@@ -263,7 +263,7 @@ public final class HostPlacement implements Placement {
 
     private void applyToHost(PlacementConfig config) {
         if (config.registry()) {
-            host.lifecycle().onRegistryEnabled();
+            host.lifecycle().checks.onRegistryEnabled();
         }
         Map<String, String> addresses = new TreeMap<>();
         config.hosts().forEach((id, each) -> addresses.put(id, each.address()));

@@ -43,7 +43,7 @@ record HostRegistration(PlacementContext host, HostPlacement placement, Registry
                     }
                     return host.engine().workers().awaitWrites(Placement.METADATA_GROUP);
                 })
-                .thenCompose(durable -> host.lifecycle().startsEnded())
+                .thenCompose(durable -> host.lifecycle().slots.startsEnded())
                 .thenApplyAsync(ended -> page(firstGroup), host.engine()::runOnPool);
     }
 

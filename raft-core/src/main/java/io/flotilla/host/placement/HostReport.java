@@ -116,7 +116,7 @@ final class HostReport {
         }
         Map<Long, String> problems = new LinkedHashMap<>();
         Map<Long, String> leaderProblems = new TreeMap<>();
-        host.lifecycle().openingGroups().forEach(group -> problems.put(group, ""));
+        host.lifecycle().slots.openingGroups().forEach(group -> problems.put(group, ""));
         problems.putAll(host.lifecycle().failures().joinFailures());
         problems.putAll(host.lifecycle().failures().openFailures());
         for (ReplicaHandle handle : replicas) {

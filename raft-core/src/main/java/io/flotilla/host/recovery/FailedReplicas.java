@@ -79,7 +79,8 @@ public final class FailedReplicas {
     public void onMessage(Message message) {
         long groupId = message.groupId();
         Watch watch = watches.get(groupId);
-        ReplicaCatalog.Entry entry = watch == null ? null : host.lifecycle().recorded(groupId);
+        ReplicaCatalog.Entry entry =
+                watch == null ? null : host.lifecycle().slots.recorded(groupId);
         if (watch == null || entry == null || entry.group.groupUid() != message.groupUid()) {
             return;
         }
@@ -100,7 +101,8 @@ public final class FailedReplicas {
     /** Handles the destruction of a group without an active replica. Called on a step worker. */
     public void onDestroyed(HostMessage.Destroyed group) {
         Watch watch = watches.get(group.groupId());
-        ReplicaCatalog.Entry entry = watch == null ? null : host.lifecycle().recorded(group.groupId());
+        ReplicaCatalog.Entry entry =
+                watch == null ? null : host.lifecycle().slots.recorded(group.groupId());
         if (watch != null
                 && entry != null
                 && (group.groupUid() == HostMessage.Destroyed.ANY_UID || group.groupUid() == entry.group.groupUid())) {
@@ -117,7 +119,7 @@ public final class FailedReplicas {
         for (Map.Entry<Long, Watch> each : new TreeMap<>(watches).entrySet()) {
             long groupId = each.getKey();
             Watch watch = each.getValue();
-            ReplicaCatalog.Entry entry = host.lifecycle().recorded(groupId);
+            ReplicaCatalog.Entry entry = host.lifecycle().slots.recorded(groupId);
             ReplicaHandle handle = host.replicas().member(groupId);
             if (handle != null && handle.isOpenable() && !handle.status().hasFailed()) {
                 if (host.lifecycle().restarts.reopen(groupId)) {
@@ -133,8 +135,9 @@ public final class FailedReplicas {
             } else if (watch.removedId == entry.group.replicaId()) {
                 watch.removedId = 0;
                 LOG.info("{} is not running and was removed from its group; deleting it", entry.key());
-                var unused =
-                        host.lifecycle().deleteRemoved(entry.key()); // after a failure, the next query leads here again
+                var unused = host.lifecycle()
+                        .slots
+                        .deleteRemoved(entry.key()); // after a failure, the next query leads here again
             } else if (nowNs - watch.askAtNs >= 0 && queries++ < QUERIES_PER_POLL) {
                 watch.pauseNs = Math.min(2 * watch.pauseNs, MAX_PAUSE_NS);
                 watch.askAtNs = nowNs + watch.pauseNs;
@@ -154,7 +157,7 @@ public final class FailedReplicas {
      */
     public boolean isOverdue(ReplicaKey key, Duration replaceAfter) {
         Watch watch = watches.get(key.groupId());
-        ReplicaCatalog.Entry entry = host.lifecycle().recorded(key.groupId());
+        ReplicaCatalog.Entry entry = host.lifecycle().slots.recorded(key.groupId());
         if (replaceAfter.isZero()
                 || watch == null
                 || entry == null

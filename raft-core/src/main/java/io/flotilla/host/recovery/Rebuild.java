@@ -106,7 +106,7 @@ final class Rebuild {
 
     /** Whether the old replica is gone. */
     boolean hasDeleted() {
-        ReplicaCatalog.Entry entry = host.lifecycle().recorded(old.groupId());
+        ReplicaCatalog.Entry entry = host.lifecycle().slots.recorded(old.groupId());
         return hasBegun() && (entry == null || !entry.key().equals(old));
     }
 
@@ -125,7 +125,7 @@ final class Rebuild {
      */
     CompletableFuture<Boolean> step() {
         long groupId = old.groupId();
-        ReplicaCatalog.Entry entry = host.lifecycle().recorded(groupId);
+        ReplicaCatalog.Entry entry = host.lifecycle().slots.recorded(groupId);
         if (host.engine().destroyedGroups().contains(groupId)) {
             throw new FlotillaException.GroupDestroyed(hasBegun() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED, groupId);
         }
@@ -252,7 +252,7 @@ final class Rebuild {
         if (!hasBegun() || joined) {
             return CompletableFuture.completedFuture(null);
         }
-        host.lifecycle().cancelJoin(old.groupId());
+        host.lifecycle().slots.cancelJoin(old.groupId());
         return saveIntent(null);
     }
 
@@ -278,11 +278,11 @@ final class Rebuild {
             added = true;
             return storeIntent(Objects.requireNonNull(role));
         }
-        if (!joinRequested && host.lifecycle().isVacant(groupId)) {
+        if (!joinRequested && host.lifecycle().slots.isVacant(groupId)) {
             return findFactory()
                     .thenRun(() -> {
                         // This only registers the join, unless an invitation has come first.
-                        if (!isCancelled() && host.lifecycle().isVacant(groupId)) {
+                        if (!isCancelled() && host.lifecycle().slots.isVacant(groupId)) {
                             host.lifecycle()
                                     .start(
                                             settings.withReplicaId(GroupConfig.JOINING),
@@ -295,7 +295,7 @@ final class Rebuild {
                                 Futures.toFlotillaException(cause).getMessage()));
                     });
         }
-        if (!host.lifecycle().isLocal(groupId)) {
+        if (!host.lifecycle().slots.isLocal(groupId)) {
             throw Deadline.notYet(host.lifecycle()
                     .failures()
                     .joinFailures()

@@ -92,7 +92,7 @@ public final class Rebuilds {
                 runs.put(groupId, next);
                 run = next;
             }
-            run.rebuild.continueWith(host.lifecycle().factoryOf(groupId));
+            run.rebuild.continueWith(host.lifecycle().slots.factoryOf(groupId));
             run.callers.add(caller);
         }
         wake.run();
@@ -100,7 +100,7 @@ public final class Rebuilds {
     }
 
     private Rebuild create(long groupId) {
-        ReplicaCatalog.Entry entry = host.lifecycle().recorded(groupId);
+        ReplicaCatalog.Entry entry = host.lifecycle().slots.recorded(groupId);
         if (entry == null) {
             throw host.engine().destroyedGroups().contains(groupId)
                     ? new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId)
@@ -129,7 +129,7 @@ public final class Rebuilds {
     /** Whether a rebuild has deleted the group's replica, and will start its successor. */
     public synchronized boolean awaitsSuccessor(long groupId) {
         Run run = runs.get(groupId);
-        return run != null && isUnfinished(run) && host.lifecycle().recorded(groupId) == null;
+        return run != null && isUnfinished(run) && host.lifecycle().slots.recorded(groupId) == null;
     }
 
     /**

@@ -23,13 +23,11 @@ public final class ReplicaRestarts {
     private final ReplicaLifecycle lifecycle;
     private final Engine engine;
     private final ReplicaCatalog catalog;
-    private final LocalReplicas replicas;
 
-    ReplicaRestarts(ReplicaLifecycle lifecycle, Engine engine, ReplicaCatalog catalog, LocalReplicas replicas) {
+    ReplicaRestarts(ReplicaLifecycle lifecycle, Engine engine, ReplicaCatalog catalog) {
         this.engine = engine;
         this.lifecycle = lifecycle;
         this.catalog = catalog;
-        this.replicas = replicas;
     }
 
     /**
@@ -38,20 +36,8 @@ public final class ReplicaRestarts {
      */
     public boolean absorbStartAfterResume(GroupConfig group, StateMachineFactory factory) {
         ReplicaCatalog.Entry entry = catalog.get(group.groupId());
-        synchronized (lifecycle.lock) {
-            if (entry == null || !entry.resumed) {
-                return false;
-            }
-            entry.resumed = false;
-            ReplicaSlot slot = lifecycle.slots.get(group.groupId());
-            ReplicaHandle handle = replicas.member(group.groupId());
-            if (slot == null || handle == null || lifecycle.isCancelled(slot)) {
-                return false;
-            }
-            if (handle.status().hasFailed()) {
-                slot.resumed = true;
-                return false;
-            }
+        if (entry == null || !lifecycle.slots.absorbStartAfterResume(entry)) {
+            return false;
         }
         lifecycle.starter.requireMatchesRecord(
                 entry.group, group, (entry.isWitness() ? WitnessMachine.FACTORY : factory).kind());
@@ -70,14 +56,9 @@ public final class ReplicaRestarts {
     public void startRecorded(
             ReplicaCatalog.Entry entry, LongFunction<@Nullable StateMachineFactory> factories, SnapshotMeter meter) {
         long groupId = entry.group.groupId();
-        boolean startable;
-        String quarantine;
-        synchronized (lifecycle.lock) {
-            ReplicaSlot slot = lifecycle.slots.get(groupId);
-            ReplicaHandle handle = replicas.get(groupId);
-            startable = handle == null || (slot != null && slot.resumed);
-            quarantine = handle != null && handle.status().isQuarantined() ? handle.statusText() : null;
-        }
+        ReplicaSlots.Restart restart = lifecycle.slots.restartOf(groupId);
+        boolean startable = restart.startable();
+        String quarantine = restart.quarantine();
         StateMachineFactory factory = startable || quarantine != null ? factories.apply(groupId) : null;
         if (factory == null) {
             return;
@@ -106,21 +87,16 @@ public final class ReplicaRestarts {
     }
 
     private void reopen(long groupId, SnapshotMeter meter) {
-        ReplicaSlot slot;
-        ReplicaHandle handle;
-        synchronized (lifecycle.lock) {
-            slot = lifecycle.slots.get(groupId);
-            handle = replicas.member(groupId);
-            if (slot == null || handle == null || lifecycle.isCancelled(slot) || !handle.isOpenable()) {
-                return;
-            }
-            slot.resumed = true;
+        ReplicaSlots.Reopening reopening = lifecycle.slots.beginReopening(groupId);
+        if (reopening == null) {
+            return;
         }
+        ReplicaHandle handle = reopening.handle();
         try {
-            lifecycle.start(handle.config(), slot.factory, null, null, meter);
+            lifecycle.start(handle.config(), reopening.factory(), null, null, meter);
         } catch (FlotillaException e) {
             LOG.error("{} cannot be restarted: {}", handle.key(), e.getMessage());
-            lifecycle.onStartFailed(groupId, e);
+            lifecycle.slots.onStartFailed(groupId, e);
         }
     }
 }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One run of a group's replica on this host, from its start or join until its last state machine is released. Changed
- * only under the lock of {@link ReplicaLifecycle}.
+ * only under the lock of {@link ReplicaSlots}.
  *
  * <pre>
  *   join ──▶ AWAITING_INVITATION ◀──▶ OPENING ◀──▶ RUNNING      any state ── stop or removal ──▶ STOPPING

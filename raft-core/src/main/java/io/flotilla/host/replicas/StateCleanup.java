@@ -42,6 +42,10 @@ final class StateCleanup {
         this.engine = engine;
     }
 
+    boolean hasResolver() {
+        return resolver != null;
+    }
+
     /** Queues a cleanup. Completes normally even if the cleanup fails, and never if the host closes first. */
     CompletableFuture<@Nullable Void> start(ReplicaKey key) {
         CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
