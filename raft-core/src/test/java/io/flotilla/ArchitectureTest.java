@@ -21,6 +21,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -183,6 +184,37 @@ final class ArchitectureTest {
                 .should()
                 .beFreeOfCycles()
                 .check(CORE);
+    }
+
+    @Test
+    void cycleAroundReplicaDoesNotGrow() {
+        Map<String, Set<String>> uses = new TreeMap<>();
+        for (JavaClass each : CORE.getPackage(BASE + ".replica").getClasses()) {
+            Set<String> used = uses.computeIfAbsent(topLevelName(each), name -> new TreeSet<>());
+            each.getDirectDependenciesFromSelf().forEach(use -> used.add(topLevelName(use.getTargetClass())));
+        }
+        String replica = BASE + ".replica.Replica";
+        assertThat(reachableFrom(replica, uses))
+                .filteredOn(name -> reachableFrom(name, uses).contains(replica))
+                .as("the classes in a cycle with Replica; give a new class a narrower interface than ReplicaServices")
+                .hasSizeBetween(2, 20);
+    }
+
+    private static String topLevelName(JavaClass type) {
+        return type.getBaseComponentType().getName().replaceFirst("\\$.*", "");
+    }
+
+    private static Set<String> reachableFrom(String start, Map<String, Set<String>> uses) {
+        Set<String> reached = new TreeSet<>();
+        ArrayDeque<String> pending = new ArrayDeque<>(List.of(start));
+        while (!pending.isEmpty()) {
+            for (String used : uses.getOrDefault(pending.remove(), Set.of())) {
+                if (reached.add(used)) {
+                    pending.add(used);
+                }
+            }
+        }
+        return reached;
     }
 
     @Test

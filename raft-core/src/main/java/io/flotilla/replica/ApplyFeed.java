@@ -69,13 +69,13 @@ final class ApplyFeed {
         this.machine = machine;
         this.services = services;
         this.applied = machine.appliedIndex();
-        this.versions = RequiredVersions.of(raft, replica.handle(), services);
+        this.versions = RequiredVersions.of(raft, replica.handle(), services, services.hostId());
         this.leaderEvents = machine.isLeaderAware() ? new LeaderEvents(raft) : null;
     }
 
     /** Called when the log's memberships have changed, which is before any of their entries is durable. */
     void onMemberships() {
-        versions = RequiredVersions.of(raft, replica.handle(), services);
+        versions = RequiredVersions.of(raft, replica.handle(), services, services.hostId());
     }
 
     /** The newest application version of the log if the entries up to {@code index} need a newer build; otherwise 0. */
@@ -360,7 +360,7 @@ final class ApplyFeed {
             applied = done.high - 1;
             replica.handle().limit().onProgress();
             if (done.run != null) {
-                appliedBytes += done.run.onApplied(replica.snapshots());
+                appliedBytes += done.run.onApplied(replica.snapshots().retained()::onApplied);
                 run = null;
                 done.blocks.clear();
             }
@@ -368,7 +368,7 @@ final class ApplyFeed {
                 EntryBlock block = done.blocks.get(i);
                 if (block.lastIndex() <= applied) {
                     appliedBytes += block.uncompressedLength();
-                    replica.snapshots().onBlockApplied(block.lastIndex(), block.length());
+                    replica.snapshots().retained().onApplied(block.lastIndex(), block.length());
                 }
             }
         } else if (done.syncOnly) {

@@ -23,6 +23,11 @@ import org.agrona.collections.IntArrayList;
 final class CommandRun {
     private static final byte[] NO_PAYLOAD = {};
 
+    /** Receives the index and the stored length of each applied entry. */
+    interface AppliedEntries {
+        void add(long index, int length);
+    }
+
     private final long firstIndex;
     private final long tailIndex;
     private final long term;
@@ -118,10 +123,10 @@ final class CommandRun {
     }
 
     /** Counts the applied entries for the retention of the log, and returns their uncompressed bytes. */
-    long onApplied(Snapshots snapshots) {
+    long onApplied(AppliedEntries applied) {
 
         for (int i = 0; i < storedLengths.size(); i++) {
-            snapshots.onBlockApplied(firstIndex + i, storedLengths.getInt(i));
+            applied.add(firstIndex + i, storedLengths.getInt(i));
         }
         return uncompressedBytes;
     }

@@ -31,7 +31,7 @@ final class FeatureChange {
      * Takes the next step, and returns whether the caller has been answered. Call only after a {@link CommitBarrier} is
      * reached.
      */
-    static boolean advance(FeatureRequest request, RaftNode raft, ReplicaServices services, long nowNs) {
+    static boolean advance(FeatureRequest request, RaftNode raft, PeerStatus peers, Responder responder, long nowNs) {
         long feature = request.use().feature();
         Membership membership = raft.committedMembership().membership();
         GroupFeatures current = membership.features();
@@ -52,26 +52,26 @@ final class FeatureChange {
                 && (current.supports(feature)
                         || feature == GroupFeatures.LEASES
                         || feature == GroupFeatures.COMPRESSION)) {
-            services.runCallback(() -> request.answer(null));
+            responder.runCallback(() -> request.answer(null));
             return true;
         }
         if (raft.role() != RoleKind.LEADER) {
-            services.fail(
+            responder.fail(
                     request,
                     new FlotillaException.LeadershipLost(
                             Outcome.UNKNOWN, "the leader of group " + request.groupId() + " changed; try again"));
             return true;
         }
         FlotillaException refusal = feature == GroupFeatures.APPLICATION_VERSIONS
-                ? behindError(request.groupId(), membership, version, services)
-                : unsupportedError(request.groupId(), membership, feature, services);
+                ? behindError(request.groupId(), membership, version, peers)
+                : unsupportedError(request.groupId(), membership, feature, peers);
         if (refusal != null) {
-            services.fail(request, refusal);
+            responder.fail(request, refusal);
             return true;
         }
         raft.step(
                 new LocalInput.SetFeatures(new GroupFeatures(
-                        commonFeatures(membership, services) | feature, leaseMs, destroy, compression, version)),
+                        commonFeatures(membership, peers) | feature, leaseMs, destroy, compression, version)),
                 nowNs);
         return false;
     }
@@ -80,12 +80,12 @@ final class FeatureChange {
      * Appends a membership entry with a feature that every member supports, unless the leader cannot change its
      * membership now.
      */
-    static void tryRecord(long feature, RaftNode raft, ReplicaServices services, long nowNs) {
+    static void tryRecord(long feature, RaftNode raft, PeerStatus peers, long nowNs) {
         if (raft.canPropose()) {
             GroupFeatures current = raft.membership().features();
             raft.step(
                     new LocalInput.SetFeatures(new GroupFeatures(
-                            commonFeatures(raft.membership(), services) | feature,
+                            commonFeatures(raft.membership(), peers) | feature,
                             current.leaseMs(),
                             false,
                             current.compression(),
@@ -96,9 +96,9 @@ final class FeatureChange {
 
     /** Returns the error that names a member without {@code feature}; null if all support it. */
     static @Nullable FlotillaException unsupportedError(
-            long groupId, Membership membership, long feature, ReplicaServices services) {
+            long groupId, Membership membership, long feature, PeerStatus peers) {
         for (String host : invitedHosts(membership)) {
-            if (!membership.features().supports(feature) && (services.featuresOf(host) & feature) == 0) {
+            if (!membership.features().supports(feature) && (peers.featuresOf(host) & feature) == 0) {
                 return new FlotillaException.Unsupported("host " + host + ", a member of group " + groupId
                         + ", is not known to support " + nameOf(feature) + "; upgrade and start it, or remove it");
             }
@@ -111,10 +111,10 @@ final class FeatureChange {
      * needs only the bit.
      */
     private static @Nullable FlotillaException behindError(
-            long groupId, Membership membership, int version, ReplicaServices services) {
+            long groupId, Membership membership, int version, PeerStatus peers) {
         List<String> behind = new ArrayList<>();
         for (Member member : membership.members().values()) {
-            long features = services.featuresOf(member.hostId());
+            long features = peers.featuresOf(member.hostId());
             if (!isInvited(member)) {
                 continue;
             }
@@ -134,10 +134,10 @@ final class FeatureChange {
     /**
      * The feature bits that every member supports, except unused ones of {@link #RECORDED_ON_USE}.
      */
-    static long commonFeatures(Membership membership, ReplicaServices services) {
+    static long commonFeatures(Membership membership, PeerStatus peers) {
         return membership.features().supported()
                 | invitedHosts(membership).stream()
-                        .mapToLong(services::featuresOf)
+                        .mapToLong(peers::featuresOf)
                         .reduce(GroupFeatures.known() & ~RECORDED_ON_USE, (a, b) -> a & b);
     }
 

@@ -79,7 +79,7 @@ final class PendingChanges {
                     earlierChangeWaits |= !call.change.isAccepted();
                 }
             } else if (call.request instanceof FeatureRequest feature) {
-                if (current && FeatureChange.advance(feature, replica.raft(), services, nowNs)) {
+                if (current && FeatureChange.advance(feature, replica.raft(), services, services, nowNs)) {
                     all.remove();
                 }
             } else if (current && call.request instanceof MembershipRequest read) {

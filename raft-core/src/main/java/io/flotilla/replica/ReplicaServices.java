@@ -1,6 +1,5 @@
 package io.flotilla.replica;
 
-import io.flotilla.FlotillaException;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.codec.StoredRecord.ClockRecord;
@@ -20,7 +19,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The services that a step worker offers to its replicas. Called on that worker's thread, within an iteration. */
-public interface ReplicaServices extends PeerStatus, SnapshotServices {
+public interface ReplicaServices extends PeerStatus, Responder, SnapshotServices {
     /** Queues a message for the host that holds {@code message.to()}. */
     void send(String hostId, Message message);
 
@@ -45,6 +44,24 @@ public interface ReplicaServices extends PeerStatus, SnapshotServices {
     /** Submits an apply task. {@link Replica#onApplied} follows, possibly before this returns. */
     void apply(ApplyTask task);
 
+    /**
+     * Reserves a snapshot thread for {@link #save(SnapshotTask)}. If none is free, the replica is processed again
+     * later.
+     */
+    boolean tryReserveSnapshotThread(Replica replica);
+
+    /**
+     * Runs a task on the reserved thread. {@link Snapshots#onCaptured}, {@link Snapshots#onSaved} and {@link
+     * Snapshots#onRecorded} follow.
+     */
+    void save(SnapshotTask task);
+
+    /** Calls {@link Snapshots#updateTransfers} about once a second, until the replica has no transfers. */
+    void watchTransfers(Replica replica);
+
+    /** Fetches the snapshot that a leader offers, unless that is already in progress. */
+    void fetch(Replica replica, Message.SnapshotOffer offer, String fromHost);
+
     /** Runs lookups on a thread for user code. */
     void lookup(LookupTask task);
 
@@ -62,12 +79,6 @@ public interface ReplicaServices extends PeerStatus, SnapshotServices {
 
     /** Forwards a transfer request to the leader, which the follower must know. */
     void forward(TransferRequest transfer, Replica follower);
-
-    /** Returns a request to the router, which fails it or lets it wait for a leader. */
-    void fail(Request request, FlotillaException cause);
-
-    /** Runs {@code completing}, which completes callers' futures, on a thread for user code. */
-    void runCallback(Runnable completing);
 
     /** Fails a request at its deadline, unless the state machine has answered it by then. */
     void failAtDeadline(Request request);

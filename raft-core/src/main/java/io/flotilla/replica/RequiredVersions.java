@@ -40,11 +40,10 @@ final class RequiredVersions {
     }
 
     /** Returns null if the log requires no version, or the replica is a witness, which applies no commands. */
-    static @Nullable RequiredVersions of(RaftNode raft, ReplicaHandle handle, ReplicaServices services) {
+    static @Nullable RequiredVersions of(RaftNode raft, ReplicaHandle handle, PeerStatus peers, String hostId) {
         return raft.membership().features().applicationVersion() == 0 || handle.isWitness()
                 ? null
-                : new RequiredVersions(
-                        raft.memberships(), Handshake.applicationVersion(services.featuresOf(services.hostId())));
+                : new RequiredVersions(raft.memberships(), Handshake.applicationVersion(peers.featuresOf(hostId)));
     }
 
     /**

@@ -11,7 +11,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides how much of one replica's log stays for other members, and frees log when the host's budget asks for it.
+ * Decides how much of one replica's log stays for other members and for subscribers, and frees log when the host's
+ * budget asks for it.
  * Owned by the step worker.
  *
  * <p>Safety argument. {@link #compactionIndex} never exceeds the index that a snapshot or sync covers. Sizes, pins and
@@ -72,6 +73,12 @@ public final class RetainedLog {
     private final AppliedLog applied;
     private final long compactedAtStart;
 
+    /** Null unless the replica is configured to retain log. */
+    private @Nullable RetentionWindow retention;
+
+    /** Null unless the replica has subscriptions. */
+    private @Nullable CompactionGrace grace;
+
     /** Entries up to here are no longer kept for lagging members. */
     private long releasedIndex;
 
@@ -100,6 +107,9 @@ public final class RetainedLog {
 
     void onApplied(long lastIndex, int length) {
         add(lastIndex, length, 1);
+        if (retention != null) {
+            retention.add(lastIndex, length);
+        }
     }
 
     private void add(long lastIndex, long bytes, long blocks) {
@@ -121,7 +131,8 @@ public final class RetainedLog {
             long cheaper = Math.min(snapshotIsCheaperBefore(), owner.offeredIndex());
             unneeded = Math.max(Math.max(unneeded, releasedIndex), cheaper);
         }
-        return Math.min(Math.min(covered, unneeded), owner.pinnedIndex());
+        long index = beforeWindow(Math.min(Math.min(covered, unneeded), owner.pinnedIndex()));
+        return grace == null ? index : Math.min(index, grace.compactionIndex());
     }
 
     /**
@@ -134,6 +145,44 @@ public final class RetainedLog {
             return 0;
         }
         return applied.indexFollowedBy(newest.length() + services.laggingLogBytes());
+    }
+
+    // ---- subscribers ------------------------------------------------------------------------------------------------
+
+    /** Keeps the newest {@code bytes} of applied log. {@code stored} is from {@link #windowSegments}. */
+    void retain(long bytes, long[] stored) {
+        retention = new RetentionWindow(bytes, stored);
+    }
+
+    boolean hasWindow() {
+        return retention != null;
+    }
+
+    long[] windowSegments() {
+        return retention == null ? new long[0] : retention.toPairs();
+    }
+
+    private long beforeWindow(long index) {
+        return retention == null ? index : Math.min(index, retention.compactionIndex());
+    }
+
+    void advanceGrace(boolean hasSubscriptions, long nowNs) {
+        if (!hasSubscriptions) {
+            grace = null;
+        } else if (grace == null) {
+            grace = new CompactionGrace(owner.coveredIndex());
+        } else {
+            grace.advance(owner.coveredIndex(), nowNs);
+        }
+    }
+
+    /** As of the last call of {@link #advanceGrace}. */
+    boolean hasSubscriptions() {
+        return grace != null;
+    }
+
+    boolean isInGracePeriod() {
+        return grace != null && grace.isRunning();
     }
 
     // ---- the budget -------------------------------------------------------------------------------------------------
@@ -154,7 +203,7 @@ public final class RetainedLog {
     public @Nullable Parts divide(long nowNs) {
         long compacted = raft.firstIndex() - 1;
         applied.compactTo(compacted);
-        long last = owner.lastBudgetedIndex();
+        long last = beforeWindow(owner.lastBudgetedIndex());
         if (!membersAcceptSnapshots()) {
             last = Math.min(last, raft.matchedByAll());
         }

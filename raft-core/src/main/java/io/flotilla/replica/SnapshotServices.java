@@ -1,6 +1,5 @@
 package io.flotilla.replica;
 
-import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.snapshot.OutgoingSnapshot;
 import io.flotilla.snapshot.SnapshotSaver;
@@ -12,25 +11,11 @@ import io.flotilla.snapshot.TransferFileQuota;
  * within an iteration.
  */
 public interface SnapshotServices {
-    /**
-     * Reserves a snapshot thread for {@link #save(SnapshotTask)}. If none is free, the replica is processed again
-     * later.
-     */
-    boolean tryReserveSnapshotThread(Replica replica);
-
-    /**
-     * Runs a task on the reserved thread. {@link Snapshots#onCaptured}, {@link Snapshots#onSaved} and {@link
-     * Snapshots#onRecorded} follow.
-     */
-    void save(SnapshotTask task);
 
     /** Returns a file name that is not in use. */
     String newSnapshotName(ReplicaKey key, long index, String suffix);
 
     SnapshotSaver newSnapshotSaver();
-
-    /** Calls {@link Snapshots#updateTransfers} about once a second, until the replica has no transfers. */
-    void watchTransfers(Replica replica);
 
     /** The limit on the host's outgoing transfers. */
     SnapshotSlots outgoingSlots();
@@ -43,9 +28,6 @@ public interface SnapshotServices {
 
     /** Closes a file on another thread. */
     void closeSnapshot(OutgoingSnapshot file);
-
-    /** Fetches the snapshot that a leader offers, unless that is already in progress. */
-    void fetch(Replica replica, Message.SnapshotOffer offer, String fromHost);
 
     /** Counts applied log against the host's log budget. */
     void onLogApplied(long bytes, long blocks);

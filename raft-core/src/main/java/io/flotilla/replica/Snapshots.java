@@ -57,10 +57,7 @@ public final class Snapshots implements RetainedLog.Owner {
     private final long startIndex;
 
     private final RetainedLog retained;
-    /** Null unless the replica is configured to retain log. */
-    private final @Nullable RetentionWindow retention;
-    /** Null unless the replica has subscriptions. */
-    private @Nullable CompactionGrace grace;
+
     /**
      * The requests that wait for the next snapshot. The snapshot in progress cannot serve them, because it may lack
      * entries that their callers have seen applied.
@@ -107,9 +104,9 @@ public final class Snapshots implements RetainedLog.Owner {
         retained.onStarted(feed.appliedIndex(), handle.takeAppliedLogSize());
         this.dueBytes = scaled(config.snapshotAfterBytes(), share());
         RetainedLogRecord stored = handle.retainedLog();
-        this.retention = config.retainLogBytes() == 0 || handle.isWitness()
-                ? null
-                : new RetentionWindow(config.retainLogBytes(), stored == null ? new long[0] : stored.segments());
+        if (config.retainLogBytes() != 0 && !handle.isWitness()) {
+            retained.retain(config.retainLogBytes(), stored == null ? new long[0] : stored.segments());
+        }
     }
 
     private int share() {
@@ -320,7 +317,7 @@ public final class Snapshots implements RetainedLog.Owner {
      */
     void process(long nowNs) {
         wanted = wanted && services.nowNs() - wantedUntilNs < 0;
-        advanceGrace(nowNs);
+        retained.advanceGrace(handle.hasSubscriptions(), nowNs);
         if (hasCoveredEntries()) {
             long index = replica.compactableIndex();
             if (index >= raft.firstIndex()) {
@@ -341,7 +338,7 @@ public final class Snapshots implements RetainedLog.Owner {
     boolean hasWork() {
         return wanted
                 || inProgress != null
-                || grace != null
+                || retained.hasSubscriptions()
                 || !callers.isEmpty()
                 || faults != null
                 || retained.awaitsCover()
@@ -473,7 +470,7 @@ public final class Snapshots implements RetainedLog.Owner {
         return inProgress == null
                 && faults == null
                 && pinnedIndex() == SnapshotTransfer.NO_PIN
-                && !isInGracePeriod()
+                && !retained.isInGracePeriod()
                 && !isDue();
     }
 
@@ -546,14 +543,6 @@ public final class Snapshots implements RetainedLog.Owner {
 
     // ---- compaction -------------------------------------------------------------------------------------------------
 
-    /** Called when the last entry of a block has been applied. */
-    void onBlockApplied(long lastIndex, int length) {
-        retained.onApplied(lastIndex, length);
-        if (retention != null) {
-            retention.add(lastIndex, length);
-        }
-    }
-
     /**
      * Stores the skipped entries and the size of the applied log, if the replica tracks either. Call at each snapshot
      * and sync, because a restart does not replay the entries before it.
@@ -562,34 +551,20 @@ public final class Snapshots implements RetainedLog.Owner {
      */
     void recordRetainedLog(boolean withSessionTable) {
         SkippedEntries tracked = handle.machine().skippedEntries();
-        if (retention == null && (tracked == null || !withSessionTable || handle.isWitness())) {
+        if (!retained.hasWindow() && (tracked == null || !withSessionTable || handle.isWitness())) {
             return;
         }
         SkippedEntries skipped = tracked == null ? new SkippedEntries(1) : tracked;
         skipped.discardBefore(raft.firstIndex());
-        long[] segments = retention == null ? new long[0] : retention.toPairs();
+        long[] segments = retained.windowSegments();
         services.recordRetainedLog(
                 handle, skipped.toRecord(replica.key(), replica.groupUid(), feed.appliedIndex(), segments));
     }
 
     /** Gives a new subscription its grace period before the sync covers more entries. */
     void beforeSyncEnds(long nowNs) {
-        advanceGrace(nowNs);
+        retained.advanceGrace(handle.hasSubscriptions(), nowNs);
         replica.mark(Scheduled.SNAPSHOTS);
-    }
-
-    private void advanceGrace(long nowNs) {
-        if (!handle.hasSubscriptions()) {
-            grace = null;
-        } else if (grace == null) {
-            grace = new CompactionGrace(coveredIndex());
-        } else {
-            grace.advance(coveredIndex(), nowNs);
-        }
-    }
-
-    private boolean isInGracePeriod() {
-        return grace != null && grace.isRunning();
     }
 
     /** The index up to which this replica itself needs no entries. */
@@ -601,9 +576,7 @@ public final class Snapshots implements RetainedLog.Owner {
 
     /** The index up to which the log can be compacted; 0 for none. */
     long compactionIndex() {
-        long index = retained.compactionIndex(coveredIndex());
-        index = retention == null ? index : Math.min(index, retention.compactionIndex());
-        return grace == null ? index : Math.min(index, grace.compactionIndex());
+        return retained.compactionIndex(coveredIndex());
     }
 
     public RetainedLog retained() {
@@ -611,16 +584,14 @@ public final class Snapshots implements RetainedLog.Owner {
     }
 
     /**
-     * The last entry that counts against the log budget. The user has asked to keep later ones, or nothing can cover
-     * them.
+     * The last entry that counts against the log budget. Nothing can cover later ones.
      */
     @Override
     public long lastBudgetedIndex() {
         boolean disabled = dueEntries == Long.MAX_VALUE && dueBytes == Long.MAX_VALUE;
-        long index = !automatic
+        return !automatic
                 ? Math.min(feed.appliedIndex(), handle.machine().commandIndex())
                 : disabled ? coveredIndex() : feed.appliedIndex();
-        return retention == null ? index : Math.min(index, retention.compactionIndex());
     }
 
     @Override

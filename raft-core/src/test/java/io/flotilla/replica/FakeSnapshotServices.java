@@ -1,6 +1,5 @@
 package io.flotilla.replica;
 
-import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.snapshot.OutgoingSnapshot;
 import io.flotilla.snapshot.SnapshotSaver;
@@ -54,32 +53,12 @@ final class FakeSnapshotServices implements SnapshotServices {
     public void onLogApplied(long bytes, long blocks) {}
 
     @Override
-    public boolean tryReserveSnapshotThread(Replica replica) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void save(SnapshotTask task) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
     public String newSnapshotName(ReplicaKey key, long index, String suffix) {
         throw new UnsupportedOperationException();
     }
 
     @Override
     public SnapshotSaver newSnapshotSaver() {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void watchTransfers(Replica replica) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public void fetch(Replica replica, Message.SnapshotOffer offer, String fromHost) {
         throw new UnsupportedOperationException();
     }
 }
