@@ -2,36 +2,25 @@ package io.flotilla.statemachine.managed;
 
 import io.flotilla.statemachine.CommandBatch;
 import io.flotilla.statemachine.ConcurrentStateMachine;
-import io.flotilla.statemachine.LeaderAware;
 import io.flotilla.statemachine.SnapshotFile;
 import io.flotilla.statemachine.SnapshotFiles;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StopSignal;
-import io.flotilla.statemachine.TimedStateMachine;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
-import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Adapts a {@link ConcurrentStateMachine}. Updates, snapshot preparation and recovery are mutually exclusive. Close
  * waits for these and for a snapshot being saved. Lookups may overlap any call.
  */
-public final class ManagedConcurrent<C> implements ManagedStateMachine {
+public final class ManagedConcurrent<C> extends ManagedBatching<C> {
     private final ConcurrentStateMachine<C> machine;
-    private final @Nullable OptionalCalls optional;
-    /** Held by everything that changes or captures the state. */
-    private final Object exclusive = new Object();
-
-    /** Read-locked while a snapshot is saved, and write-locked by close. A StampedLock is used for its small size. */
-    private final StampedLock saving = new StampedLock();
-
-    private volatile boolean closed;
 
     public ManagedConcurrent(ConcurrentStateMachine<C> machine) {
+        super(machine);
         this.machine = machine;
-        this.optional = OptionalCalls.of(machine, this::runExclusively);
     }
 
     @Override
@@ -59,23 +48,6 @@ public final class ManagedConcurrent<C> implements ManagedStateMachine {
     }
 
     @Override
-    public @Nullable LeaderAware leaderAware() {
-        return machine instanceof LeaderAware ? optional : null;
-    }
-
-    @Override
-    public @Nullable TimedStateMachine timed() {
-        return machine instanceof TimedStateMachine ? optional : null;
-    }
-
-    private <E extends Exception> long runExclusively(OptionalCalls.Call<E> call) throws E {
-        synchronized (exclusive) {
-            requireOpen();
-            return call.run();
-        }
-    }
-
-    @Override
     public void sync() {
         // an in-memory state machine has nothing to sync
     }
@@ -89,16 +61,8 @@ public final class ManagedConcurrent<C> implements ManagedStateMachine {
     }
 
     @Override
-    @SuppressWarnings({"unchecked", "NullAway"}) // the engine hands back what prepareSnapshot returned
-    public void saveSnapshot(@Nullable Object context, OutputStream out, SnapshotFiles files, StopSignal stop)
-            throws Exception {
-        long stamp = saving.readLock();
-        try {
-            requireOpen();
-            machine.saveSnapshot((C) context, out, files, stop);
-        } finally {
-            saving.unlockRead(stamp);
-        }
+    void save(C context, OutputStream out, SnapshotFiles files, StopSignal stop) throws Exception {
+        machine.saveSnapshot(context, out, files, stop);
     }
 
     @Override
@@ -110,27 +74,7 @@ public final class ManagedConcurrent<C> implements ManagedStateMachine {
     }
 
     @Override
-    public void close() throws Exception {
-        long stamp = saving.writeLock();
-        try {
-            synchronized (exclusive) {
-                closeOnce();
-            }
-        } finally {
-            saving.unlockWrite(stamp);
-        }
-    }
-
-    private void closeOnce() throws Exception {
-        if (!closed) {
-            closed = true;
-            OptionalCalls.close(optional, machine);
-        }
-    }
-
-    private void requireOpen() {
-        if (closed) {
-            throw new IllegalStateException("the state machine is closed");
-        }
+    AutoCloseable machine() {
+        return machine;
     }
 }

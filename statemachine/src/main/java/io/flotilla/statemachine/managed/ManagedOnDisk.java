@@ -1,34 +1,22 @@
 package io.flotilla.statemachine.managed;
 
 import io.flotilla.statemachine.CommandBatch;
-import io.flotilla.statemachine.LeaderAware;
 import io.flotilla.statemachine.OnDiskStateMachine;
 import io.flotilla.statemachine.SnapshotFile;
 import io.flotilla.statemachine.SnapshotFiles;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StopSignal;
-import io.flotilla.statemachine.TimedStateMachine;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.List;
-import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Adapts an {@link OnDiskStateMachine}. Open, update, sync, snapshot preparation and recovery are mutually exclusive.
  * Close waits for these and for a snapshot being saved. Lookups may overlap any call.
  */
-public final class ManagedOnDisk<C> implements ManagedStateMachine {
+public final class ManagedOnDisk<C> extends ManagedBatching<C> {
     private final OnDiskStateMachine<C> machine;
-    private final Object user;
-    private final @Nullable OptionalCalls optional;
-    /** Held by everything that changes or captures the state. */
-    private final Object exclusive = new Object();
-
-    /** Read-locked while a snapshot is saved, and write-locked by close. A StampedLock is used for its small size. */
-    private final StampedLock saving = new StampedLock();
-
-    private volatile boolean closed;
 
     /** The highest index that the state has had. Guarded by {@link #exclusive}, like the next field. */
     private long highestIndex;
@@ -42,9 +30,8 @@ public final class ManagedOnDisk<C> implements ManagedStateMachine {
 
     /** @param user the user's object, which may implement the optional interfaces */
     ManagedOnDisk(OnDiskStateMachine<C> machine, Object user) {
+        super(user);
         this.machine = machine;
-        this.user = user;
-        this.optional = OptionalCalls.of(user, this::runExclusively);
     }
 
     @Override
@@ -87,23 +74,6 @@ public final class ManagedOnDisk<C> implements ManagedStateMachine {
     }
 
     @Override
-    public @Nullable LeaderAware leaderAware() {
-        return user instanceof LeaderAware ? optional : null;
-    }
-
-    @Override
-    public @Nullable TimedStateMachine timed() {
-        return user instanceof TimedStateMachine ? optional : null;
-    }
-
-    private <E extends Exception> long runExclusively(OptionalCalls.Call<E> call) throws E {
-        synchronized (exclusive) {
-            requireOpen();
-            return call.run();
-        }
-    }
-
-    @Override
     public void sync() throws Exception {
         synchronized (exclusive) {
             requireOpen();
@@ -129,16 +99,8 @@ public final class ManagedOnDisk<C> implements ManagedStateMachine {
     }
 
     @Override
-    @SuppressWarnings({"unchecked", "NullAway"}) // the engine hands back what prepareSnapshot returned
-    public void saveSnapshot(@Nullable Object context, OutputStream out, SnapshotFiles files, StopSignal stop)
-            throws Exception {
-        long stamp = saving.readLock();
-        try {
-            requireOpen();
-            machine.saveSnapshot((C) context, out, stop);
-        } finally {
-            saving.unlockRead(stamp);
-        }
+    void save(C context, OutputStream out, SnapshotFiles files, StopSignal stop) throws Exception {
+        machine.saveSnapshot(context, out, stop);
     }
 
     @Override
@@ -151,27 +113,7 @@ public final class ManagedOnDisk<C> implements ManagedStateMachine {
     }
 
     @Override
-    public void close() throws Exception {
-        long stamp = saving.writeLock();
-        try {
-            synchronized (exclusive) {
-                closeOnce();
-            }
-        } finally {
-            saving.unlockWrite(stamp);
-        }
-    }
-
-    private void closeOnce() throws Exception {
-        if (!closed) {
-            closed = true;
-            OptionalCalls.close(optional, machine);
-        }
-    }
-
-    private void requireOpen() {
-        if (closed) {
-            throw new IllegalStateException("the state machine is closed");
-        }
+    AutoCloseable machine() {
+        return machine;
     }
 }
