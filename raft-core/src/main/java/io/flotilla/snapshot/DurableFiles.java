@@ -1,11 +1,10 @@
 package io.flotilla.snapshot;
 
+import io.flotilla.statemachine.directory.Directories;
 import java.io.IOException;
-import java.nio.channels.AsynchronousFileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /** File operations whose effect survives a power failure. They block, and ignore interrupts. */
@@ -17,10 +16,7 @@ public final class DurableFiles {
      */
     public static void syncDirectory(@Nullable Path directory) throws IOException {
         if (directory != null) {
-            // An interrupt would close a FileChannel before the sync.
-            try (AsynchronousFileChannel entries = AsynchronousFileChannel.open(directory, StandardOpenOption.READ)) {
-                entries.force(true);
-            }
+            Directories.sync(directory);
         }
     }
 

@@ -1,7 +1,7 @@
 package io.flotilla.statemachine.directory;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -16,9 +16,10 @@ import java.util.List;
 public final class Directories {
     private Directories() {}
 
-    /** Makes the names in a directory durable. */
+    /** Makes the creations, renames and deletions in a directory durable. Ignores interrupts. */
     public static void sync(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+        // An interrupt would close a FileChannel before the sync.
+        try (AsynchronousFileChannel channel = AsynchronousFileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
         }
     }
