@@ -5,15 +5,13 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.LogDbFactory;
-import io.flotilla.spi.RecoveredLog;
-import io.flotilla.spi.StoreInfo;
 import io.flotilla.spi.WriteBatch;
+import io.flotilla.testkit.ForwardingLogDb;
 import java.util.List;
-import java.util.SortedMap;
 import java.util.concurrent.CountDownLatch;
 
 /** A store in which something goes wrong that no store may do. */
-public final class FaultyLogDb implements LogDb {
+public final class FaultyLogDb extends ForwardingLogDb {
     /** The fault to inject. */
     public enum Fault {
         NONE,
@@ -27,7 +25,6 @@ public final class FaultyLogDb implements LogDb {
         SAVE_HANGS
     }
 
-    private final LogDb store;
     private final CountDownLatch gate = new CountDownLatch(1);
     private volatile Fault fault;
     private volatile boolean hanging;
@@ -35,7 +32,7 @@ public final class FaultyLogDb implements LogDb {
     private volatile int mostBytesAsked;
 
     private FaultyLogDb(LogDb store, Fault fault) {
-        this.store = store;
+        super(store);
         this.fault = fault;
     }
 
@@ -75,21 +72,6 @@ public final class FaultyLogDb implements LogDb {
     }
 
     @Override
-    public String layout() {
-        return store.layout();
-    }
-
-    @Override
-    public List<RecoveredLog> recovered() {
-        return store.recovered();
-    }
-
-    @Override
-    public SortedMap<String, byte[]> records() {
-        return store.records();
-    }
-
-    @Override
     public void save(WriteBatch batch) throws LogDbException {
         if (fault == Fault.SAVE_ERROR) {
             throw new LinkageError("half a release");
@@ -102,7 +84,7 @@ public final class FaultyLogDb implements LogDb {
                 Thread.currentThread().interrupt();
             }
         }
-        store.save(batch);
+        super.save(batch);
     }
 
     @Override
@@ -114,17 +96,12 @@ public final class FaultyLogDb implements LogDb {
             throw new LinkageError("half a release");
         }
         mostBytesAsked = Math.max(mostBytesAsked, maxBytes);
-        return store.read(key, low, high, maxBytes);
-    }
-
-    @Override
-    public StoreInfo info() {
-        return store.info();
+        return super.read(key, low, high, maxBytes);
     }
 
     @Override
     public void close() throws LogDbException {
         closed = true;
-        store.close();
+        super.close();
     }
 }

@@ -13,33 +13,26 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
-import io.flotilla.spi.LogSize;
-import io.flotilla.spi.RecoveredLog;
-import io.flotilla.spi.StoreCapacity;
-import io.flotilla.spi.StoreInfo;
-import io.flotilla.spi.StoredReplica;
 import io.flotilla.spi.WriteBatch;
+import io.flotilla.testkit.ForwardingLogDb;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedMap;
-import org.jspecify.annotations.Nullable;
 
 /** A host's log store. It keeps {@link Copies} up to date, and checks each deletion of a replica. */
-final class ObservedStore implements LogDb {
+final class ObservedStore extends ForwardingLogDb {
     private final Cluster cluster;
     private final FleetHost host;
-    private final LogDb store;
 
     ObservedStore(Cluster cluster, FleetHost host, LogDb store) {
+        super(store);
         this.cluster = cluster;
         this.host = host;
-        this.store = store;
         host.store = store;
     }
 
     @Override
     public void save(WriteBatch batch) throws LogDbException {
-        store.save(batch);
+        super.save(batch);
         batch.removals().forEach(this::onDeleted);
         for (WriteBatch.RecordWrite record : batch.records()) {
             byte[] value = record.value();
@@ -172,49 +165,9 @@ final class ObservedStore implements LogDb {
     }
 
     @Override
-    public String layout() {
-        return store.layout();
-    }
-
-    @Override
-    public List<RecoveredLog> recovered() {
-        return store.recovered();
-    }
-
-    @Override
-    public SortedMap<String, byte[]> records() {
-        return store.records();
-    }
-
-    @Override
     public List<EntryBlock> read(ReplicaKey key, long low, long high, int maxBytes) throws LogDbException {
-        List<EntryBlock> blocks = store.read(key, low, high, maxBytes);
+        List<EntryBlock> blocks = super.read(key, low, high, maxBytes);
         host.memory.onRead(blocks);
         return blocks;
-    }
-
-    @Override
-    public @Nullable StoredReplica recover(ReplicaKey key, List<String> recordKeys) throws LogDbException {
-        return store.recover(key, recordKeys);
-    }
-
-    @Override
-    public StoreInfo info() {
-        return store.info();
-    }
-
-    @Override
-    public @Nullable LogSize sizeOf(ReplicaKey key, long lastIndex) {
-        return store.sizeOf(key, lastIndex);
-    }
-
-    @Override
-    public StoreCapacity capacity() {
-        return store.capacity();
-    }
-
-    @Override
-    public void close() throws LogDbException {
-        store.close();
     }
 }
