@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
-import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.runtime.InternalLimits;
+import io.flotilla.fleet.CounterHosts;
 import io.flotilla.fleet.HostCounter;
 import io.flotilla.sim.Quiet;
 import io.flotilla.sim.Setting;
@@ -30,7 +30,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** Four simulated hosts with finite resources. Each group is a counter on h1, h2 and h3, and is led by h1 at first. */
-final class Deployment implements AutoCloseable {
+final class Deployment extends CounterHosts {
     static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     /** No delays other than those that a scenario adds, and the real transport's timeout. */
@@ -41,10 +41,9 @@ final class Deployment implements AutoCloseable {
             .with(Setting.NET_US, 1)
             .with(Setting.CONNECTION_TIMEOUT_MS, 10_000);
 
-    private static final Map<Long, String> MEMBERS = Map.of(1L, "h1", 2L, "h2", 3L, "h3");
+    private static final List<String> MEMBERS = List.of("h1", "h2", "h3");
     private static final long POLL_MS = 20;
 
-    final Stage stage;
     final Writes writes;
 
     private final int groups;
@@ -67,22 +66,17 @@ final class Deployment implements AutoCloseable {
     }
 
     Deployment(Shape shape, int groups, EngineConfig engine, InternalLimits limits, Supplier<HostCounter> counters) {
-        this.stage = new Stage(shape, 1, engine, limits);
+        super(new Stage(shape, 1, engine, limits), false);
         this.writes = new Writes(stage);
         this.groups = groups;
         this.counters = counters;
-        stage.configure((host, config) -> config.resolver(group -> machine(host, group)));
         stage.wrapStores((host, factory) -> directory -> {
             LogDb store = factory.open(directory);
             stores.put(host, store);
             return store;
         });
         IntStream.rangeClosed(1, 4).forEach(this::start);
-        groupIds()
-                .forEach(group -> MEMBERS.keySet().stream()
-                        .sorted()
-                        .forEach(id -> host(id).startReplica(
-                                        GroupConfig.founding(group, id, MEMBERS), machine("h" + id, group))));
+        groupIds().forEach(group -> bootstrap(group, MEMBERS, host -> {}));
         stage.runFor(5_000);
         groupIds()
                 .mapToObj(group -> host(1).transferLeadership(group, 1, TIMEOUT))
@@ -91,7 +85,8 @@ final class Deployment implements AutoCloseable {
         stage.runFor(2_000);
     }
 
-    private StateMachineFactory machine(String host, long group) {
+    @Override
+    protected StateMachineFactory factoryOf(String host, long group) {
         return disks.computeIfAbsent(host + "/" + group, unused -> counters.get())
                 .factory();
     }
@@ -111,15 +106,6 @@ final class Deployment implements AutoCloseable {
 
     LongStream groupIds() {
         return LongStream.rangeClosed(1, groups);
-    }
-
-    NodeHost host(long number) {
-        return stage.host("h" + number);
-    }
-
-    void start(int number) {
-        assertThat(stage.start("h" + number).groups().startAll(group -> machine("h" + number, group)))
-                .isEmpty();
     }
 
     /** Closes a host gracefully. */
@@ -160,7 +146,7 @@ final class Deployment implements AutoCloseable {
 
     private long highest(long group, ToLongFunction<GroupInfo> value) {
         Map<String, NodeHost> running = stage.hosts();
-        return MEMBERS.values().stream()
+        return MEMBERS.stream()
                 .filter(running::containsKey)
                 .map(host -> stage.host(host).info(group))
                 .mapToLong(value)
@@ -239,7 +225,7 @@ final class Deployment implements AutoCloseable {
 
     @Override
     public void close() {
-        stage.world().end();
+        super.close();
         quiet.close();
     }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.sim.fleet;
 
+import io.flotilla.sim.fleet.episode.Episodes;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
@@ -74,19 +75,12 @@ public final class FleetCoverage {
             "subscriber got SESSION_COMMAND",
             "time recorded",
             "timer fired",
-            "episode with directories",
-            "episode with large messages",
-            "episode with forgotten peers",
             "writes lost in a repair"));
 
     private CutShare cutShare = new CutShare(0, 0, 0);
 
     public FleetCoverage() {
-        List.of(Neighbours.Kind.values()).forEach(kind -> missing.add("episode " + kind));
-        List.of(SnapshotFaults.Kind.values()).forEach(kind -> missing.add("episode " + kind));
-        List.of(IncompleteBatches.Kind.values()).forEach(kind -> missing.add("episode " + kind));
-        List.of(LinkEpisode.Kind.values()).forEach(kind -> missing.add("episode " + kind));
-        List.of(Histories.Kind.values()).forEach(kind -> missing.add("episode " + kind));
+        missing.addAll(Episodes.names());
     }
 
     /** Counts the situations of a finished run as reached, and adds its commands to the share. */

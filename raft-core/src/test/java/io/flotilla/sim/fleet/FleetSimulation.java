@@ -4,6 +4,7 @@ import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.sim.RunReport;
 import io.flotilla.sim.World;
+import io.flotilla.sim.fleet.episode.Episodes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -17,8 +18,8 @@ import org.agrona.IoUtil;
 /**
  * Runs one seed of the fleet simulation: operations and faults under load, a recovery, then one lasting fault or an
  * outage and a second recovery. Some runs then stall a disk during a membership change, add a member under load,
- * repair a group and inject faults again, or change a host's release. At the end all hosts close, and an
- * {@link Episode} follows.
+ * repair a group and inject faults again, or change a host's release. At the end all hosts close, and
+ * {@link Episodes} follow.
  */
 public final class FleetSimulation {
     private static final int TRACE_LINES = Integer.getInteger("sim.trace", 150);
@@ -101,67 +102,17 @@ public final class FleetSimulation {
             recovery.run();
         }
         cluster.hosts.forEach(FleetHost::close);
-        runEpisode(exports);
-        runLongEpisode();
+        runEpisode(Episodes.SHORT.get((int) cluster.numbers.below(Episodes.SHORT.size())), exports);
+        Episodes.longOf(seed).forEach(episode -> runEpisode(episode, exports));
         World world = cluster.world;
         return new RunReport(
                 seed, world.events(), generator.performed(), world.passedNs(), calls.succeeded(), true, world.hash());
     }
 
-    private void runEpisode(Path exports) {
-        Neighbours.Kind[] neighbours = Neighbours.Kind.values();
-        Histories.Kind[] histories = Histories.Kind.values();
-        int number = (int) cluster.numbers.below(neighbours.length + histories.length);
-        String name =
-                "episode " + (number < neighbours.length ? neighbours[number] : histories[number - neighbours.length]);
-        cluster.log(name);
-        cluster.reach(name);
-        if (number < neighbours.length) {
-            Neighbours.run(seed, neighbours[number]);
-        } else {
-            Histories.run(seed, histories[number - neighbours.length], exports);
-        }
-    }
-
-    /**
-     * Two of four consecutive seeds are fleet seeds. A quarter of those take the kinds in turn, so that few seeds reach
-     * them all.
-     */
-    private void runLongEpisode() {
-        long turn = 2 * Math.floorDiv(seed, 4) + (seed & 1);
-        if (Math.floorMod(turn, 4) == 0) {
-            List<SnapshotFaults.Kind> kinds = List.of(SnapshotFaults.Kind.values());
-            SnapshotFaults.Kind kind = kinds.get(Math.floorMod(turn / 4, kinds.size()));
-            cluster.log("episode " + kind);
-            cluster.reach("episode " + kind);
-            SnapshotFaults.run(seed, kind);
-        } else if (Math.floorMod(turn, 8) == 1) {
-            cluster.log("episode with directories");
-            cluster.reach("episode with directories");
-            DirectoryFaults.run(seed);
-        } else if (Math.floorMod(turn, 8) == 5) {
-            List<IncompleteBatches.Kind> kinds = List.of(IncompleteBatches.Kind.values());
-            IncompleteBatches.Kind kind = kinds.get(Math.floorMod(turn / 8, kinds.size()));
-            cluster.log("episode " + kind);
-            cluster.reach("episode " + kind);
-            IncompleteBatches.run(seed, kind);
-        } else if (Math.floorMod(turn, 8) == 3) {
-            cluster.log("episode with large messages");
-            cluster.reach("episode with large messages");
-            LargeMessages.run(seed);
-        } else if (Math.floorMod(turn, 8) == 7) {
-            List<LinkEpisode.Kind> kinds = List.of(LinkEpisode.Kind.values());
-            LinkEpisode.Kind kind = kinds.get(Math.floorMod(turn / 8, kinds.size()));
-            cluster.log("episode " + kind);
-            cluster.reach("episode " + kind);
-            LinkEpisode.run(seed, kind);
-            cluster.log("episode with a witness and a drain");
-            WitnessDrain.run(seed);
-        } else if (Math.floorMod(turn, 8) == 6) {
-            cluster.log("episode with forgotten peers");
-            cluster.reach("episode with forgotten peers");
-            ForgottenPeers.run(seed);
-        }
+    private void runEpisode(Episodes.Entry episode, Path exports) {
+        cluster.log(episode.name());
+        cluster.reach(episode.name());
+        episode.script().run(seed, exports);
     }
 
     private void runLastingFault() {

@@ -1,4 +1,4 @@
-package io.flotilla.sim.fleet;
+package io.flotilla.sim.fleet.episode;
 
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
@@ -6,7 +6,7 @@ import io.flotilla.ReplicaRole;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.sim.SeededNumbers;
 import io.flotilla.sim.check.Invariant;
-import io.flotilla.sim.fleet.FragileMachine.Fault;
+import io.flotilla.sim.fleet.episode.FragileMachine.Fault;
 import io.flotilla.statemachine.StateMachineKind;
 import java.time.Duration;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.flotilla.sim.fleet;
+package io.flotilla.sim.fleet.episode;
 
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.CommandBatch;

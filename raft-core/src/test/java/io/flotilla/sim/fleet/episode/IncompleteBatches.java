@@ -1,4 +1,4 @@
-package io.flotilla.sim.fleet;
+package io.flotilla.sim.fleet.episode;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
@@ -192,7 +192,7 @@ final class IncompleteBatches {
                     break;
                 } else if (read == batch.count()) {
                     store(new State(index, sum));
-                    throw new IllegalStateException(Application.UPDATE_FAILURE);
+                    throw new IllegalStateException("a bug of the application");
                 }
             }
             store(new State(batch.lastIndex(), sum));

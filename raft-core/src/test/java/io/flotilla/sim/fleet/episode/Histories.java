@@ -1,6 +1,6 @@
-package io.flotilla.sim.fleet;
+package io.flotilla.sim.fleet.episode;
 
-import static io.flotilla.sim.fleet.Episode.TIMEOUT;
+import static io.flotilla.sim.fleet.episode.Episode.TIMEOUT;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;

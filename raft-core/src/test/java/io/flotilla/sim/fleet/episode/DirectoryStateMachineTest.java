@@ -1,7 +1,7 @@
-package io.flotilla.sim.fleet;
+package io.flotilla.sim.fleet.episode;
 
-import static io.flotilla.sim.fleet.DirectoryHosts.GROUP;
-import static io.flotilla.sim.fleet.Episode.TIMEOUT;
+import static io.flotilla.sim.fleet.episode.DirectoryHosts.GROUP;
+import static io.flotilla.sim.fleet.episode.Episode.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

@@ -1,4 +1,4 @@
-package io.flotilla.sim.fleet;
+package io.flotilla.sim.fleet.episode;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;

@@ -1,4 +1,4 @@
-package io.flotilla.sim.fleet;
+package io.flotilla.sim.fleet.episode;
 
 import io.flotilla.NodeHost;
 import io.flotilla.config.Limits;
@@ -119,7 +119,7 @@ final class Neighbours {
         episode.create(0, groups, "h1");
         for (long id = 0; id < groups; id++) {
             long group = id;
-            episode.costMs.put(group, HOUR_MS);
+            episode.callMs.put(group, HOUR_MS);
             load(timeout -> member.propose(group, SMALL, timeout));
         }
         episode.stage.runFor(DETECTION_MS);
@@ -155,7 +155,7 @@ final class Neighbours {
     private void createWithCost(long groups, long costMs) {
         episode.create(0, groups, "h1", "h2");
         for (long group = 0; group < groups; group++) {
-            episode.costMs.put(group, costMs);
+            episode.callMs.put(group, costMs);
         }
     }
 

@@ -1,6 +1,6 @@
-package io.flotilla.sim.fleet;
+package io.flotilla.sim.fleet.episode;
 
-import static io.flotilla.sim.fleet.DirectoryHosts.GROUP;
+import static io.flotilla.sim.fleet.episode.DirectoryHosts.GROUP;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.sim.Stage;

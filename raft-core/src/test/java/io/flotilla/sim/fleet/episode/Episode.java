@@ -1,0 +1,111 @@
+package io.flotilla.sim.fleet.episode;
+
+import io.flotilla.config.EngineConfig;
+import io.flotilla.engine.runtime.InternalLimits;
+import io.flotilla.fleet.CounterHosts;
+import io.flotilla.sim.SeededNumbers;
+import io.flotilla.sim.Setting;
+import io.flotilla.sim.Shape;
+import io.flotilla.sim.Stage;
+import io.flotilla.sim.check.Invariant;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/** Five fresh hosts with the settings of a seed, for a situation that random operations would hardly ever reach. */
+final class Episode extends CounterHosts {
+    static final Duration TIMEOUT = Duration.ofSeconds(30);
+    static final List<String> HOSTS = List.of("h1", "h2", "h3", "h4", "h5");
+    static final int MEMORY_BYTES = 4 << 20;
+
+    final SeededNumbers numbers;
+    final EngineConfig engine;
+
+    long cleanupMs;
+    int cleanups;
+
+    private final Invariant invariant;
+
+    Episode(long seed, Invariant invariant, boolean registry) {
+        this(seed, invariant, registry, 0);
+    }
+
+    /** @param logBudgetBytes 0 for the default */
+    Episode(long seed, Invariant invariant, boolean registry, long logBudgetBytes) {
+        this(seed, invariant, registry, logBudgetBytes, InternalLimits.PRODUCTION);
+    }
+
+    Episode(long seed, Invariant invariant, boolean registry, long logBudgetBytes, InternalLimits limits) {
+        this(draw(seed, logBudgetBytes, limits), invariant, registry);
+    }
+
+    private Episode(Drawn drawn, Invariant invariant, boolean registry) {
+        super(drawn.stage, registry);
+        this.numbers = drawn.numbers;
+        this.engine = drawn.engine;
+        this.invariant = invariant;
+    }
+
+    private record Drawn(SeededNumbers numbers, EngineConfig engine, Stage stage) {}
+
+    private static Drawn draw(long seed, long logBudgetBytes, InternalLimits limits) {
+        SeededNumbers numbers = new SeededNumbers(seed ^ 0xE915_0DE0L);
+        EngineConfig engine = EngineConfig.DEFAULT
+                .withWorkers((int) numbers.pick(1, 2, 4), (int) numbers.pick(1, 2))
+                .withHibernation(numbers.chance(80))
+                .withMaxBytesInMemory(MEMORY_BYTES)
+                .withLogBudgetBytes(logBudgetBytes);
+        Shape shape = Shape.plain()
+                .with(Setting.HOSTS, HOSTS.size())
+                .with(Setting.TCP, 1)
+                .with(Setting.CPU_US, numbers.pick(10, 300))
+                .with(Setting.DISK_US, numbers.pick(50, 1000, 5000))
+                .with(Setting.NET_US, numbers.pick(50, 500, 2000))
+                .with(Setting.UPDATE_US, 1);
+        return new Drawn(numbers, engine, new Stage(shape, seed, engine, limits));
+    }
+
+    /** Bootstraps the groups {@code [low, high)}, and waits until they are ready. */
+    void create(long low, long high, String... hostIds) {
+        List<CompletableFuture<?>> ready = new ArrayList<>();
+        LongStream.range(low, high)
+                .forEach(group -> bootstrap(group, List.of(hostIds), host -> ready.add(host.ready(group, TIMEOUT))));
+        ready.forEach(this::await);
+    }
+
+    <T extends @Nullable Object> T await(CompletableFuture<T> future) {
+        until(future::isDone, "a call does not end");
+        try {
+            return future.join();
+        } catch (CompletionException e) {
+            throw stage.world().violated(invariant, "a call fails with " + e.getCause(), e);
+        }
+    }
+
+    void until(BooleanSupplier condition, String violation) {
+        require(stage.runUntil(condition, 2 * TIMEOUT.toMillis()), () -> violation);
+    }
+
+    void after(long ms, Runnable action) {
+        stage.world().after(ms * 1_000_000, action);
+    }
+
+    @Override
+    public void require(boolean holds, Supplier<String> violation) {
+        if (!holds) {
+            throw stage.world().violated(invariant, violation.get());
+        }
+    }
+
+    @Override
+    protected void onDeleteState(String hostId, long groupId) {
+        stage.block(hostId, cleanupMs);
+        cleanups++;
+    }
+}

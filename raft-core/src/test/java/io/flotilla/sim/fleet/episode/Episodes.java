@@ -1,0 +1,67 @@
+package io.flotilla.sim.fleet.episode;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
+import java.util.stream.Stream;
+
+/** The episodes that end a run of the fleet simulation. */
+public final class Episodes {
+    /** The body of an episode. It may export snapshots to the directory {@code exports}. */
+    public interface Script {
+        void run(long seed, Path exports);
+    }
+
+    /** An episode, and its name in the trace and in the coverage report. */
+    public record Entry(String name, Script script) {}
+
+    /** The fleet seeds whose ordinal is {@code offset} modulo {@code period} take the entries in turn. */
+    private record Row(int period, int offset, List<Entry> entries) {}
+
+    /** Every run draws one of these. */
+    public static final List<Entry> SHORT = Stream.concat(
+                    kinds(Neighbours.Kind.values(), Neighbours::run).stream(),
+                    Stream.of(Histories.Kind.values())
+                            .map(kind -> new Entry(
+                                    "episode " + kind, (seed, exports) -> Histories.run(seed, kind, exports))))
+            .toList();
+
+    /** A seed runs one entry of each row that matches it. No row matches the ordinal 2 modulo 8. */
+    private static final List<Row> LONG = List.of(
+            new Row(4, 0, kinds(SnapshotFaults.Kind.values(), SnapshotFaults::run)),
+            new Row(8, 1, single("directories", DirectoryFaults::run)),
+            new Row(8, 3, single("large messages", LargeMessages::run)),
+            new Row(8, 5, kinds(IncompleteBatches.Kind.values(), IncompleteBatches::run)),
+            new Row(8, 6, single("forgotten peers", ForgottenPeers::run)),
+            new Row(8, 7, kinds(LinkEpisode.Kind.values(), LinkEpisode::run)),
+            new Row(8, 7, single("a witness and a drain", WitnessDrain::run)));
+
+    private Episodes() {}
+
+    /** The long episodes of a seed. They are assigned in turn, so that few seeds reach them all. */
+    public static List<Entry> longOf(long seed) {
+        long ordinal = 2 * Math.floorDiv(seed, 4) + (seed & 1); // two of four consecutive seeds are fleet seeds
+        return LONG.stream()
+                .filter(row -> Math.floorMod(ordinal, row.period) == row.offset)
+                .map(row -> row.entries.get(Math.floorMod(ordinal / row.period, row.entries.size())))
+                .toList();
+    }
+
+    /** The names of all episodes. */
+    public static List<String> names() {
+        return Stream.concat(SHORT.stream(), LONG.stream().flatMap(row -> row.entries.stream()))
+                .map(Entry::name)
+                .toList();
+    }
+
+    private static <K> List<Entry> kinds(K[] kinds, BiConsumer<Long, K> script) {
+        return Stream.of(kinds)
+                .map(kind -> new Entry("episode " + kind, (seed, exports) -> script.accept(seed, kind)))
+                .toList();
+    }
+
+    private static List<Entry> single(String subject, LongConsumer script) {
+        return List.of(new Entry("episode with " + subject, (seed, exports) -> script.accept(seed)));
+    }
+}
