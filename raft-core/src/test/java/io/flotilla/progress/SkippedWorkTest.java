@@ -6,14 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.LogEntry;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.fleet.StubMachine;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.sim.Setting;
-import io.flotilla.statemachine.CommandBatch;
-import io.flotilla.statemachine.OnDiskStateMachine;
 import io.flotilla.statemachine.StateMachineFactory;
-import io.flotilla.statemachine.StopSignal;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -97,7 +93,7 @@ class SkippedWorkTest {
         public void onComplete() {}
     }
 
-    private static final class SlowSync implements OnDiskStateMachine<Long> {
+    private static final class SlowSync extends StubMachine {
         private final CostlyHosts hosts;
         boolean syncing;
 
@@ -106,38 +102,10 @@ class SkippedWorkTest {
         }
 
         @Override
-        public long open(StopSignal stop) {
-            return 0;
-        }
-
-        @Override
-        public void update(CommandBatch batch) {
-            while (batch.next()) {
-                batch.result(0);
-            }
-        }
-
-        @Override
-        public Object lookup(Object query) {
-            return query;
-        }
-
-        @Override
         public void sync() {
             syncing = true;
             hosts.stage.block("h1", 4_500);
             syncing = false;
         }
-
-        @Override
-        public Long prepareSnapshot() {
-            return 0L;
-        }
-
-        @Override
-        public void saveSnapshot(Long context, OutputStream out, StopSignal stop) {}
-
-        @Override
-        public void recoverFromSnapshot(InputStream in, StopSignal stop) {}
     }
 }

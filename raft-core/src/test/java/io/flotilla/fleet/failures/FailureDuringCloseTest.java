@@ -5,13 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.SoloHost;
+import io.flotilla.fleet.StubMachine;
 import io.flotilla.statemachine.CommandBatch;
-import io.flotilla.statemachine.OnDiskStateMachine;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.testkit.InMemoryDisk;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -77,7 +75,7 @@ class FailureDuringCloseTest {
                 .toList();
     }
 
-    private final class Machine implements OnDiskStateMachine<Long> {
+    private final class Machine extends StubMachine {
         @Override
         public long open(StopSignal stop) {
             return storedIndex.get();
@@ -93,24 +91,5 @@ class FailureDuringCloseTest {
             storedIndex.set(batch.lastIndex());
             throw new IllegalStateException("a bug");
         }
-
-        @Override
-        public Object lookup(Object query) {
-            return storedIndex.get();
-        }
-
-        @Override
-        public void sync() {}
-
-        @Override
-        public Long prepareSnapshot() {
-            return storedIndex.get();
-        }
-
-        @Override
-        public void saveSnapshot(Long view, OutputStream out, StopSignal stop) {}
-
-        @Override
-        public void recoverFromSnapshot(InputStream in, StopSignal stop) {}
     }
 }

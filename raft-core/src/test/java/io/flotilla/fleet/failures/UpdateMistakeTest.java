@@ -10,16 +10,10 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
 import io.flotilla.fleet.SoloHost;
+import io.flotilla.fleet.StubMachine;
 import io.flotilla.statemachine.CommandBatch;
-import io.flotilla.statemachine.ConcurrentStateMachine;
-import io.flotilla.statemachine.SnapshotFile;
-import io.flotilla.statemachine.SnapshotFiles;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
-import io.flotilla.statemachine.StopSignal;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -124,30 +118,12 @@ class UpdateMistakeTest {
 
     private static Fleet fleetOf(Consumer<CommandBatch> update) {
         Fleet fleet = new Fleet(StateMachineKind.CONCURRENT);
-        fleet.machines = (host, group) -> StateMachineFactory.concurrent((g, r) -> new Stateless(update));
+        fleet.machines = (host, group) -> StateMachineFactory.concurrent((g, r) -> new StubMachine() {
+            @Override
+            public void update(CommandBatch batch) {
+                update.accept(batch);
+            }
+        });
         return fleet.create(1, 1);
-    }
-
-    private record Stateless(Consumer<CommandBatch> onUpdate) implements ConcurrentStateMachine<String> {
-        @Override
-        public void update(CommandBatch batch) {
-            onUpdate.accept(batch);
-        }
-
-        @Override
-        public Object lookup(Object query) {
-            return query;
-        }
-
-        @Override
-        public String prepareSnapshot() {
-            return "";
-        }
-
-        @Override
-        public void saveSnapshot(String view, OutputStream out, SnapshotFiles files, StopSignal stop) {}
-
-        @Override
-        public void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) {}
     }
 }

@@ -11,16 +11,10 @@ import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.fleet.StubMachine;
 import io.flotilla.sim.Stage;
-import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
-import io.flotilla.statemachine.SnapshotFile;
-import io.flotilla.statemachine.SnapshotFiles;
-import io.flotilla.statemachine.StateMachine;
 import io.flotilla.statemachine.StateMachineFactory;
-import io.flotilla.statemachine.StopSignal;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,24 +27,6 @@ import org.junit.jupiter.api.Test;
 class HostMemoryTest {
     private static final int MIB = 1 << 20;
     private static final int RESULT_BYTES = 100_000;
-
-    private static final class LargeResults implements StateMachine {
-        @Override
-        public Result update(Command command) {
-            return new Result(command.index(), new byte[RESULT_BYTES]);
-        }
-
-        @Override
-        public Object lookup(Object query) {
-            return query;
-        }
-
-        @Override
-        public void saveSnapshot(OutputStream out, SnapshotFiles files, StopSignal stop) {}
-
-        @Override
-        public void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) {}
-    }
 
     private static Stage open(int hosts, EngineConfig engine) {
         Stage stage = new Stage(hosts, 7, engine);
@@ -66,7 +42,8 @@ class HostMemoryTest {
         for (String host : hosts) {
             members.put(members.size() + 1L, host);
         }
-        StateMachineFactory factory = StateMachineFactory.inMemory((group, replica) -> new LargeResults());
+        StateMachineFactory factory =
+                StubMachine.inMemory(command -> new Result(command.index(), new byte[RESULT_BYTES]));
         for (int group = firstGroup; group <= lastGroup; group++) {
             for (Map.Entry<Long, String> member : members.entrySet()) {
                 stage.host(member.getValue())

@@ -7,16 +7,10 @@ import io.flotilla.NodeHost;
 import io.flotilla.ReplicaRole;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.fleet.StubMachine;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
-import io.flotilla.statemachine.SnapshotFile;
-import io.flotilla.statemachine.SnapshotFiles;
-import io.flotilla.statemachine.StateMachine;
-import io.flotilla.statemachine.StateMachineFactory;
-import io.flotilla.statemachine.StopSignal;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,33 +25,13 @@ import org.junit.jupiter.api.Test;
 class RetainedMemoryTest {
     private static final int COMMANDS = 100;
 
-    private record Scripted(Function<Command, Result> script) implements StateMachine {
-        @Override
-        public Result update(Command command) {
-            return script.apply(command);
-        }
-
-        @Override
-        public Object lookup(Object query) {
-            return query;
-        }
-
-        @Override
-        public void saveSnapshot(OutputStream out, SnapshotFiles files, StopSignal stop) {}
-
-        @Override
-        public void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) {}
-    }
-
     private final Stage stage = new Stage(1, 7, EngineConfig.DEFAULT.withWorkers(1, 1));
     private final NodeHost host = stage.start("h1");
     private final List<WeakReference<byte @Nullable []>> arrays = new ArrayList<>();
     private long liveResults;
 
     private void start(Function<Command, Result> script) {
-        host.startReplica(
-                GroupConfig.founding(1, 1, Map.of(1L, "h1")),
-                StateMachineFactory.inMemory((group, replica) -> new Scripted(script)));
+        host.startReplica(GroupConfig.founding(1, 1, Map.of(1L, "h1")), StubMachine.inMemory(script));
         stage.runFor(4_000);
     }
 

@@ -4,12 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.SoloHost;
+import io.flotilla.fleet.StubMachine;
 import io.flotilla.statemachine.CommandBatch;
-import io.flotilla.statemachine.OnDiskStateMachine;
 import io.flotilla.statemachine.StateMachineFactory;
-import io.flotilla.statemachine.StopSignal;
-import java.io.InputStream;
-import java.io.OutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -65,15 +62,10 @@ class MayBlockTest {
     }
 
     /** Notes the threads that call it. */
-    private static final class Machine implements OnDiskStateMachine<String> {
+    private static final class Machine extends StubMachine {
         private volatile boolean updateMayBlock;
         private volatile boolean lookupMayBlock;
         private volatile String updatedBy = "";
-
-        @Override
-        public long open(StopSignal stop) {
-            return 0;
-        }
 
         @Override
         public boolean updateMayBlock() {
@@ -82,9 +74,7 @@ class MayBlockTest {
 
         @Override
         public void update(CommandBatch batch) {
-            while (batch.next()) {
-                batch.result(0);
-            }
+            super.update(batch);
             updatedBy = Thread.currentThread().getName();
         }
 
@@ -97,19 +87,5 @@ class MayBlockTest {
         public Object lookup(Object query) {
             return Thread.currentThread().getName();
         }
-
-        @Override
-        public void sync() {}
-
-        @Override
-        public String prepareSnapshot() {
-            return "";
-        }
-
-        @Override
-        public void saveSnapshot(String context, OutputStream out, StopSignal stop) {}
-
-        @Override
-        public void recoverFromSnapshot(InputStream in, StopSignal stop) {}
     }
 }

@@ -7,6 +7,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.fleet.StubMachine;
 import io.flotilla.model.EntryBlockBuilder;
 import io.flotilla.model.EntryKind;
 import io.flotilla.model.HardState;
@@ -18,15 +19,7 @@ import io.flotilla.sim.Violation;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.WriteBatch;
-import io.flotilla.statemachine.Command;
-import io.flotilla.statemachine.Result;
-import io.flotilla.statemachine.SnapshotFile;
-import io.flotilla.statemachine.SnapshotFiles;
-import io.flotilla.statemachine.StateMachine;
 import io.flotilla.statemachine.StateMachineFactory;
-import io.flotilla.statemachine.StopSignal;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -267,23 +260,12 @@ class StageCanaryTest {
     /** A state machine without state. A query is the time at which its read began. */
     private StateMachineFactory machines(String hostId) {
         SimHost host = stage.world().hosts().get(SimHost.indexOf(hostId));
-        return StateMachineFactory.inMemory((groupId, replicaId) -> new StateMachine() {
-            @Override
-            public Result update(Command command) {
-                return Result.of(0);
-            }
-
+        return StateMachineFactory.inMemory((groupId, replicaId) -> new StubMachine() {
             @Override
             public Object lookup(Object query) {
                 stage.world().facts().onLookup(host, groupId, (Long) query);
                 return query;
             }
-
-            @Override
-            public void saveSnapshot(OutputStream out, SnapshotFiles files, StopSignal stop) {}
-
-            @Override
-            public void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) {}
         });
     }
 }
