@@ -4,12 +4,10 @@ import io.flotilla.logdb.journal.Compactor;
 import io.flotilla.logdb.wal.WalStore;
 import io.flotilla.logdb.workload.RandomHistory;
 import io.flotilla.spi.LogDbException;
+import io.flotilla.statemachine.directory.Directories;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
@@ -26,19 +24,7 @@ class LmdbHistoryProperties {
             history.run(120);
             history.db().close();
         } finally {
-            remove(directory);
-        }
-    }
-
-    private static void remove(Path directory) throws IOException {
-        try (Stream<Path> files = Files.walk(directory)) {
-            files.sorted(Comparator.reverseOrder()).forEach(file -> {
-                try {
-                    Files.delete(file);
-                } catch (IOException e) {
-                    throw new UncheckedIOException(e);
-                }
-            });
+            Directories.delete(directory);
         }
     }
 }

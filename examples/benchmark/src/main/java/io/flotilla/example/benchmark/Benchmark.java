@@ -1,6 +1,8 @@
 package io.flotilla.example.benchmark;
 
 import io.flotilla.config.EngineConfig;
+import io.flotilla.example.infrastructure.Directories;
+import io.flotilla.example.infrastructure.Flags;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;

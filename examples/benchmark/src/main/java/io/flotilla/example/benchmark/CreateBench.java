@@ -1,6 +1,8 @@
 package io.flotilla.example.benchmark;
 
 import io.flotilla.config.EngineConfig;
+import io.flotilla.example.infrastructure.Directories;
+import io.flotilla.example.infrastructure.Flags;
 import io.flotilla.placement.PlacementConfig;
 import java.nio.file.Path;
 import java.time.Duration;

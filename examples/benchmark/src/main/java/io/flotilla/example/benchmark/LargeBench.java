@@ -4,6 +4,8 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.Limits;
+import io.flotilla.example.infrastructure.Directories;
+import io.flotilla.example.infrastructure.Flags;
 import io.flotilla.example.infrastructure.Infrastructure;
 import java.nio.file.Path;
 import java.time.Duration;

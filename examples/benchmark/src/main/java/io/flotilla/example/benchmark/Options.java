@@ -1,10 +1,11 @@
 package io.flotilla.example.benchmark;
 
-import static io.flotilla.example.benchmark.Flags.require;
-import static io.flotilla.example.benchmark.Flags.requireWithin;
+import static io.flotilla.example.infrastructure.Flags.require;
+import static io.flotilla.example.infrastructure.Flags.requireWithin;
 import static picocli.CommandLine.Help.Visibility.ALWAYS;
 
 import io.flotilla.config.Limits;
+import io.flotilla.example.infrastructure.Flags;
 import io.flotilla.example.infrastructure.Infrastructure;
 import io.flotilla.model.Compression;
 import java.nio.file.Path;

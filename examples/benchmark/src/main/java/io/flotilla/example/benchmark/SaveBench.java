@@ -1,5 +1,6 @@
 package io.flotilla.example.benchmark;
 
+import io.flotilla.example.infrastructure.Flags;
 import io.flotilla.spi.LogDbException;
 import java.io.IOException;
 import java.util.ArrayList;

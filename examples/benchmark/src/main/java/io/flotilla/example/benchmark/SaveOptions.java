@@ -1,8 +1,9 @@
 package io.flotilla.example.benchmark;
 
-import static io.flotilla.example.benchmark.Flags.require;
-import static io.flotilla.example.benchmark.Flags.requireWithin;
+import static io.flotilla.example.infrastructure.Flags.require;
+import static io.flotilla.example.infrastructure.Flags.requireWithin;
 
+import io.flotilla.example.infrastructure.Flags;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;

@@ -1,6 +1,7 @@
 package io.flotilla.example.benchmark;
 
 import com.sun.management.ThreadMXBean;
+import io.flotilla.example.infrastructure.Directories;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.WriteBatch;
 import java.io.IOException;

@@ -5,6 +5,8 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import io.flotilla.LeaderInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
+import io.flotilla.example.infrastructure.Directories;
+import io.flotilla.example.infrastructure.Flags;
 import io.flotilla.spi.Transport;
 import java.nio.file.Path;
 import java.util.ArrayList;

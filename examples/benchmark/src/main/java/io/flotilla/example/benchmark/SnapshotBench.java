@@ -1,6 +1,8 @@
 package io.flotilla.example.benchmark;
 
 import io.flotilla.config.EngineConfig;
+import io.flotilla.example.infrastructure.Directories;
+import io.flotilla.example.infrastructure.Flags;
 
 /**
  * Measures how snapshots affect concurrent writes; see {@link SnapshotRun}. Prints one JSON line. Exits with 0 on

@@ -1,7 +1,8 @@
 package io.flotilla.example.benchmark;
 
-import static io.flotilla.example.benchmark.Flags.requireWithin;
+import static io.flotilla.example.infrastructure.Flags.requireWithin;
 
+import io.flotilla.example.infrastructure.Flags;
 import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Command;

@@ -3,6 +3,8 @@ package io.flotilla.example.benchmark;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.flotilla.config.EngineConfig;
+import io.flotilla.example.infrastructure.Directories;
+import io.flotilla.example.infrastructure.Flags;
 import io.flotilla.spi.Transport;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,6 +2,8 @@ package io.flotilla.example.benchmark;
 
 import io.flotilla.LogEntry;
 import io.flotilla.config.EngineConfig;
+import io.flotilla.example.infrastructure.Directories;
+import io.flotilla.example.infrastructure.Flags;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

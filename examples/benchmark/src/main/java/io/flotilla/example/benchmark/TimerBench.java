@@ -2,6 +2,8 @@ package io.flotilla.example.benchmark;
 
 import io.flotilla.ProposalResult;
 import io.flotilla.config.EngineConfig;
+import io.flotilla.example.infrastructure.Directories;
+import io.flotilla.example.infrastructure.Flags;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.SnapshotFile;

@@ -1,11 +1,11 @@
 package io.flotilla.example.chaos;
 
-import static io.flotilla.example.kv.demo.Arguments.require;
-import static io.flotilla.example.kv.demo.Arguments.requireWithin;
+import static io.flotilla.example.infrastructure.Flags.require;
+import static io.flotilla.example.infrastructure.Flags.requireWithin;
 
 import io.flotilla.example.chaos.operator.DuringOperation;
+import io.flotilla.example.infrastructure.Flags;
 import io.flotilla.example.infrastructure.Infrastructure;
-import io.flotilla.example.kv.demo.Arguments;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +54,7 @@ final class ChaosOptions {
 
     /** @throws IllegalArgumentException with a message for the user */
     static ChaosOptions parse(List<String> arguments) {
-        ChaosOptions options = Arguments.parse(new ChaosOptions(), arguments);
+        ChaosOptions options = Flags.parseWithUsage(new ChaosOptions(), arguments);
         options.validate();
         return options;
     }

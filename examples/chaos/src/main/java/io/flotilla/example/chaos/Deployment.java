@@ -1,10 +1,10 @@
 package io.flotilla.example.chaos;
 
+import io.flotilla.example.infrastructure.Directories;
 import io.flotilla.example.infrastructure.Infrastructure;
 import io.flotilla.example.infrastructure.Link;
 import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.demo.NodeProcess;
-import io.flotilla.example.kv.demo.RunDirectory;
 import io.flotilla.statemachine.testkit.SmallDisk;
 import java.io.IOException;
 import java.nio.charset.Charset;
@@ -270,7 +270,7 @@ public final class Deployment {
             System.err.println("check whether " + disk().path() + " is still mounted: " + e);
         }
         if (!keep) {
-            RunDirectory.remove(directory);
+            Directories.removeOrWarn(directory);
         }
     }
 

@@ -21,7 +21,7 @@ class HelloTest {
     }
 
     static Map<String, String> freeAddresses() throws IOException {
-        List<Integer> ports = Ports.free(3);
+        List<Integer> ports = Ports.nonEphemeral(3);
         String ip = "127.0.0.1:";
         return Map.of("a", ip + ports.get(0), "b", ip + ports.get(1), "c", ip + ports.get(2));
     }

@@ -85,6 +85,6 @@ class TutorialTest {
     }
 
     private static String freePorts() throws IOException {
-        return Ports.free(4).stream().map(String::valueOf).collect(Collectors.joining(","));
+        return Ports.nonEphemeral(4).stream().map(String::valueOf).collect(Collectors.joining(","));
     }
 }

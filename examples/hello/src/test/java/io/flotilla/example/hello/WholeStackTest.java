@@ -8,21 +8,19 @@ import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
+import io.flotilla.example.infrastructure.Directories;
 import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.transport.NettyTransport;
 import io.flotilla.transport.NettyTransportConfig;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -72,7 +70,7 @@ class WholeStackTest {
         propose(1, "before");
         host(3).close();
         hosts.remove("h3");
-        wipe(directory.resolve("h3"));
+        Directories.remove(directory.resolve("h3"));
         start(3);
         Awaitility.await().atMost(TIMEOUT).until(() -> host(1).status().contains("host h3 is refused"));
         assertThat(host(3).status()).contains("waiting");
@@ -168,14 +166,6 @@ class WholeStackTest {
                         .join();
                 return true;
             });
-        }
-    }
-
-    private static void wipe(Path root) throws IOException {
-        try (Stream<Path> all = Files.walk(root)) {
-            for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
-            }
         }
     }
 }

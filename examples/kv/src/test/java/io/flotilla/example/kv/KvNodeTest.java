@@ -8,6 +8,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.example.infrastructure.Directories;
 import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.config.KvConfigException;
@@ -27,7 +28,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -50,7 +50,7 @@ class KvNodeTest {
 
     @BeforeEach
     void choosePort() throws IOException {
-        raftPort = Ports.free(1).get(0);
+        raftPort = Ports.nonEphemeral(1).get(0);
     }
 
     @Test
@@ -74,7 +74,7 @@ class KvNodeTest {
     @Test
     void lostStateIsRebuiltFromTheLog() throws Exception {
         startAndPut("from the log");
-        remove(directory.resolve("kv"));
+        Directories.remove(directory.resolve("kv"));
         try (KvNode node = KvNode.start(config())) {
             awaitReady(node);
 
@@ -85,7 +85,7 @@ class KvNodeTest {
     @Test
     void stateThatIsAheadOfItsLogIsRefused() throws Exception {
         startAndPut("x");
-        remove(directory.resolve("raft"));
+        Directories.remove(directory.resolve("raft"));
 
         assertThatThrownBy(this::startAndClose)
                 .isInstanceOf(FlotillaException.Unavailable.class)
@@ -100,7 +100,7 @@ class KvNodeTest {
             awaitReady(node);
             assertThat(send(node, "POST", "/raft/key?key=k&val=v")).contains("OK");
         }
-        remove(directory.resolve("raft"));
+        Directories.remove(directory.resolve("raft"));
         try (KvNode node = KvNode.start(config())) {
             Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> served(node) >= 2);
             assertThat(isServed(node, "k")).isFalse();
@@ -132,8 +132,8 @@ class KvNodeTest {
     /** The first node is configured as the only member, and serves until another initial member connects. */
     @Test
     void conflictingInitialMembersAreReportedByReadiness(@TempDir Path other) throws Exception {
-        String members =
-                "a=127.0.0.1:" + raftPort + ",b=127.0.0.1:" + Ports.free(1).get(0);
+        String members = "a=127.0.0.1:" + raftPort + ",b=127.0.0.1:"
+                + Ports.nonEphemeral(1).get(0);
         try (KvNode alone = KvNode.start(config())) {
             awaitReady(alone);
             KvConfig both = KvConfigReader.read(
@@ -261,13 +261,5 @@ class KvNodeTest {
                 .method(method, HttpRequest.BodyPublishers.noBody())
                 .build();
         return http.send(request, HttpResponse.BodyHandlers.ofString(UTF_8)).body();
-    }
-
-    private static void remove(Path root) throws IOException {
-        try (Stream<Path> all = Files.walk(root)) {
-            for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
-            }
-        }
     }
 }

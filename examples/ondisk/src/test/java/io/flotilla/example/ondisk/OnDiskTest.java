@@ -181,7 +181,7 @@ class OnDiskTest {
     }
 
     private static int freePort() throws IOException {
-        return Ports.free(1).get(0);
+        return Ports.nonEphemeral(1).get(0);
     }
 
     private void awaitOk(OnDisk node, String change) {

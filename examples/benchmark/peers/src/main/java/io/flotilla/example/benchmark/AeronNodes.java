@@ -1,5 +1,6 @@
 package io.flotilla.example.benchmark;
 
+import io.flotilla.example.infrastructure.Flags;
 import io.aeron.ExclusivePublication;
 import io.aeron.Image;
 import io.aeron.archive.Archive;

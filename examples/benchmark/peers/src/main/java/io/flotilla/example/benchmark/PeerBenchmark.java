@@ -1,5 +1,7 @@
 package io.flotilla.example.benchmark;
 
+import io.flotilla.example.infrastructure.Directories;
+import io.flotilla.example.infrastructure.Flags;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -2,15 +2,14 @@ package io.flotilla.example.benchmark.jmh;
 
 import io.flotilla.example.benchmark.SaveLoad;
 import io.flotilla.example.benchmark.Wiring;
+import io.flotilla.example.infrastructure.Directories;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.WriteBatch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
@@ -69,11 +68,7 @@ public class SaveBenchmark {
             store.close();
         }
         if (directory != null) {
-            try (Stream<Path> below = Files.walk(directory)) {
-                for (Path path : below.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.delete(path);
-                }
-            }
+            Directories.remove(directory);
         }
     }
 

@@ -1,9 +1,9 @@
 package io.flotilla.example.chaos.fault;
 
 import io.flotilla.example.chaos.Deployment;
+import io.flotilla.example.infrastructure.Directories;
 import io.flotilla.example.kv.demo.NodeClient;
 import io.flotilla.example.kv.demo.NodeProcess;
-import io.flotilla.example.kv.demo.RunDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,7 +57,7 @@ final class Wipe implements Fault {
             node.kill();
             node.awaitExit();
             if (refused) {
-                RunDirectory.remove(node.dataDir());
+                Directories.removeOrWarn(node.dataDir());
             } else {
                 Files.move(node.dataDir(), deployment.wipedDataDir(victim), StandardCopyOption.ATOMIC_MOVE);
             }

@@ -1,8 +1,8 @@
 package io.flotilla.example.chaos.operator;
 
 import io.flotilla.example.chaos.Deployment;
+import io.flotilla.example.infrastructure.Directories;
 import io.flotilla.example.kv.demo.NodeProcess;
-import io.flotilla.example.kv.demo.RunDirectory;
 import java.io.IOException;
 
 /** One task of an operator. It uses only the commands and {@code /readyz}, and blocks until it is done. */
@@ -77,7 +77,7 @@ enum Operation {
     private static void replaceDisk(Deployment deployment, NodeProcess node) throws IOException {
         node.kill();
         node.awaitExit();
-        RunDirectory.remove(node.dataDir());
+        Directories.removeOrWarn(node.dataDir());
         deployment.start(node);
         node.awaitReady(READY_SECONDS);
     }

@@ -1,5 +1,6 @@
 package io.flotilla.example.kv.demo;
 
+import io.flotilla.example.infrastructure.Directories;
 import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.api.Json;
 import java.io.IOException;
@@ -76,7 +77,7 @@ final class Cluster {
     void remove() {
         nodes.forEach(NodeProcess::kill);
         nodes.forEach(NodeProcess::end);
-        RunDirectory.remove(directory);
+        Directories.removeOrWarn(directory);
     }
 
     /** Writes {@code nodes.json}, with the addresses and the restart command of each node. */

@@ -1,5 +1,6 @@
 package io.flotilla.example.kv.demo;
 
+import io.flotilla.example.infrastructure.Flags;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -45,10 +46,10 @@ final class DemoOptions {
 
     /** @throws IllegalArgumentException with a message for the user */
     static DemoOptions parse(List<String> arguments) {
-        DemoOptions options = Arguments.parse(new DemoOptions(), arguments);
-        Arguments.requireWithin("--records", options.records, 1, 100_000_000);
-        Arguments.requireWithin("--groups", options.groups, 1, 10_000);
-        Arguments.requireWithin("--clients", options.clients, 1, 900);
+        DemoOptions options = Flags.parseWithUsage(new DemoOptions(), arguments);
+        Flags.requireWithin("--records", options.records, 1, 100_000_000);
+        Flags.requireWithin("--groups", options.groups, 1, 10_000);
+        Flags.requireWithin("--clients", options.clients, 1, 900);
         return options;
     }
 }

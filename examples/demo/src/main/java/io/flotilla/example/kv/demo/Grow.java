@@ -1,5 +1,6 @@
 package io.flotilla.example.kv.demo;
 
+import io.flotilla.example.infrastructure.Directories;
 import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.api.Json;
 import java.io.IOException;
@@ -61,7 +62,7 @@ public final class Grow {
     private synchronized void cleanUp() {
         all.forEach(NodeProcess::kill);
         all.forEach(NodeProcess::end);
-        RunDirectory.remove(directory);
+        Directories.removeOrWarn(directory);
     }
 
     private synchronized NodeProcess joining(String id, int httpPort, int raftPort, NodeProcess member) {
@@ -106,7 +107,7 @@ public final class Grow {
         print("Killing node " + lost.id() + ", deleting its data directory and rejoining it.");
         begin = System.nanoTime();
         lost.end();
-        RunDirectory.remove(lost.dataDir());
+        Directories.removeOrWarn(lost.dataDir());
         NodeProcess again = joining(lost.id(), lost.httpPort(), lost.raftPort(), fourth);
         again.start();
         again.awaitReady(STEP_SECONDS);

@@ -1,6 +1,7 @@
 package io.flotilla.example.kv.demo;
 
 import com.google.gson.Gson;
+import io.flotilla.example.infrastructure.Directories;
 import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.example.kv.api.ClusterStatus;
 import io.flotilla.example.kv.api.Json;
@@ -61,7 +62,7 @@ public final class Scale {
             good = run.runScenario();
             run.nodes.forEach(NodeProcess::end);
             if (good) {
-                RunDirectory.remove(run.directory);
+                Directories.removeOrWarn(run.directory);
             }
         } catch (IOException e) {
             System.out.println(Json.write(Map.of("failed", String.valueOf(e.getMessage()))));

@@ -3,21 +3,19 @@ package io.flotilla.example.kv.demo;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.example.infrastructure.Directories;
 import io.flotilla.example.infrastructure.Link;
 import io.flotilla.example.infrastructure.Ports;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -132,7 +130,7 @@ class PartitionTest {
 
     private void wipedFounderIsRefused(NodeProcess node) throws IOException {
         node.end();
-        remove(node.dataDir());
+        Directories.remove(node.dataDir());
         NodeProcess wiped = again(node);
         nodes.set(2, wiped);
         wiped.start();
@@ -251,13 +249,5 @@ class PartitionTest {
 
     private static org.awaitility.core.ConditionFactory await() {
         return Awaitility.await().atMost(Duration.ofSeconds(PATIENCE_SECONDS));
-    }
-
-    private static void remove(Path root) throws IOException {
-        try (Stream<Path> all = Files.walk(root)) {
-            for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
-            }
-        }
     }
 }

@@ -53,7 +53,7 @@ public final class ThreeNodes<T extends AutoCloseable> implements AutoCloseable 
 
     private static Map<Long, String> freeAddresses() throws IOException {
         Map<Long, String> addresses = new TreeMap<>();
-        Ports.free(3).forEach(port -> addresses.put(10_000L + addresses.size(), "127.0.0.1:" + port));
+        Ports.nonEphemeral(3).forEach(port -> addresses.put(10_000L + addresses.size(), "127.0.0.1:" + port));
         return addresses;
     }
 }

@@ -1,4 +1,4 @@
-package io.flotilla.example.benchmark;
+package io.flotilla.example.infrastructure;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -8,11 +8,11 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 
 /** Creates and deletes the data directories of a run. */
-final class Directories {
+public final class Directories {
     private Directories() {}
 
     /** Creates {@code directory}, or empties it if it exists. */
-    static void makeEmpty(Path directory) {
+    public static void makeEmpty(Path directory) {
         remove(directory);
         try {
             Files.createDirectories(directory);
@@ -22,22 +22,25 @@ final class Directories {
     }
 
     /** Deletes a directory tree if it exists. */
-    static void remove(Path directory) {
+    public static void remove(Path directory) {
         if (!Files.exists(directory)) {
             return;
         }
         try (Stream<Path> below = Files.walk(directory)) {
-            below.sorted(Comparator.reverseOrder()).forEach(Directories::delete);
+            for (Path path : below.sorted(Comparator.reverseOrder()).toList()) {
+                Files.deleteIfExists(path);
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private static void delete(Path path) {
+    /** As {@link #remove}, but only prints a failure to standard error. */
+    public static void removeOrWarn(Path directory) {
         try {
-            Files.deleteIfExists(path);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            remove(directory);
+        } catch (UncheckedIOException e) {
+            System.err.println("cannot remove " + directory + ": " + e.getMessage());
         }
     }
 }
