@@ -19,8 +19,12 @@ public final class ReleasedArchive {
         try (ZipInputStream in = new ZipInputStream(archive)) {
             for (ZipEntry entry = in.getNextEntry(); entry != null; entry = in.getNextEntry()) {
                 Path file = directory.resolve(entry.getName());
-                Files.createDirectories(Objects.requireNonNull(file.getParent()));
-                Files.copy(in, file);
+                if (entry.isDirectory()) {
+                    Files.createDirectories(file);
+                } else {
+                    Files.createDirectories(Objects.requireNonNull(file.getParent()));
+                    Files.copy(in, file);
+                }
             }
         }
     }

@@ -86,7 +86,7 @@ class ReleasedLibraryDataTest {
     }
 
     private static Map<String, String> freeAddresses() throws IOException {
-        List<Integer> ports = Ports.free(2);
+        List<Integer> ports = Ports.nonEphemeral(2);
         return Map.of("a", "127.0.0.1:" + ports.get(0), "b", "127.0.0.1:" + ports.get(1));
     }
 

@@ -2,9 +2,11 @@ package io.flotilla.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.statemachine.managed.ManagedStateMachine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -30,7 +32,7 @@ class SignaturesTest {
             "mvn -B test -Pquick -pl examples/compatibility -am -Dtest=SignaturesTest -D" + REWRITE;
     private static final Pattern INTERNAL =
             Pattern.compile("io\\.flotilla\\.(codec|engine|host|raft|replica|request|rsm|snapshot"
-                    + "|logdb\\.(journal|wal|store))\\..*");
+                    + "|logdb\\.(journal|wal|store)|statemachine\\.(directory|managed))\\..*");
 
     @ParameterizedTest
     @EnumSource
@@ -58,10 +60,13 @@ class SignaturesTest {
 
     @Test
     void publicTypesExposeNoInternalPackage() throws IOException {
-        assertThat(Surface.LIBRARY.types()).extracting(Class::getName).noneMatch(INTERNAL.asMatchPredicate());
-        assertThat(Exposure.of(Surface.ROCKSDB.types(), "io.flotilla."))
-                .extracting(Class::getName)
-                .noneMatch(INTERNAL.asMatchPredicate());
+        for (var types : List.of(Surface.LIBRARY.types(), Exposure.of(Surface.ROCKSDB.types(), "io.flotilla."))) {
+            assertThat(types)
+                    // StateMachineFactory.make has returned this interface since the first release.
+                    .filteredOn(type -> type != ManagedStateMachine.class)
+                    .extracting(Class::getName)
+                    .noneMatch(INTERNAL.asMatchPredicate());
+        }
     }
 
     private static SortedSet<String> released(Surface surface) throws IOException {

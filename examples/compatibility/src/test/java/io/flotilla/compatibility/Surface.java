@@ -21,6 +21,8 @@ import io.flotilla.sim.check.Facts;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.sim.work.Workload;
 import io.flotilla.statemachine.StateMachine;
+import io.flotilla.statemachine.testkit.CrashDisk;
+import io.flotilla.statemachine.testkit.DirectoryStateMachineContract;
 import io.flotilla.statemachine.testkit.StateMachineContract;
 import io.flotilla.testkit.LogDbContract;
 import io.flotilla.testkit.TransportContract;
@@ -71,11 +73,6 @@ enum Surface {
         Collection<Class<?>> types() throws IOException {
             return publicTypes(RocksDbStateMachine.class, "io.flotilla.rocksdb");
         }
-
-        @Override
-        boolean isReleased() {
-            return false;
-        }
     },
 
     /** The Java client of the key-value store, and the Thrift types that it exposes or throws. */
@@ -92,7 +89,12 @@ enum Surface {
     CONTRACTS {
         @Override
         Collection<Class<?>> types() {
-            return List.of(StateMachineContract.class, LogDbContract.class, TransportContract.class);
+            return List.of(
+                    StateMachineContract.class,
+                    DirectoryStateMachineContract.class,
+                    CrashDisk.class,
+                    LogDbContract.class,
+                    TransportContract.class);
         }
     },
 

@@ -38,7 +38,7 @@ class NodeCallFormatsTest {
     private final NodeHost host;
 
     NodeCallFormatsTest(@TempDir Path directory) throws Exception {
-        String members = "--members=n1=127.0.0.1:" + Ports.free(1).get(0);
+        String members = "--members=n1=127.0.0.1:" + Ports.nonEphemeral(1).get(0);
         nodes = new ReleasedNodes(
                 List.of(List.of("--host.id=n1", members, "--data.dir=" + directory, "--http.port=0", "--groups=1")));
         host = hostOf(nodes.node(0));

@@ -83,7 +83,7 @@ final class ReleasedNodes implements AutoCloseable {
                 directory.resolve("backup.fkvb").toString(),
                 "--deployment=copy",
                 "--host.id=n5",
-                "--members=n5=127.0.0.1:" + Ports.free(1).get(0),
+                "--members=n5=127.0.0.1:" + Ports.nonEphemeral(1).get(0),
                 dataDir));
         restore.addAll(List.of(flags));
         assertCommandSucceeds(restore);
@@ -102,7 +102,7 @@ final class ReleasedNodes implements AutoCloseable {
 
     private static List<List<String>> onFreePorts(Path directory) throws IOException {
         List<String> members = new ArrayList<>();
-        for (int port : Ports.free(NODES)) {
+        for (int port : Ports.nonEphemeral(NODES)) {
             members.add("n" + (members.size() + 1) + "=127.0.0.1:" + port);
         }
         List<List<String>> flags = new ArrayList<>();
