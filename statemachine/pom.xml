@@ -13,6 +13,10 @@
     <dependency><groupId>org.agrona</groupId><artifactId>agrona</artifactId></dependency>
   </dependencies>
   <build>
+    <testResources>
+      <testResource><directory>src/test/resources</directory></testResource>
+      <testResource><directory>testkit/src/main/resources</directory></testResource>
+    </testResources>
     <plugins>
       <plugin>
         <!-- The tests compile the test kit's sources, because a dependency on it would form a cycle. -->

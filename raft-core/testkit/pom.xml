@@ -23,6 +23,8 @@
   </dependencies>
 
   <build>
+    <!-- The service entry of CrashFileSystem. -->
+    <resources><resource><directory>../../statemachine/testkit/src/main/resources</directory></resource></resources>
     <plugins>
       <plugin>
         <!-- The contract tests for state machines. -->
