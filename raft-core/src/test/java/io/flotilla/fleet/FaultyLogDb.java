@@ -5,12 +5,16 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.LogDbFactory;
+import io.flotilla.spi.LogSize;
+import io.flotilla.spi.StoreCapacity;
+import io.flotilla.spi.StoredReplica;
 import io.flotilla.spi.WriteBatch;
 import io.flotilla.testkit.ForwardingLogDb;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
 
-/** A store in which something goes wrong that no store may do. */
+/** A store in which something goes wrong that no store may do. Like an older store, it has no optional calls. */
 public final class FaultyLogDb extends ForwardingLogDb {
     /** The fault to inject. */
     public enum Fault {
@@ -97,6 +101,21 @@ public final class FaultyLogDb extends ForwardingLogDb {
         }
         mostBytesAsked = Math.max(mostBytesAsked, maxBytes);
         return super.read(key, low, high, maxBytes);
+    }
+
+    @Override
+    public @Nullable StoredReplica recover(ReplicaKey key, List<String> recordKeys) {
+        return null;
+    }
+
+    @Override
+    public @Nullable LogSize sizeOf(ReplicaKey key, long lastIndex) {
+        return null;
+    }
+
+    @Override
+    public StoreCapacity capacity() {
+        return StoreCapacity.UNKNOWN;
     }
 
     @Override
