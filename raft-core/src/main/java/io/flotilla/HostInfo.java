@@ -23,6 +23,7 @@ import java.util.SortedMap;
  *     so the map is empty on an idle host
  * @param peers the links to the peers that have connected, by host id
  * @param logBudget the log budget and its use
+ * @param state the storage of the state machines
  */
 public record HostInfo(
         String deployment,
@@ -35,7 +36,36 @@ public record HostInfo(
         SortedMap<String, Long> counters,
         SortedMap<String, Long> underWay,
         SortedMap<String, PeerInfo> peers,
-        LogBudgetInfo logBudget) {
+        LogBudgetInfo logBudget,
+        StateInfo state) {
+    /** Creates an instance that knows no disk of the state. */
+    public HostInfo(
+            String deployment,
+            String hostId,
+            String address,
+            long storeIncarnation,
+            List<GroupInfo> groups,
+            Map<String, Transport.ConnectionInfo> connections,
+            StoreInfo store,
+            SortedMap<String, Long> counters,
+            SortedMap<String, Long> underWay,
+            SortedMap<String, PeerInfo> peers,
+            LogBudgetInfo logBudget) {
+        this(
+                deployment,
+                hostId,
+                address,
+                storeIncarnation,
+                groups,
+                connections,
+                store,
+                counters,
+                underWay,
+                peers,
+                logBudget,
+                new StateInfo(-1, -1, 0, 0));
+    }
+
     /** Creates an instance whose {@code logBudget} is all zeros. */
     public HostInfo(
             String deployment,

@@ -58,6 +58,15 @@ public final class NodeHostConfig {
         return values.directory;
     }
 
+    /**
+     * The absolute path from {@link Builder#stateDirectory}; null if it was not set.
+     *
+     * @since 0.7
+     */
+    public @Nullable Path stateDirectory() {
+        return values.stateDirectory;
+    }
+
     public LogDbFactory logDb() {
         return values.logDb;
     }
@@ -228,6 +237,7 @@ public final class NodeHostConfig {
         private @Nullable String advertisedAddress;
         private SortedMap<String, String> addresses = Collections.emptySortedMap();
         private EngineConfig engine = EngineConfig.forThisMachine();
+        private @Nullable Path stateDirectory;
         private @Nullable Clock clock;
         private @Nullable RandomSource random;
         private @Nullable AgentRunner agentRunner;
@@ -284,6 +294,20 @@ public final class NodeHostConfig {
         /** Sets the threads and limits of the engine. The default is {@link EngineConfig#forThisMachine}. */
         public Builder engine(EngineConfig config) {
             engine = Objects.requireNonNull(config, "config");
+            return this;
+        }
+
+        /**
+         * Names the directory under which this host's state machines keep their files; for directory state machines,
+         * their root. It need not exist yet. The host warns of low space on its disk, then takes no new replicas from
+         * placement, and reports directories in it that no replica owns. Without this setting, it knows only the roots
+         * of the directory state machines that it has.
+         *
+         * @since 0.7
+         */
+        public Builder stateDirectory(Path path) {
+            stateDirectory =
+                    Objects.requireNonNull(path, "path").toAbsolutePath().normalize();
             return this;
         }
 
@@ -446,6 +470,7 @@ public final class NodeHostConfig {
             copy.advertisedAddress = advertisedAddress;
             copy.addresses = addresses;
             copy.engine = engine;
+            copy.stateDirectory = stateDirectory;
             copy.clock = clock;
             copy.random = random;
             copy.agentRunner = agentRunner;

@@ -33,7 +33,6 @@ import io.flotilla.replica.Completions;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.MessageLimits;
 import io.flotilla.request.RequestMemory;
-import io.flotilla.snapshot.FileSnapshotStorage;
 import io.flotilla.snapshot.HostSnapshots;
 import io.flotilla.snapshot.MeteredWork;
 import io.flotilla.snapshot.SnapshotMeter;
@@ -158,7 +157,7 @@ public final class Engine {
         this.applyPool = new TaskPool("apply", engine.applyWorkers(), stuckNs, clock);
         this.readPool = new TaskPool("read", engine.readWorkers(), stuckNs, clock);
         this.callbackPool = new TaskPool("callback", engine.applyWorkers(), stuckNs, clock);
-        this.snapshots = new HostSnapshots(FileSnapshotStorage.of(config));
+        this.snapshots = HostSnapshots.of(config);
         this.snapshotThreads = new SnapshotThreads(engine.applyWorkers(), clock);
         this.transfers = new SnapshotResources(
                 config.snapshotLimits(),

@@ -1,6 +1,7 @@
 package io.flotilla.engine;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.engine.lifecycle.DamageMarks;
 import io.flotilla.engine.lifecycle.Lifecycle;
 import io.flotilla.engine.runtime.AgentHandle;
 import io.flotilla.engine.worker.ActiveReplicas;
@@ -243,6 +244,8 @@ public final class StepWorker implements EngineAgent {
             parts.lifecycle.installer().onNotRecovered(failed, timers.nowNs());
         } else if (control instanceof Control.Released released) {
             parts.lifecycle.installer().onReleased(released.handle());
+        } else if (control instanceof Control.DamageChanged changed) {
+            DamageMarks.onChanged(changed.handle(), groups, parts.writes);
         } else if (control instanceof Control.Save save) {
             parts.records.save(save);
         } else if (control instanceof Control.SaveClocks save) {

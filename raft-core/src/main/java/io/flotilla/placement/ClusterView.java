@@ -27,8 +27,8 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
      * @param up whether it answered
      * @param acceptsLeaders false if it is down or draining, or its log store is full or stalled
      * @param downFor for how long the metadata leader has seen it down; zero in views from other hosts
-     * @param acceptsReplicas false if it is down, its log store is full or stalled, or some group requires a newer
-     *     application version
+     * @param acceptsReplicas false if it is down, its log store is full or stalled, its state's disk is low on space,
+     *     or some group requires a newer application version
      * @param stoppedGroups the groups whose replica it stores but does not run, in ascending order; at most the first
      *     {@value #MAX_STOPPED_GROUPS}
      * @param slow whether its commits are persistently much slower than its peers'
@@ -118,6 +118,20 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
     }
 
     /**
+     * Whether a member's state is damaged. A damaged member counts towards a quorum, but not as a copy.
+     *
+     * @since 0.7
+     */
+    public enum Damage {
+        /** No damage is known. */
+        NONE,
+        /** The state machine has reported damage. */
+        REPORTED,
+        /** The damage has lasted for {@code replaceAfter}, and the leader has verified its own state. */
+        REPLACEABLE
+    }
+
+    /**
      * A member of a group.
      *
      * @param role its role in the membership
@@ -129,6 +143,7 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
      * @param problem why it makes no progress although its host is up; empty if no reason is known
      * @param blockedFor for how long the metadata leader has seen a problem during the current move; zero in views from
      *     other hosts
+     * @param damage whether its host has reported that its state is damaged
      */
     public record Replica(
             String hostId,
@@ -138,7 +153,21 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
             @Nullable ReplicaRole state,
             long appliedIndex,
             String problem,
-            Duration blockedFor) {
+            Duration blockedFor,
+            Damage damage) {
+        /** Creates a member without damage. */
+        public Replica(
+                String hostId,
+                MemberRole role,
+                MemberRole target,
+                boolean lost,
+                @Nullable ReplicaRole state,
+                long appliedIndex,
+                String problem,
+                Duration blockedFor) {
+            this(hostId, role, target, lost, state, appliedIndex, problem, blockedFor, Damage.NONE);
+        }
+
         /** Creates a member without a problem. */
         public Replica(
                 String hostId,

@@ -51,6 +51,20 @@ final class PlannedGroup {
         return host.state.up();
     }
 
+    /** The damage of the group's replica on that host. A new replica has none. */
+    ClusterView.Damage damageOn(PlannedHost host) {
+        for (ClusterView.Replica replica : observed.replicas()) {
+            if (replica.hostId().equals(host.id) && !replica.lost()) {
+                return replica.damage();
+            }
+        }
+        return ClusterView.Damage.NONE;
+    }
+
+    boolean isSoundOn(PlannedHost host) {
+        return damageOn(host) == ClusterView.Damage.NONE;
+    }
+
     /** Whether {@code host} has no more links to the group's members that are down, or bad, than {@code other}. */
     boolean reachesAsMany(PlannedHost host, PlannedHost other) {
         // A bad link between the two is no tie, because the reports on their other links may be in flight.

@@ -74,10 +74,18 @@ public final class Planner {
             List<String> pin = config.pins().get(group.observed.groupId());
             if (pin != null) {
                 applyPin(group, pin.stream().map(this::host).toList());
+                if (group.hosts.size() == pin.size()) {
+                    replaceDamaged(group, false);
+                }
                 continue;
             }
             restoreReplicaCount(group);
-            if (group.hosts.stream().allMatch(host -> host.isAvailable() && group.worksOn(host))) {
+            if (group.reason == null) {
+                replaceDamaged(group, true);
+            }
+            if (group.hosts.stream().allMatch(host -> host.isAvailable() && group.worksOn(host))
+                    && group.observed.replicas().stream()
+                            .allMatch(replica -> replica.damage() == ClusterView.Damage.NONE)) {
                 spreadOverZones(group);
                 if (group.isCounted()) {
                     group.hosts.forEach(host -> host.movable.add(group));
@@ -190,6 +198,39 @@ public final class Planner {
         }
     }
 
+    /**
+     * Replaces one damaged replica of a group that needs no other change. Without a spare host, it only removes the
+     * replica, if all others work and are a quorum. The next plan then adds that host again.
+     */
+    private void replaceDamaged(PlannedGroup group, boolean mayMove) {
+        PlannedHost damaged = group.hosts.stream()
+                .filter(host -> group.damageOn(host) == ClusterView.Damage.REPLACEABLE)
+                .findFirst()
+                .orElse(null);
+        if (damaged == null || !group.isSoundOn(host(group.leader)) || !isUnchanged(group)) {
+            return;
+        }
+        group.remove(damaged);
+        group.barred.add(damaged);
+        PlannedHost spare = mayMove ? bestReceiver(group) : null;
+        if (spare != null) {
+            group.add(spare);
+        } else if (!damaged.acceptsReplicas()
+                || group.hosts.size() < 2
+                || !group.hosts.stream().allMatch(group::worksOn)) {
+            group.add(damaged);
+            return;
+        }
+        group.markChanged(Move.Reason.REPLICAS);
+    }
+
+    private boolean isUnchanged(PlannedGroup group) {
+        return group.hosts.size() == group.observed.replicas().size()
+                && group.observed.replicas().stream()
+                        .allMatch(replica ->
+                                !replica.lost() && !replica.isMoving() && group.hosts.contains(host(replica.hostId())));
+    }
+
     private void spreadOverZones(PlannedGroup group) {
         while (true) {
             PlannedHost from = mostDispensable(group);
@@ -207,6 +248,7 @@ public final class Planner {
         return Collections.max(
                 group.hosts,
                 Comparator.<PlannedHost, Boolean>comparing(host -> !group.worksOn(host))
+                        .thenComparing(host -> !group.isSoundOn(host))
                         .thenComparingInt(group::replicasInZoneOf)
                         .thenComparing(Comparator.naturalOrder()));
     }
@@ -254,7 +296,8 @@ public final class Planner {
         if (cancels && isWorthWaitingFor(group)) {
             return;
         }
-        if (differs && (cancels || 2 * working > to.size())) {
+        boolean keepsCopy = group.hosts.stream().anyMatch(host -> to.contains(host.id) && group.isSoundOn(host));
+        if (differs && (cancels || (keepsCopy && 2 * working > to.size()))) {
             moves.add(new Move(observed.groupId(), observed.membershipIndex(), reason, from, to));
         }
     }
@@ -290,7 +333,8 @@ public final class Planner {
                 group.observed.replicas().stream()
                         .filter(replica -> replica.state() == ReplicaRole.LEADER
                                 || (replica.state() == ReplicaRole.FOLLOWER
-                                        && replica.problem().isEmpty()))
+                                        && replica.problem().isEmpty()
+                                        && replica.damage() == ClusterView.Damage.NONE))
                         .forEach(replica -> group.hosts.add(host(replica.hostId())));
                 if (restrictToCandidates(group)) {
                     misplaced.add(group.observed.groupId());

@@ -1,5 +1,6 @@
 package io.flotilla.raft;
 
+import io.flotilla.model.Message;
 import io.flotilla.raft.Support.Liveness;
 
 /**
@@ -379,7 +380,16 @@ final class Progress {
     }
 
     long applyLagNs() {
-        return applyLagNs;
+        return applyLagNs & ~Message.LagReport.DAMAGED;
+    }
+
+    boolean isDamaged() {
+        return (applyLagNs & Message.LagReport.DAMAGED) != 0;
+    }
+
+    /** Whether its last report showed a lag or damage. */
+    boolean hasReportedLag() {
+        return applyLagNs > 0;
     }
 
     void setApplyLagNs(long lagNs) {

@@ -91,7 +91,10 @@ public final class Serving {
      */
     public boolean canOthersElect(long candidate, LongPredicate reachesCandidate, long nowNs) {
         Progress winner = progress(candidate);
-        if (winner == null || winner.state() == Progress.State.SNAPSHOT || !keepsUp(winner) || raft.withheld != null) {
+        if (winner == null
+                || winner.state() == Progress.State.SNAPSHOT
+                || !keepsUp(candidate)
+                || raft.withheld != null) {
             return false;
         }
         IndexedMembership replicas = raft.replicas();
@@ -153,22 +156,28 @@ public final class Serving {
         raft.defersElections = true;
     }
 
-    /** Whether a member's last report to this leader showed a lag. */
+    /** Whether a member's last report to this leader showed a lag or damage. */
     public boolean hasReportedLag(long member) {
         Progress progress = progress(member);
-        return progress != null && progress.applyLagNs() > 0;
+        return progress != null && progress.hasReportedLag();
     }
 
-    /** Whether a member responds to this leader, and its last report showed a lag. */
+    /** Whether a member responds to this leader, and its last report showed a lag or damage. */
     public boolean isLagging(long member, long nowNs) {
         Progress progress = progress(member);
-        return progress != null && progress.applyLagNs() > 0 && responds(progress, nowNs);
+        return progress != null && progress.hasReportedLag() && responds(progress, nowNs);
     }
 
-    /** Whether a member's state machine keeps up with this leader's. */
+    /** Whether a member has reported to this leader that its state is damaged. */
+    public boolean isDamaged(long member) {
+        Progress progress = progress(member);
+        return progress != null && progress.isDamaged();
+    }
+
+    /** Whether a member's state is sound, and its state machine keeps up with this leader's. */
     boolean keepsUp(long member) {
         Progress progress = progress(member);
-        return progress == null || keepsUp(progress);
+        return progress == null || (keepsUp(progress) && !progress.isDamaged());
     }
 
     private boolean keepsUp(Progress member) {

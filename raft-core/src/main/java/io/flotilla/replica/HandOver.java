@@ -4,6 +4,7 @@ import io.flotilla.model.LocalInput;
 import io.flotilla.model.Update;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
+import io.flotilla.raft.Serving;
 import io.flotilla.request.TransferRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -89,7 +90,7 @@ public final class HandOver {
         if (raft.isTransferring()) {
             return;
         }
-        List<Long> successors = replica.successors(nowNs);
+        List<Long> successors = successors(replica, services, why != Cause.BETTER_VOTER, nowNs);
         if (successors.isEmpty() && why == Cause.REMOVAL) {
             successors =
                     raft.serving().voters(nowNs); // even a draining host is better than a change that cannot finish
@@ -106,6 +107,17 @@ public final class HandOver {
                     why,
                     nowNs);
         }
+    }
+
+    /** See {@link Replica#successors}. */
+    static List<Long> successors(Replica leader, PeerStatus peers, boolean mustLeave, long nowNs) {
+        Serving serving = leader.raft().serving();
+        List<Long> all = serving.voters(nowNs).stream()
+                .filter(voter -> peers.acceptsLeaders(leader.hostOf(voter)))
+                .toList();
+        List<Long> sound =
+                all.stream().filter(voter -> !serving.isDamaged(voter)).toList();
+        return sound.isEmpty() && mustLeave ? all : sound;
     }
 
     /** As {@link #start(Cause, Function, long)}, to the voter with the least lag among the best. */

@@ -5,6 +5,7 @@ import io.flotilla.model.Message.LagReport;
 import io.flotilla.raft.RaftNode;
 import io.flotilla.raft.RoleKind;
 import io.flotilla.raft.Serving;
+import io.flotilla.rsm.StateDamage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A group that keeps up sends nothing. A member that lags reports so before each acknowledgement, and once when it
  * has recovered. While either side knows of a lag, it stays awake and asks for the other's report, which repairs lost
  * ones.
+ *
+ * <p>A member reports a damaged state in the same way. A damaged leader hands over to a sound voter.
  */
 final class LagMonitor {
     /**
@@ -28,6 +31,7 @@ final class LagMonitor {
     private final RaftNode raft;
     private final ReplicaServices services;
     private final ApplyLag lag;
+    private final StateDamage damage;
     private final boolean witness;
     private ServingState state = ServingState.CATCHING_UP;
 
@@ -56,6 +60,7 @@ final class LagMonitor {
         this.raft = replica.raft();
         this.services = services;
         this.lag = new ApplyLag(Serving.lagLimitNs(replica.electionTimeoutNs()));
+        this.damage = replica.handle().machine().damage();
         this.witness = replica.handle().isWitness();
         this.askAtNs = services.nowNs();
     }
@@ -93,25 +98,36 @@ final class LagMonitor {
         if (report.wantsReply()) {
             send(report.from(), false);
         }
-        if (leads() && report.lagNs() <= lag.roundAgeNs(services.nowNs()) / 2 && report.index() >= lag.roundIndex()) {
+        if (leads()
+                && (report.lagNs() & ~LagReport.DAMAGED) <= lag.roundAgeNs(services.nowNs()) / 2
+                && report.index() >= lag.roundIndex()) {
             // The member has applied the entries that this leader waits for, so they are not slow on every replica.
             handOverIfDue(report.from(), protocolNowNs);
         }
     }
 
     private void handOverIfDue(long member, long protocolNowNs) {
-        long nowNs = services.nowNs();
-        long electionNs = replica.electionTimeoutNs();
-        if ((stuck || replica.isInstalling() || lag.roundAgeNs(nowNs) >= Math.max(MIN_HAND_OVER_NS, 2 * electionNs))
-                && replica.successors(protocolNowNs).contains(member)) {
+        if (cannotServe() && replica.successors(protocolNowNs).contains(member)) {
             replica.handOver().request(member);
         }
+    }
+
+    /** Whether the state machine is stuck, restoring a snapshot, or far behind. */
+    boolean cannotServe() {
+        return stuck
+                || replica.isInstalling()
+                || lag.roundAgeNs(services.nowNs()) >= Math.max(MIN_HAND_OVER_NS, 2 * replica.electionTimeoutNs());
+    }
+
+    /** The lag as a member reports it; 0 if there is nothing to report. */
+    private long reportedNs() {
+        return lagNs != LagReport.UNKNOWN && damage.reason() != null ? lagNs | LagReport.DAMAGED : lagNs;
     }
 
     /** Makes sure that the leader learns of a lag no later than of the acknowledged entries. */
     void beforeAcknowledgement(long leader) {
         measure();
-        if (lagNs > 0) {
+        if (reportedNs() > 0) {
             send(leader, false);
         }
     }
@@ -119,7 +135,7 @@ final class LagMonitor {
     /** Measures the lag, and returns whether {@link #process} must run. Call in each iteration that had work. */
     boolean check() {
         measure();
-        return lagNs > 0 || reportedLag || state != ServingState.SERVING;
+        return reportedNs() > 0 || reportedLag || state != ServingState.SERVING;
     }
 
     /** Publishes the state and sends the reports that are due. It may give the protocol work. */
@@ -130,7 +146,7 @@ final class LagMonitor {
             if (replica.isInstalling()) {
                 replica.successors(protocolNowNs).forEach(member -> handOverIfDue(member, protocolNowNs));
             }
-        } else if (raft.leaderId() != 0 && (lagNs == 0 ? reportedLag : tryAsk())) {
+        } else if (raft.leaderId() != 0 && (reportedNs() == 0 ? reportedLag : tryAsk())) {
             send(raft.leaderId(), lagNs > 0);
         }
     }
@@ -187,6 +203,9 @@ final class LagMonitor {
         if (!tryAsk()) {
             return;
         }
+        if (damage.reason() != null) {
+            HandOver.successors(replica, services, false, protocolNowNs).forEach(replica.handOver()::request);
+        }
         reportedLag = false;
         for (long member : raft.membership().members().keySet()) {
             if ((stuck || raft.serving().hasReportedLag(member))
@@ -214,7 +233,7 @@ final class LagMonitor {
         if (!raft.isTermDurable()) {
             return;
         }
-        reportedLag = leads() ? reportedLag : lagNs > 0;
+        reportedLag = leads() ? reportedLag : reportedNs() > 0;
         String host = replica.hostOf(to);
         if (!host.isEmpty() && services.exchangesLagWith(host)) {
             services.send(
@@ -226,7 +245,7 @@ final class LagMonitor {
                             to,
                             raft.term(),
                             leads() ? raft.commitIndex() : replica.appliedIndex(),
-                            leads() ? measuredNs : lagNs,
+                            leads() ? measuredNs : reportedNs(),
                             wantsReply));
         }
     }
@@ -238,7 +257,7 @@ final class LagMonitor {
     /** Whether no reports are due, so that the replica may sleep. */
     boolean isIdle(long protocolNowNs) {
         return raft.leaderId() == 0
-                || (lagNs == 0
+                || (reportedNs() == 0
                         && (!reportedLag
                                 || raft.membership().members().keySet().stream()
                                         .noneMatch(member -> raft.serving().isLagging(member, protocolNowNs))));

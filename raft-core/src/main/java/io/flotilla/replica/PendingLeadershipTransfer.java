@@ -68,7 +68,8 @@ final class PendingLeadershipTransfer {
                             request.isOptional() ? HandOver.Cause.BETTER_VOTER : HandOver.Cause.REQUEST,
                             nowNs);
         } else if (nowNs - startByNs >= 0) {
-            failWith("timed out, because that replica does not respond or is behind; try again when its host is ready");
+            failWith(
+                    "timed out, because that replica does not respond or is behind, or its state is damaged; try again when its host is ready");
             return false;
         }
         return true;

@@ -285,11 +285,12 @@ public final class Replica extends Scheduled {
         requests().add(request, nowNs);
     }
 
-    /** The voters that may be given this leader's leadership now, the best first. Every transfer chooses among them. */
+    /**
+     * The voters that may be given this leader's leadership now, the best first. Every transfer chooses among them. A
+     * voter with a damaged state is only the last resort of a leader that cannot serve.
+     */
     public List<Long> successors(long nowNs) {
-        return raft.serving().voters(nowNs).stream()
-                .filter(voter -> services.acceptsLeaders(hostOf(voter)))
-                .toList();
+        return HandOver.successors(this, services, lag.cannotServe(), nowNs);
     }
 
     public HandOver handOver() {

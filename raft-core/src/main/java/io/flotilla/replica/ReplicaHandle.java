@@ -337,6 +337,11 @@ public final class ReplicaHandle {
         notifyWatcher();
     }
 
+    /** Whether the state is known to be damaged. The replica then counts towards a quorum, but not as a copy. */
+    public boolean isDamaged() {
+        return machine.damage().reason() != null;
+    }
+
     public ServingState serving() {
         return serving;
     }
@@ -475,7 +480,7 @@ public final class ReplicaHandle {
         watcher = newWatcher;
     }
 
-    private void notifyWatcher() {
+    public void notifyWatcher() {
         watcher.accept(config.groupId());
         notifySubscriptions();
     }

@@ -125,7 +125,7 @@ public final class SnapshotOffers {
             }
         } else if (own != null) {
             supplier.onAvailable(SnapshotSupplier.LEADER, nowNs);
-        } else if (snapshots.isBackingOff()) {
+        } else if (snapshots.cannotSupply()) {
             return true;
         } else if (snapshots.waitsForQuota()) {
             supplier.onAvailable(SnapshotSupplier.LEADER, nowNs); // the member is busy with this host's other groups
@@ -141,6 +141,7 @@ public final class SnapshotOffers {
         return raft.matched().entrySet().stream()
                 .filter(member -> isFollowedByLog(member.getValue()))
                 .map(Map.Entry::getKey)
+                .filter(id -> !raft.serving().isDamaged(id))
                 .filter(id -> !raft.membership().isWitness(id) && raft.serving().isReplicating(id, protocolNowNs))
                 .toList();
     }
@@ -240,7 +241,7 @@ public final class SnapshotOffers {
                             held.checksum()));
         } else if (replica.appliedIndex() >= wanted.index()) {
             snapshots.requestForMember(fromHost);
-            if (snapshots.isBackingOff()) {
+            if (snapshots.cannotSupply()) {
                 notifyLeader(Kind.FAILED, key.replicaId(), 0);
             }
         }

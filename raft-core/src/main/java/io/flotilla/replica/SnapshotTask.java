@@ -3,6 +3,7 @@ package io.flotilla.replica;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.request.SnapshotRequest;
 import io.flotilla.rsm.ReplicaMachine;
+import io.flotilla.rsm.StateDamage;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.snapshot.SnapshotSaver;
@@ -80,14 +81,18 @@ public final class SnapshotTask {
      *     which must wait for the end
      */
     public void run(Runnable onCaptured) {
+        StateDamage damage = replica.handle().machine().damage();
         try {
             if (existing != null) {
                 saver.verify(existing.name(), existing.checksum());
             } else {
+                long reports = damage.reports();
                 save(replica.handle().machine(), onCaptured);
+                damage.onVerified(reports);
             }
         } catch (Throwable e) { // user code may throw anything
             failure = e;
+            damage.onFailure(e);
         }
     }
 

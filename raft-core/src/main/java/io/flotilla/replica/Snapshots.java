@@ -15,6 +15,7 @@ import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.rsm.SkippedEntries;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotStorageException;
+import io.flotilla.statemachine.DamagedStateException;
 import io.flotilla.statemachine.SnapshotAbortedException;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StorageFullException;
@@ -242,6 +243,10 @@ public final class Snapshots implements RetainedLog.Owner {
      * during the transfer. Repeat the call while the member waits.
      */
     void requestForMember(String peer) {
+        if (handle.isDamaged()) {
+            handle.publishSnapshotFailure("a snapshot cannot be taken: the state is damaged");
+            return;
+        }
         wantedBy = peer;
         wanted = inProgress == null;
         wantedUntilNs = services.nowNs() + SnapshotSupplier.PATIENCE_NS;
@@ -280,11 +285,12 @@ public final class Snapshots implements RetainedLog.Owner {
 
     /**
      * The newest snapshot; null if there is none, or its file is deleted, known to be damaged, or becoming the state.
+     * A damaged state has none, because its snapshot may predate only the discovery.
      */
     public @Nullable SnapshotRecord readableSnapshot() {
         SnapshotRecord newest = handle.snapshot();
         boolean opened = newest != null && newest.isDirectory() && newest.installing();
-        return newest != null && newest.hasFile() && !opened && !isDamaged() ? newest : null;
+        return newest != null && newest.hasFile() && !opened && !isDamaged() && !handle.isDamaged() ? newest : null;
     }
 
     private boolean isDamaged() {
@@ -292,8 +298,13 @@ public final class Snapshots implements RetainedLog.Owner {
     }
 
     /** Whether the last snapshot has failed, and it is too early for another. */
-    boolean isBackingOff() {
+    private boolean isBackingOff() {
         return faults != null && faults.isBackingOff(services.nowNs(), isNeededForQuorum());
+    }
+
+    /** Whether a member should get its snapshot from another replica. */
+    boolean cannotSupply() {
+        return handle.isDamaged() || isBackingOff();
     }
 
     private SnapshotFaults faults() {
@@ -316,7 +327,7 @@ public final class Snapshots implements RetainedLog.Owner {
      * one is due.
      */
     void process(long nowNs) {
-        wanted = wanted && services.nowNs() - wantedUntilNs < 0;
+        wanted = wanted && !handle.isDamaged() && services.nowNs() - wantedUntilNs < 0;
         retained.advanceGrace(handle.hasSubscriptions(), nowNs);
         if (hasCoveredEntries()) {
             long index = replica.compactableIndex();
@@ -514,6 +525,7 @@ public final class Snapshots implements RetainedLog.Owner {
         }
         boolean expected = failure instanceof SnapshotStorageException
                 || failure instanceof SnapshotAbortedException
+                || failure instanceof DamagedStateException
                 || failure instanceof StorageFullException;
         String cause = expected ? String.valueOf(failure.getMessage()) : failure.toString();
         LOG.warn("{} snapshot failed: {}", replica.key(), cause, expected || faults != null ? null : failure);

@@ -93,6 +93,8 @@ public final class ReplicaMachine {
     /** Null unless this is a directory state machine. Set before the replica starts. */
     private @Nullable ReplicaDirectory directory;
 
+    private List<String> warnings = List.of();
+
     private volatile boolean busy;
     private volatile boolean saving;
     private volatile boolean stopping;
@@ -101,6 +103,7 @@ public final class ReplicaMachine {
     private volatile boolean failed;
 
     private final BatchReading reading = new BatchReading();
+    private final StateDamage damage = new StateDamage();
 
     private final AtomicBoolean closed = new AtomicBoolean();
     /** The pending close, which runs once no call is in progress; null if there is none. */
@@ -159,6 +162,19 @@ public final class ReplicaMachine {
 
     public @Nullable ReplicaDirectory directory() {
         return directory;
+    }
+
+    /** Sets the problems that the state machine has tolerated when it opened. Call before the replica starts. */
+    public void setWarnings(List<String> lines) {
+        warnings = List.copyOf(lines);
+    }
+
+    public List<String> warnings() {
+        return warnings;
+    }
+
+    public StateDamage damage() {
+        return damage;
     }
 
     public long restoredIndex() {
@@ -491,6 +507,9 @@ public final class ReplicaMachine {
         users.incrementAndGet();
         try {
             return machine.lookup(query);
+        } catch (Exception e) {
+            damage.onFailure(e);
+            throw e;
         } finally {
             releaseReference();
         }

@@ -36,6 +36,10 @@ public final class FileSnapshotStorage implements SnapshotStorage {
         }
     }
 
+    Path directory() {
+        return directory;
+    }
+
     @Override
     public List<String> names() throws IOException {
         return list().stream().filter(name -> !name.endsWith(UNFINISHED)).toList();

@@ -1,5 +1,6 @@
 package io.flotilla.snapshot;
 
+import io.flotilla.config.NodeHostConfig;
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.statemachine.directory.Checkpoint;
 import io.flotilla.statemachine.directory.ReplicaDirectory;
@@ -32,11 +33,31 @@ public final class HostSnapshots implements SnapshotStorage {
     }
 
     private final SnapshotStorage files;
+    private final DiskSpace space;
     private final Map<String, Published> checkpoints = new TreeMap<>();
     private final Map<String, ReplicaDirectory> downloads = new TreeMap<>();
 
+    /** For a storage whose disk is unknown. */
     public HostSnapshots(SnapshotStorage files) {
+        this(files, new DiskSpace(null, null));
+    }
+
+    private HostSnapshots(SnapshotStorage files, DiskSpace space) {
         this.files = files;
+        this.space = space;
+    }
+
+    /** Opens the configured storage. Blocks. */
+    public static HostSnapshots of(NodeHostConfig config) {
+        SnapshotStorage files = FileSnapshotStorage.of(config);
+        return new HostSnapshots(
+                files,
+                new DiskSpace(
+                        files instanceof FileSnapshotStorage own ? own.directory() : null, config.stateDirectory()));
+    }
+
+    public DiskSpace space() {
+        return space;
     }
 
     /** Takes over a checkpoint. */
@@ -83,6 +104,7 @@ public final class HostSnapshots implements SnapshotStorage {
     /** Deletes a snapshot. A download that has become the replica's state stays. */
     @Override
     public void delete(String name) throws IOException {
+        space.release(name);
         Published checkpoint;
         ReplicaDirectory download;
         synchronized (this) {

@@ -18,25 +18,32 @@ public final class IncomingSnapshot {
         SnapshotHeader finish(long checksum) throws IOException;
     }
 
+    /**
+     * The replica that gets the snapshot.
+     *
+     * @param directory that of a directory state machine; otherwise null
+     * @param voter whether its group already counts on it
+     */
+    public record Receiver(@Nullable ReplicaDirectory directory, boolean onDisk, boolean voter) {}
+
     private final HostSnapshots storage;
-    private final @Nullable ReplicaDirectory directory;
+    private final Receiver receiver;
     private final String name;
     private final long length;
     private final long checksum;
     private @Nullable Target file;
+    private DiskSpace.@Nullable Claim space;
     private long received;
     private @Nullable SnapshotHeader header;
 
     /**
-     * @param directory that of a directory state machine; otherwise null
      * @param name a unique name for the local file
      * @param length in bytes, as announced
      * @param checksum as announced
      */
-    public IncomingSnapshot(
-            HostSnapshots storage, @Nullable ReplicaDirectory directory, String name, long length, long checksum) {
+    public IncomingSnapshot(HostSnapshots storage, Receiver receiver, String name, long length, long checksum) {
         this.storage = storage;
-        this.directory = directory;
+        this.receiver = receiver;
         this.name = name;
         this.length = length;
         this.checksum = checksum;
@@ -51,7 +58,7 @@ public final class IncomingSnapshot {
      * an exception, the file is discarded and no more chunks may be added.
      *
      * @throws CorruptSnapshotException if the chunks do not match the announcement
-     * @throws IOException if the storage failed
+     * @throws IOException if the storage failed, or the snapshot does not fit on the disk
      */
     public void add(byte[] chunk) throws IOException {
         try {
@@ -61,8 +68,12 @@ public final class IncomingSnapshot {
             }
             Target target = file;
             if (target == null) {
-                target = storage.receive(name, directory);
+                space = storage.space().claim(name, length, receiver);
+                target = storage.receive(name, receiver.directory());
                 file = target;
+            }
+            if (space != null) {
+                space.beforeWrite(chunk.length);
             }
             target.write(chunk);
             received += chunk.length;
@@ -87,6 +98,7 @@ public final class IncomingSnapshot {
 
     /** Deletes the file. Blocks. If that fails, the file is deleted at the next start. */
     public void discard() {
+        storage.space().release(name);
         Target target = file;
         if (target == null) {
             return;

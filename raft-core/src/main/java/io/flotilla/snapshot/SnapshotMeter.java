@@ -2,6 +2,7 @@ package io.flotilla.snapshot;
 
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.SnapshotStorage.StoredFile;
+import io.flotilla.statemachine.StopSignal;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -83,6 +84,14 @@ public final class SnapshotMeter {
                 add(1);
                 return in.read(target, offset, length);
             }
+        };
+    }
+
+    /** The engine cannot see a state machine's own I/O, so each check of the returned signal counts as progress. */
+    public StopSignal countChecks(StopSignal stop) {
+        return () -> {
+            add(1);
+            return stop.isStopped();
         };
     }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.snapshot;
 
+import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.spi.SnapshotStorage.NewFile;
 import io.flotilla.spi.SnapshotStorage.StoredFile;
 import io.flotilla.statemachine.SnapshotFiles;
@@ -66,7 +67,8 @@ public final class SnapshotSaver {
     public long save(String name, SnapshotHeader header, State state) throws Exception {
         try (AddedFiles files = new AddedFiles(scratch.resolve(name), meter);
                 NewFile file = callStorage(() -> storage.create(name))) {
-            SnapshotWriter writer = new SnapshotWriter(new Guarded(file), header, meter);
+            SnapshotWriter writer =
+                    new SnapshotWriter(new Guarded(file, name.endsWith(SnapshotRecord.TRANSFER_SUFFIX)), header, meter);
             state.writeTo(writer, files);
             requireNoFault(); // the state machine may have caught the storage's exception
             files.writeTo(writer);
@@ -90,11 +92,7 @@ public final class SnapshotSaver {
      */
     public long save(String name, SnapshotHeader header, Checkpoint checkpoint, StopSignal stop) throws Exception {
         try {
-            // The engine cannot see the state machine's own copying, so each check of the signal counts as progress.
-            DirectoryArchive archive = checkpoint.finish(() -> {
-                meter.add(1);
-                return stop.isStopped();
-            });
+            DirectoryArchive archive = checkpoint.finish(meter.countChecks(stop));
             DirectorySnapshot snapshot = new DirectorySnapshot(header, archive, meter, stop);
             checksum = snapshot.checksum();
             storage.publish(name, snapshot, checkpoint);
@@ -126,9 +124,16 @@ public final class SnapshotSaver {
 
     /** A stream that records any failure of the storage. */
     private final class Guarded extends OutputStream {
-        private final OutputStream out;
+        private static final int CHECK_BYTES = 1 << 20;
 
-        Guarded(OutputStream out) {
+        private final OutputStream out;
+        private long writtenBytes;
+        /** The length up to which the file may grow without another look at the disk. */
+        private long allowedBytes;
+
+        /** @param forTransfer whether the file frees no log, and so must not take the disk's last space */
+        Guarded(OutputStream out, boolean forTransfer) {
+            this.allowedBytes = forTransfer ? CHECK_BYTES : Long.MAX_VALUE;
             this.out = out;
         }
 
@@ -140,6 +145,11 @@ public final class SnapshotSaver {
         @Override
         public void write(byte[] bytes, int offset, int length) throws IOException {
             callStorage(() -> {
+                writtenBytes += length;
+                if (writtenBytes > allowedBytes) {
+                    storage.space().requireForSave(writtenBytes, (long) length + CHECK_BYTES);
+                    allowedBytes = writtenBytes + CHECK_BYTES;
+                }
                 out.write(bytes, offset, length);
                 return length;
             });

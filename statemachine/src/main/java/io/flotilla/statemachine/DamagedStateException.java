@@ -8,9 +8,11 @@ import org.jspecify.annotations.Nullable;
  * Reports that this replica's stored state is damaged, for example because a checksum does not match. Any state machine
  * may throw it, also as the cause of another exception. Do not throw it for a bad query or a full disk.
  *
- * <p>From {@code update}, it quarantines the replica, as any exception does. From a lookup, a state hash or a snapshot,
- * it fails that call and marks the replica as damaged. A damaged replica still votes and applies commands. It appears
- * in its host's health, hands over leadership if it can, and supplies no snapshot.
+ * <p>From a lookup, a state hash, {@code saveSnapshot} or a checkpoint, it fails that call and marks the replica as
+ * damaged. From other calls, it has the effect of any exception. A damaged replica still votes and applies commands. It
+ * appears in its host's health, hands over leadership if it can, and supplies no snapshot.
+ *
+ * <p>A snapshot that succeeds clears the mark, so snapshots must check all that lookups check.
  *
  * @since 0.7
  */

@@ -32,8 +32,8 @@ public interface DirectoryStateMachine extends AutoCloseable {
     long open(Path directory, StopSignal stop) throws Exception;
 
     /**
-     * Reads the whole state, and checks it for damage. It directly follows {@link #open}, and only if the state came
-     * from an import or from a host older than 0.7. Check {@code stop} every few seconds.
+     * Reads the whole state, and checks it for damage. It directly follows {@link #open}, and only if the state has
+     * just come from an import or from another host. Check {@code stop} every few seconds.
      *
      * @throws DamagedStateException to mark the replica as damaged; it still starts. Other exceptions fail the start
      * @throws StoppedException if {@code stop} was signalled

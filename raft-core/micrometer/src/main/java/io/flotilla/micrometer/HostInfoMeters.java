@@ -91,6 +91,7 @@ final class HostInfoMeters {
                 "flotilla.log.pinned.bytes",
                 "Log that is kept for snapshot transfers",
                 info -> info.logBudget().pinnedBytes());
+        registerState();
         QUEUE_DEPTHS.forEach(
                 (queue, key) -> gauge("flotilla.queue.depth", "Pending items", pending(key), "queue", queue));
         QUEUE_BYTES.forEach(
@@ -117,6 +118,25 @@ final class HostInfoMeters {
         registerLagGauge("commit", group -> group.lastIndex() - group.commitIndex());
         registerLagGauge("apply", group -> group.commitIndex() - group.appliedIndex());
         registerLagGauge("replication", HostInfoMeters::replicationLag);
+    }
+
+    private void registerState() {
+        gauge(
+                "flotilla.state.free.bytes",
+                "Free space on the disk of the state; -1 if unknown",
+                info -> info.state().freeBytes());
+        gauge(
+                "flotilla.state.reserve.bytes",
+                "Free space below which that disk is low; -1 if unknown",
+                info -> info.state().reserveBytes());
+        gauge(
+                "flotilla.state.unowned.bytes",
+                "Directories that no replica owns",
+                info -> info.state().unownedBytes());
+        gauge(
+                "flotilla.replicas.damaged",
+                "Local replicas with a damaged state",
+                info -> info.state().damagedReplicas());
     }
 
     /** Registers the meters of the peers that have none yet, and removes those of forgotten peers. */

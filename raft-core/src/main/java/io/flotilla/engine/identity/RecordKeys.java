@@ -97,7 +97,13 @@ public final class RecordKeys {
                 retainedLogKey(groupId),
                 clockKey(groupId),
                 readingKey(groupId),
+                damageKey(groupId),
                 initialStoresKey(groupId));
+    }
+
+    /** Key of the mark of a damaged state. Its record has the layout of a quarantine. */
+    public static String damageKey(long groupId) {
+        return "damage/" + groupId;
     }
 
     /** Key of the record of a replica's group clock. */

@@ -123,12 +123,7 @@ public final class SnapshotFetcher {
                 replica,
                 offer,
                 fromHost,
-                new IncomingSnapshot(
-                        transfers.storage(),
-                        replica.handle().machine().directory(),
-                        name,
-                        offer.length(),
-                        offer.checksum()),
+                new IncomingSnapshot(transfers.storage(), receiverOf(replica), name, offer.length(), offer.checksum()),
                 known);
         byGroup.put(offer.groupId(), download);
         LOG.info(
@@ -138,6 +133,17 @@ public final class SnapshotFetcher {
                 offer.index(),
                 fromHost);
         fetch.accept(download);
+    }
+
+    /** A replica that is behind may not know of its promotion, so the leader's word that it is needed counts too. */
+    private static IncomingSnapshot.Receiver receiverOf(Replica replica) {
+        boolean voter = replica.handle().isWitness()
+                || replica.offers().isNeeded()
+                || replica.raft()
+                        .membership()
+                        .voters()
+                        .containsKey(replica.key().replicaId());
+        return new IncomingSnapshot.Receiver(replica.handle().machine().directory(), replica.isOnDisk(), voter);
     }
 
     /** Called when no file I/O is in progress. */

@@ -58,6 +58,9 @@ public sealed interface Control {
     /** Stores the group clocks before the host closes. {@code durable} is completed on the step worker. */
     record SaveClocks(CompletableFuture<@Nullable Void> durable) implements Control {}
 
+    /** Reports that a replica's state was found damaged, or sound again. */
+    record DamageChanged(ReplicaHandle handle) implements Control {}
+
     /** Ends a drain. */
     record Undrain() implements Control {}
 

@@ -32,6 +32,7 @@ import io.flotilla.host.monitor.ConditionReporter;
 import io.flotilla.host.monitor.HostLog;
 import io.flotilla.host.monitor.HostMonitor;
 import io.flotilla.host.monitor.HostStatus;
+import io.flotilla.host.monitor.StateDiskWatch;
 import io.flotilla.host.placement.HostPlacement;
 import io.flotilla.host.placement.MetadataMachine;
 import io.flotilla.host.placement.PlacementContext;
@@ -55,6 +56,7 @@ import io.flotilla.spi.Transport;
 import io.flotilla.spi.TransportException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -92,6 +94,7 @@ public final class HostAssembly {
     private final ReplicaCatalog catalog;
     private final HostSubscriptions subscriptions;
     private final ConditionReporter condition;
+    private final StateDiskWatch stateDisks;
     private final ReplicaRecovery recovery;
     private final List<AgentRunner.Running> agents = new ArrayList<>();
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -140,6 +143,7 @@ public final class HostAssembly {
             this.subscriptions = new HostSubscriptions(engine, replicas, requests, calls, hostCalls, groups, store);
             this.reads = new HostReads(requests, calls, store, subscriptions);
             this.condition = new ConditionReporter(engine, replicas);
+            this.stateDisks = new StateDiskWatch(engine, lifecycle.directories, replicas);
             this.status = new HostStatus(
                     config.hostId(), engine, transport, lifecycle, replicas, recovery.rebuilds, this::agentProblems);
             events.connect(
@@ -212,6 +216,11 @@ public final class HostAssembly {
         if (placement != null) {
             agents.add(engine.startAgent(placement.start()));
         }
+        Path stateDirectory = config.stateDirectory();
+        if (stateDirectory != null) {
+            lifecycle.directories.addRoot(stateDirectory);
+        }
+        lifecycle.directories.setRootListener(stateDisks::start);
     }
 
     /** A replica that is being rebuilt has no membership, and needs its former members to join again. */
@@ -244,6 +253,7 @@ public final class HostAssembly {
 
     private List<String> agentProblems() {
         List<String> lines = new ArrayList<>(condition.problems());
+        lines.addAll(stateDisks.problems());
         lines.addAll(recovery.rebuilds.problems());
         lines.addAll(placement == null ? List.of() : placement.problems());
         return lines;
@@ -263,7 +273,8 @@ public final class HostAssembly {
                 engine.counters(),
                 engine.gauges(),
                 engine.links().info(),
-                engine.logBudget().info());
+                engine.logBudget().info(),
+                stateDisks.info());
     }
 
     public void awaitClosed() throws InterruptedException {
@@ -316,6 +327,7 @@ public final class HostAssembly {
         try {
             agents.forEach(agent -> agent.stop(AGENT_STOP_MS));
             recovery.close(AGENT_STOP_MS);
+            stateDisks.close(AGENT_STOP_MS);
             subscriptions.close(AGENT_STOP_MS);
             if (catalog.isEmpty()) {
                 engine.announceLeaving();

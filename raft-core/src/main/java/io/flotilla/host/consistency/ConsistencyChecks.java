@@ -241,6 +241,7 @@ public final class ConsistencyChecks {
                     answer.complete(toHash(index, hash));
                 }
             } catch (Throwable e) { // user code may throw anything
+                machine.damage().onFailure(e);
                 answer.completeExceptionally(isExpired() ? cancelledError() : new FlotillaException.LookupFailed(e));
             }
         }

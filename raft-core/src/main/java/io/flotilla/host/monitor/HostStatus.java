@@ -157,11 +157,22 @@ public final class HostStatus {
             } else if (handle.status().isReady() && isCatchingUp(handle)) {
                 lines.add(handle.key() + " is catching up after its start");
             }
-            String saveProblem = handle.saveProblem();
-            if (saveProblem != null && !handle.isRemoved() && !handle.status().hasFailed()) {
-                lines.add(handle.key() + " " + saveProblem);
+            if (!handle.isRemoved() && !handle.status().hasFailed()) {
+                describeState(handle, lines);
             }
         });
         return lines;
+    }
+
+    private static void describeState(ReplicaHandle handle, List<String> lines) {
+        String damage = handle.machine().damage().reason();
+        String saveProblem = handle.saveProblem();
+        if (damage != null) {
+            lines.add(handle.key() + " has a damaged state (" + damage
+                    + "); check the disk, and call Groups.rebuild on this host");
+        } else if (saveProblem != null) {
+            lines.add(handle.key() + " " + saveProblem);
+        }
+        handle.machine().warnings().forEach(warning -> lines.add(handle.key() + " " + warning));
     }
 }

@@ -2,6 +2,7 @@ package io.flotilla.host.offline;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
+import io.flotilla.host.replicas.DirectoryOwner;
 import io.flotilla.model.CorruptBlockException;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.ReplicaKey;
@@ -40,6 +41,10 @@ public final class OfflineLogs {
         ReplicaDirectory directory = host.directoryOf(stored.log().key());
         SnapshotRecord snapshot = stored.snapshot();
         SnapshotRecord pending = snapshot != null && snapshot.installing() ? snapshot : null;
+        String conflict = directory == null ? null : new DirectoryOwner(host.identity()).conflict(directory, true);
+        if (conflict != null) {
+            throw new IOException(conflict);
+        }
         if (directory == null || (pending != null && !pending.isDirectory())) {
             return;
         }

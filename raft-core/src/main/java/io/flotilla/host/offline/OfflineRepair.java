@@ -8,6 +8,7 @@ import io.flotilla.codec.StoredRecord.MembershipsRecord;
 import io.flotilla.codec.StoredRecord.QuarantineRecord;
 import io.flotilla.codec.StoredRecord.RemovedRecord;
 import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.host.replicas.DirectoryOwner;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.model.EntryBlock;
 import io.flotilla.model.EntryBlockBuilder;
@@ -175,7 +176,7 @@ public final class OfflineRepair {
         ReplicaDirectory directory = host.directoryOf(new ReplicaKey(groupId, group.replicaId()));
         try {
             if (directory != null) {
-                directory.delete(); // the next start removes its record
+                new DirectoryOwner(host.identity()).deleteIfOwned(directory); // the next start removes its record
             }
         } catch (IOException e) {
             LOG.warn("cannot delete {}; the next start tries again: {}", directory.path(), e.toString());

@@ -24,14 +24,16 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * What one host reports about its replicas. The report is fetched in pages. A page has the {@link #acceptsLeaders}
  * flag, then rows that each start with the byte 1, then the byte 0, and a flag for whether more pages follow. The last
  * page ends with the host's problems, which release 0.3 neither writes nor reads. Then come the host's application
- * version and the highest that one of its groups requires, unless both are 0 and nothing follows. A {@link #slow} host
- * appends the byte 1.
+ * version and the highest that one of its groups requires, unless both are 0 and nothing follows. The flags
+ * {@link #slow} and {@link #lowSpace} and the {@link #damagedGroups} follow, as far as one of them is set.
  */
 final class HostReport {
     private static final int PAGE_BYTES = 512 << 10;
@@ -39,6 +41,7 @@ final class HostReport {
     private static final int MAX_PROBLEMS = 256;
 
     private static final int MAX_PROBLEM_CHARS = 200;
+    private static final int MAX_DAMAGED_GROUPS = 16_384;
 
     /** A member, as the reporting replica sees it. */
     record Peer(long replicaId, String hostId, MemberRole role, MemberRole target, boolean lost) {}
@@ -58,6 +61,12 @@ final class HostReport {
     boolean acceptsLeaders;
     /** Also announced every second, but the driver forgets that when the host reconnects. False from older hosts. */
     boolean slow;
+
+    /** Whether the state's disk has less free space than its reserve. */
+    boolean lowSpace;
+
+    /** The groups whose replica has a damaged state. */
+    final Set<Long> damagedGroups = new TreeSet<>();
 
     int applicationVersion;
     /** The highest application version that a group on the host requires. */
@@ -135,6 +144,8 @@ final class HostReport {
                     && !status.membership().isChanging()) {
                 // During a move, a problem would count as an obstacle, although the replica makes progress.
                 problems.put(handle.config().groupId(), "the state machine is behind");
+            } else if (learner && handle.isDamaged()) {
+                problems.put(handle.config().groupId(), "the state is damaged");
             } else if (snapshotFailure != null && learner) {
                 problems.put(handle.config().groupId(), snapshotFailure);
             } else if (snapshotFailure != null
@@ -161,12 +172,25 @@ final class HostReport {
         boolean slow = engine.incarnations()
                 .loads()
                 .isSlow(engine.identity().hostId(), engine.clock().nanoTime());
-        if (own > 0 || required > 0 || slow) {
+        boolean lowSpace = engine.snapshots().space().isStateDiskLow();
+        List<ReplicaHandle> damaged = replicas.stream()
+                .filter(handle -> handle.isDamaged() && !handle.isRemoved())
+                .limit(MAX_DAMAGED_GROUPS)
+                .toList();
+        boolean hasStateProblem = lowSpace || !damaged.isEmpty();
+        if (own > 0 || required > 0 || slow || hasStateProblem) {
             out.writeInt(own);
             out.writeInt(required);
         }
-        if (slow) {
-            out.writeBoolean(true);
+        if (slow || hasStateProblem) {
+            out.writeBoolean(slow);
+        }
+        if (hasStateProblem) {
+            out.writeBoolean(lowSpace);
+            out.writeInt(damaged.size());
+            for (ReplicaHandle handle : damaged) {
+                out.writeLong(handle.config().groupId());
+            }
         }
     }
 
@@ -264,6 +288,12 @@ final class HostReport {
             }
             if (in.available() > 0) {
                 slow = in.readBoolean();
+            }
+            if (in.available() > 0) {
+                lowSpace = in.readBoolean();
+                for (int left = in.readInt(); left > 0; left--) {
+                    damagedGroups.add(in.readLong());
+                }
             }
             return more && rows.size() > before;
         } catch (IOException e) {

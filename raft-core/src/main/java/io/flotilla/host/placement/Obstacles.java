@@ -98,7 +98,8 @@ final class Obstacles {
                     replica.state(),
                     replica.appliedIndex(),
                     replica.problem(),
-                    blockedFor));
+                    blockedFor,
+                    replica.damage()));
         }
         return new ClusterView.Group(
                 group.groupId(), group.leader(), group.term(), group.membershipIndex(), group.commitIndex(), members);
@@ -195,6 +196,7 @@ final class Obstacles {
                 .filter(replica -> replica.role() == MemberRole.VOTER
                         && replica.state() == ReplicaRole.FOLLOWER
                         && replica.problem().isEmpty()
+                        && replica.damage() == ClusterView.Damage.NONE
                         && view.hosts()
                                 .getOrDefault(replica.hostId(), ClusterView.Host.UP)
                                 .acceptsLeaders())

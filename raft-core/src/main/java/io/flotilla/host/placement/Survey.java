@@ -10,6 +10,7 @@ import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.placement.ClusterView;
+import io.flotilla.placement.ClusterView.Damage;
 import io.flotilla.request.Futures;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -90,7 +91,7 @@ final class Survey {
     private final Set<ReplicaKey> overdue = new ConcurrentSkipListSet<>(
             Comparator.comparingLong(ReplicaKey::groupId).thenComparingLong(ReplicaKey::replicaId));
 
-    /** The members that have been quarantined, or unable to open, for {@code replaceAfter}. */
+    /** The members that have been quarantined, damaged or unable to open for {@code replaceAfter}. */
     private final Set<ReplicaKey> failed = new ConcurrentSkipListSet<>(
             Comparator.comparingLong(ReplicaKey::groupId).thenComparingLong(ReplicaKey::replicaId));
 
@@ -156,7 +157,9 @@ final class Survey {
         groups.forEach((groupId, row) -> row.members().forEach(member -> {
             HostReport report = reports.get(member.hostId());
             HostReport.Row own = report == null ? null : report.rows.get(groupId);
-            if (report != null && member.role() == MemberRole.VOTER && (own == null || !isWorking(own))) {
+            if (report != null
+                    && member.role() == MemberRole.VOTER
+                    && (own == null || !isWorking(own) || report.damagedGroups.contains(groupId))) {
 
                 missing.computeIfAbsent(member.hostId(), host -> new ArrayList<>())
                         .add(new ReplicaKey(groupId, member.replicaId()));
@@ -202,7 +205,9 @@ final class Survey {
                         true,
                         report.acceptsLeaders,
                         Duration.ZERO,
-                        report.storeProblem.isEmpty() && report.applicationVersion >= requiredVersion,
+                        report.storeProblem.isEmpty()
+                                && !report.lowSpace
+                                && report.applicationVersion >= requiredVersion,
                         report.stoppedGroups,
                         report.slow || loads.isSlow(host, nowNs),
                         loads.downLinks().peersOf(host, nowNs),
@@ -222,9 +227,10 @@ final class Survey {
             HostReport.Row own = report == null ? null : report.rows.get(groupId);
             own = own != null && own.replicaId() == member.replicaId() ? own : null;
             ReplicaKey key = new ReplicaKey(groupId, member.replicaId());
+            boolean damaged = report != null && own != null && isWorking(own) && report.damagedGroups.contains(groupId);
             boolean gone = deleted.contains(key)
                     || (overdue.contains(key) && !member.lost() && best.state() == ReplicaRole.LEADER)
-                    || (failed.contains(key) && hasServingQuorum(groupId, best));
+                    || (failed.contains(key) && !damaged && hasServingQuorum(groupId, best));
             replicas.add(new ClusterView.Replica(
                     member.hostId(),
                     member.role(),
@@ -235,7 +241,8 @@ final class Survey {
                     deleted.contains(key)
                             ? "the replica was deleted"
                             : report == null ? "" : problem(groupId, best, report, own != null),
-                    Duration.ZERO));
+                    Duration.ZERO,
+                    !damaged ? Damage.NONE : failed.contains(key) ? Damage.REPLACEABLE : Damage.REPORTED));
             if (best.state() == ReplicaRole.LEADER && best.replicaId() == member.replicaId()) {
                 leader = member.hostId();
             }
@@ -252,11 +259,12 @@ final class Survey {
     }
 
     /**
-     * Whether a majority of the voters can serve. Otherwise a failed replica may hold needed data, or all fail on one
-     * command.
+     * Whether a majority of the voters can serve, one with a sound state. Otherwise a failed replica may hold needed
+     * data, or all fail on one command.
      */
     private boolean hasServingQuorum(long groupId, HostReport.Row best) {
         int margin = 0;
+        boolean hasCopy = false;
         for (HostReport.Peer member : best.members()) {
             HostReport report = reports.get(member.hostId());
             HostReport.Row own = report == null ? null : report.rows.get(groupId);
@@ -267,9 +275,13 @@ final class Survey {
                     && report.problem(groupId, true).isEmpty();
             if (member.role() != MemberRole.LEARNER) {
                 margin += serves ? 1 : -1;
+                hasCopy |= report != null
+                        && serves
+                        && member.role() != MemberRole.WITNESS
+                        && !report.damagedGroups.contains(groupId);
             }
         }
-        return best.state() == ReplicaRole.LEADER && margin > 0;
+        return best.state() == ReplicaRole.LEADER && margin > 0 && hasCopy;
     }
 
     private String problem(long groupId, HostReport.Row best, HostReport report, boolean running) {

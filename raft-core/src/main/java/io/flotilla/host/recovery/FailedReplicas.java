@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Watches the replicas that are quarantined or cannot open. They process no messages, so this class asks the peers
- * whether the group has removed them or was destroyed, and deletes them if so. It also tells placement which of them to
- * replace, and restarts a replica that has waited for an upgrade that it no longer needs. Thread safe.
+ * whether the group has removed them or was destroyed, and deletes them if so. It also tells placement which of them,
+ * and of the damaged replicas, to replace, and restarts a replica that has waited for an upgrade that it no longer needs. Thread safe.
  */
 public final class FailedReplicas {
     private static final Logger LOG = LoggerFactory.getLogger(FailedReplicas.class);
@@ -27,6 +27,8 @@ public final class FailedReplicas {
 
     private static final int QUERIES_PER_POLL = 256;
     private static final int MAX_DOUBLINGS = 6;
+    /** For how long a verified copy permits a replacement. Each verification reads a whole state. */
+    private static final long VERIFIED_NS = 3_600_000_000_000L;
 
     private static final class Watch {
         final long sinceNs;
@@ -37,6 +39,10 @@ public final class FailedReplicas {
 
         volatile long askAtNs;
         long pauseNs = FIRST_PAUSE_NS;
+        /** For a damaged replica: the replica that has last verified its state, and when; 0 for none. */
+        volatile long verifiedId;
+
+        volatile long verifiedNs;
 
         Watch(long nowNs) {
             sinceNs = nowNs;
@@ -48,11 +54,13 @@ public final class FailedReplicas {
     private record Replaced(long replicaId, int earlier) {}
 
     private final RecoveryContext host;
+    private final CopyVerifier verifier;
     private final Runnable wake;
     private final NavigableMap<Long, Watch> watches = new ConcurrentSkipListMap<>();
     private final Map<Long, Replaced> replaced = new ConcurrentSkipListMap<>();
 
-    FailedReplicas(RecoveryContext host, Runnable wake) {
+    FailedReplicas(RecoveryContext host, CopyVerifier verifier, Runnable wake) {
+        this.verifier = verifier;
         this.host = host;
         this.wake = wake;
     }
@@ -127,9 +135,9 @@ public final class FailedReplicas {
                 }
             } else if (entry == null
                     || host.engine().failure() != null
-                    || !(host.hasFailed(groupId) || (watch.rebuilding && handle == null))) {
+                    || !(needsReplacement(groupId) || (watch.rebuilding && handle == null))) {
                 watches.remove(groupId);
-                if (entry != null && host.hasFailed(groupId)) {
+                if (entry != null && needsReplacement(groupId)) {
                     watch(groupId); // it has failed again since the check
                 }
             } else if (watch.removedId == entry.group.replicaId()) {
@@ -138,7 +146,9 @@ public final class FailedReplicas {
                 var unused = host.lifecycle()
                         .slots
                         .deleteRemoved(entry.key()); // after a failure, the next query leads here again
-            } else if (nowNs - watch.askAtNs >= 0 && queries++ < QUERIES_PER_POLL) {
+            } else if (nowNs - watch.askAtNs >= 0
+                    && (handle == null || host.hasFailed(groupId))
+                    && queries++ < QUERIES_PER_POLL) {
                 watch.pauseNs = Math.min(2 * watch.pauseNs, MAX_PAUSE_NS);
                 watch.askAtNs = nowNs + watch.pauseNs;
                 host.engine()
@@ -150,8 +160,9 @@ public final class FailedReplicas {
     }
 
     /**
-     * Whether placement should replace a replica, because it has been failed for {@code replaceAfter}. That time
-     * doubles with each replacement of the group's replica on this host.
+     * Whether placement should replace a replica, because it has been failed or damaged for {@code replaceAfter}. That
+     * time doubles with each replacement of the group's replica on this host. A damaged replica also waits until its
+     * leader has verified its own state, which this call asks for.
      *
      * @param replaceAfter zero for never
      */
@@ -162,7 +173,8 @@ public final class FailedReplicas {
                 || watch == null
                 || entry == null
                 || !entry.key().equals(key)
-                || !host.hasFailed(key.groupId())
+                || !needsReplacement(key.groupId())
+                || host.lifecycle().directories.isForeign(key)
                 || !host.canDeleteState(entry)) {
             return false;
         }
@@ -171,7 +183,32 @@ public final class FailedReplicas {
         if (host.nowNs() - watch.sinceNs < replaceAfter.toNanos() << Math.min(earlier, MAX_DOUBLINGS)) {
             return false;
         }
+        if (!host.hasFailed(key.groupId()) && !hasVerifiedCopy(key.groupId(), watch)) {
+            return false;
+        }
         replaced.put(key.groupId(), new Replaced(key.replicaId(), earlier));
         return true;
+    }
+
+    private boolean needsReplacement(long groupId) {
+        return host.hasFailed(groupId) || host.isDamaged(groupId);
+    }
+
+    private boolean hasVerifiedCopy(long groupId, Watch watch) {
+        ReplicaHandle handle = host.replicas().member(groupId);
+        long leaderId = handle == null ? 0 : handle.leader().replicaId();
+        if (handle == null || leaderId == 0) {
+            return false;
+        }
+        if (watch.verifiedId == leaderId && host.nowNs() - watch.verifiedNs < VERIFIED_NS) {
+            return true;
+        }
+        var unused = verifier.askLeader(handle).thenAccept(verified -> {
+            if (verified) {
+                watch.verifiedNs = host.nowNs();
+                watch.verifiedId = leaderId;
+            }
+        });
+        return false;
     }
 }

@@ -60,11 +60,16 @@ public final class Rebuilds {
     /** By group id. Guarded by {@code this}, as are the runs. */
     private final SortedMap<Long, Run> runs = new TreeMap<>();
 
-    Rebuilds(RecoveryContext host, FailedReplicas failed, Map<String, byte[]> records, Runnable wake) {
+    Rebuilds(
+            RecoveryContext host,
+            RebuildGuard guard,
+            FailedReplicas failed,
+            Map<String, byte[]> records,
+            Runnable wake) {
         this.host = host;
         this.failed = failed;
         this.wake = wake;
-        this.guard = new RebuildGuard(host);
+        this.guard = guard;
         records.forEach((key, bytes) -> {
             if (RecordKeys.isRebuildKey(key)) {
                 StoredRecord.RebuildRecord intent = HostIdentity.decode(key, bytes, StoredRecord.RebuildRecord.class);

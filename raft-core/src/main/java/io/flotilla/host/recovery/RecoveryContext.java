@@ -42,6 +42,11 @@ public record RecoveryContext(
                 || lifecycle.failures().hasFailedToOpen(groupId);
     }
 
+    boolean isDamaged(long groupId) {
+        ReplicaHandle handle = replicas.member(groupId);
+        return handle != null && handle.isDamaged();
+    }
+
     /**
      * Whether a successor of this replica would start empty. An on-disk state machine needs {@code deleteState} for
      * that, unless it is in a directory.

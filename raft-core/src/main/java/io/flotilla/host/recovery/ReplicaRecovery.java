@@ -24,8 +24,9 @@ public final class ReplicaRecovery implements EngineAgent {
 
     public ReplicaRecovery(RecoveryContext host, Map<String, byte[]> records) {
         this.host = host;
-        this.failed = new FailedReplicas(host, this::wake);
-        this.rebuilds = new Rebuilds(host, failed, records, this::wake);
+        CopyVerifier verifier = new CopyVerifier(host);
+        this.failed = new FailedReplicas(host, verifier, this::wake);
+        this.rebuilds = new Rebuilds(host, new RebuildGuard(host, verifier), failed, records, this::wake);
         host.replicas().setFailureListener(failed::watch);
         host.lifecycle().failures().setOpenFailureListener(failed::watch);
     }

@@ -27,8 +27,8 @@ public final class LocalReplicas {
     private volatile LongConsumer failureListener = groupId -> {};
 
     /**
-     * Sets the callback for a group whose replica has failed, or must be restarted to open its state machine. It may be
-     * called repeatedly, on any thread, and must not block.
+     * Sets the callback for a group whose replica has failed, is damaged, or must be restarted to open its state
+     * machine. It may be called repeatedly, on any thread, and must not block.
      */
     public void setFailureListener(LongConsumer listener) {
         failureListener = listener;
@@ -87,7 +87,7 @@ public final class LocalReplicas {
 
     private void onChange(long groupId) {
         ReplicaHandle handle = byGroup.get(groupId);
-        if (handle != null && (handle.status().hasFailed() || handle.isOpenable())) {
+        if (handle != null && (handle.status().hasFailed() || handle.isOpenable() || handle.isDamaged())) {
             failureListener.accept(groupId);
         }
         synchronized (changesLock) {

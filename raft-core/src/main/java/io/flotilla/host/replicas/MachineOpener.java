@@ -10,6 +10,7 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.TermRuns;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.rsm.ReplicaMachine;
+import io.flotilla.rsm.StateDamage;
 import io.flotilla.snapshot.ReceivedDirectory;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotMeter;
@@ -21,6 +22,7 @@ import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.directory.ReplicaDirectory;
+import io.flotilla.statemachine.managed.ManagedDirectory;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -82,7 +84,8 @@ public final class MachineOpener {
         try {
             Path root = factory.directoryRoot();
             ReplicaDirectory directory = root == null ? null : directories.claim(key, root, snapshot != null);
-            machine = source.wrap(factory.make(key.groupId(), key.replicaId()));
+            ManagedStateMachine made = factory.make(key.groupId(), key.replicaId());
+            machine = source.wrap(made);
             ReplicaMachine opened;
             if (snapshot != null && (machine.kind() != StateMachineKind.ON_DISK || snapshot.installing())) {
                 opened = recover(key, machine, directory, snapshot, meter, stop);
@@ -92,6 +95,12 @@ public final class MachineOpener {
                         machine, appliedIndex(commandIndex, snapshot), commandIndex, maxSessions, resultMemory);
             }
             opened.setDirectory(directory);
+            if (made instanceof ManagedDirectory files) {
+                if (opened.restoredIndex() != 0) {
+                    verify(files, opened.damage(), meter, stop);
+                }
+                opened.setWarnings(files.warnings());
+            }
             return opened;
         } catch (Throwable e) { // user code may throw anything
             if (machine != null) {
@@ -102,6 +111,19 @@ public final class MachineOpener {
                 throw known;
             }
             throw unavailable(key + " cannot create or open its state machine: " + e, e);
+        }
+    }
+
+    /** An older host or a backup may supply a damaged state. It still starts, because it may be the only copy. */
+    private static void verify(ManagedDirectory machine, StateDamage damage, SnapshotMeter meter, StopSignal stop)
+            throws Exception {
+        try {
+            machine.verify(meter.countChecks(stop));
+        } catch (Exception e) {
+            damage.onFailure(e);
+            if (damage.reason() == null) {
+                throw e;
+            }
         }
     }
 

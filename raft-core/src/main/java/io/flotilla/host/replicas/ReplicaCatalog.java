@@ -27,6 +27,7 @@ import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.StoredReplica;
 import io.flotilla.spi.WriteBatch;
 import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StateMachineKind;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -61,6 +62,9 @@ public final class ReplicaCatalog {
         volatile List<Membership> lastMemberships = List.of();
         /** The quarantine reason last read from the log store; null if there is none, or once resumed. */
         volatile @Nullable String quarantine;
+        /** Why the on-disk state counted as damaged when the replica last ran; null if it did not. */
+        @Nullable
+        String damage;
         /** Whether {@code resume} was called, and no {@code startReplica} since. */
         volatile boolean resumed;
         /** The factory of the last start, if that failed; otherwise null. */
@@ -164,6 +168,8 @@ public final class ReplicaCatalog {
         entry.clock = read(records, RecordKeys.clockKey(groupId), StoredRecord.ClockRecord.class);
         QuarantineRecord quarantine = read(records, RecordKeys.quarantineKey(groupId), QuarantineRecord.class);
         entry.quarantine = quarantine == null ? null : quarantine.reason();
+        QuarantineRecord damage = read(records, RecordKeys.damageKey(groupId), QuarantineRecord.class);
+        entry.damage = damage == null || damage.replicaId() != entry.group.replicaId() ? null : damage.reason();
         SettingsRecord settings = read(records, RecordKeys.settingsKey(groupId), SettingsRecord.class);
         if (settings != null && settings.config().replicaId() == entry.group.replicaId()) {
             entry.settings = settings.config();
@@ -403,6 +409,9 @@ public final class ReplicaCatalog {
             TimerState timers = handle.machine().timers();
             if (timers != null) {
                 entry.clock = timers.clockRecord();
+            }
+            if (handle.machine().kind() == StateMachineKind.ON_DISK && !handle.awaitsUpgrade()) {
+                entry.damage = handle.machine().damage().reason();
             }
             entry.stoppedTerm = handle.leader().term();
             entry.lastMemberships = handle.committedMembership() == null

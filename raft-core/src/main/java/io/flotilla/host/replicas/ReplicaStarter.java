@@ -13,6 +13,7 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.engine.lifecycle.DamageMarks;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.engine.runtime.MemoryShares;
 import io.flotilla.engine.worker.Control;
@@ -36,6 +37,7 @@ import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.rsm.NoMachine;
 import io.flotilla.rsm.ReplicaMachine;
+import io.flotilla.rsm.StateDamage;
 import io.flotilla.rsm.TimerState;
 import io.flotilla.rsm.WitnessMachine;
 import io.flotilla.snapshot.SnapshotMeter;
@@ -546,7 +548,8 @@ public final class ReplicaStarter {
         }
         records.addAll(catalog.preserveTombstone(entry.group));
         records.addAll(settingsWrites(entry, handle));
-        records.addAll(directories.recordWrites(entry.key()));
+        records.addAll(directories.onStarted(entry.key()));
+        records.addAll(watchDamage(entry, handle));
         SnapshotRecord snapshot = entry.snapshot;
         if (snapshot != null) {
             handle.publishSnapshot(snapshot.restored());
@@ -566,6 +569,19 @@ public final class ReplicaStarter {
                 && state.memberships().get(state.memberships().size() - 1).index() <= 1;
         List<String> waitFor = waits ? otherHosts(entry.group.initialMembership()) : List.of();
         return new Prepared(entry, new Control.Start(handle, state, firstWrite, records, waitFor, null));
+    }
+
+    /** A state keeps its mark across restarts, until a snapshot replaces it. Returns the write for a replaced one. */
+    private List<RecordWrite> watchDamage(ReplicaCatalog.Entry entry, ReplicaHandle handle) {
+        StateDamage damage = handle.machine().damage();
+        damage.setListener(() -> engine.workers().get(handle.worker()).submit(new Control.DamageChanged(handle)));
+        if (entry.snapshot != null
+                && entry.snapshot.installing()
+                && handle.machine().kind() == StateMachineKind.ON_DISK) {
+            return List.of(DamageMarks.recordWrite(handle));
+        }
+        damage.restore(entry.damage);
+        return List.of();
     }
 
     private static RecordWrite snapshotRecordWrite(SnapshotRecord snapshot) {

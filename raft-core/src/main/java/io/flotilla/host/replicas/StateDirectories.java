@@ -12,12 +12,16 @@ import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.directory.ReplicaDirectory;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.FileSystemNotFoundException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArraySet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,6 +43,10 @@ public final class StateDirectories {
         volatile boolean obsolete;
         /** Whether the directory was created for a new replica, and so is obsolete if that is never recorded. */
         volatile boolean created;
+        /** Whether the last start has found another owner's directory. */
+        volatile boolean foreign;
+        /** The directory, if it has a state but no owner yet. */
+        volatile @Nullable ReplicaDirectory unmarked;
 
         Location(DirectoryRecord record) {
             this.record = record;
@@ -47,6 +55,9 @@ public final class StateDirectories {
 
     private final Path hostDirectory;
     private final Engine engine;
+    private final DirectoryOwner owner;
+    private final Set<Path> roots = new CopyOnWriteArraySet<>();
+    private volatile Runnable rootListener = () -> {};
     private final ReplicaCatalog catalog;
     private final Map<ReplicaKey, Location> locations = new ConcurrentHashMap<>();
 
@@ -54,6 +65,7 @@ public final class StateDirectories {
     StateDirectories(Path hostDirectory, Engine engine, ReplicaCatalog catalog) {
         this.hostDirectory = hostDirectory;
         this.engine = engine;
+        this.owner = new DirectoryOwner(engine.identity());
         this.catalog = catalog;
         catalog.store().records().forEach((name, bytes) -> {
             if (RecordKeys.isDirectoryKey(name)) {
@@ -63,11 +75,64 @@ public final class StateDirectories {
                 location.stored = location.record;
                 location.obsolete = !isRecorded(key);
                 locations.put(key, location);
+                addRootOf(location.record);
                 if (location.obsolete) {
                     var unused = engine.runCleanup(() -> tryDelete(key, location));
                 }
             }
         });
+    }
+
+    private void addRootOf(DirectoryRecord record) {
+        ReplicaDirectory directory = tryResolve(record);
+        if (directory != null) {
+            addRoot(Objects.requireNonNull(directory.path().getParent()));
+        }
+    }
+
+    private @Nullable ReplicaDirectory tryResolve(DirectoryRecord record) {
+        try {
+            return resolve(hostDirectory, record);
+        } catch (FileSystemNotFoundException | IllegalArgumentException e) {
+            return null; // the replica's start names the root again
+        }
+    }
+
+    /** Adds an absolute path under which state machines keep their files. */
+    public void addRoot(Path root) {
+        if (roots.add(root)) {
+            rootListener.run();
+        }
+    }
+
+    public List<Path> roots() {
+        return List.copyOf(roots);
+    }
+
+    /** Sets the callback for a new root, and calls it if there is one already. It must not block. */
+    public void setRootListener(Runnable listener) {
+        rootListener = listener;
+        if (!roots.isEmpty()) {
+            listener.run();
+        }
+    }
+
+    /** Whether the directory at {@code path}, which has that replica's name, is in use or about to be deleted. Blocks. */
+    public boolean isOwned(ReplicaKey key, Path path) throws IOException {
+        Location location = locations.get(key);
+        if (location == null || location.foreign) {
+            return false;
+        }
+        ReplicaDirectory own = tryResolve(location.record);
+        return own == null
+                || own.path().equals(path)
+                || (Files.exists(own.path()) && Files.isSameFile(own.path(), path));
+    }
+
+    /** Whether the replica cannot start, because another owner's directory is in the place of its own. */
+    public boolean isForeign(ReplicaKey key) {
+        Location location = locations.get(key);
+        return location != null && location.foreign;
     }
 
     private boolean isRecorded(ReplicaKey key) {
@@ -110,7 +175,8 @@ public final class StateDirectories {
      * for an import until the record of the new directory is durable. A directory that this host has not created is
      * recorded only once a replica has started on it.
      */
-    ReplicaDirectory claim(ReplicaKey key, Path root, boolean imports) {
+    ReplicaDirectory claim(ReplicaKey key, Path root, boolean imports) throws IOException {
+        addRoot(root);
         onStartFailed(key);
         Location earlier = locations.get(key);
         if (earlier != null && !tryDelete(key, earlier)) {
@@ -120,13 +186,15 @@ public final class StateDirectories {
                             + " cannot start, because the directory of an earlier replica with these ids cannot be deleted; see the log",
                     null);
         }
+        ReplicaDirectory directory = new ReplicaDirectory(root, key.groupId(), key.replicaId());
+        requireOwn(key, directory);
         DirectoryRecord record = recordOf(key, root);
         Location location = locations.computeIfAbsent(key, unused -> new Location(record));
         location.record = record;
         if (!record.equals(location.stored)) {
             location.stored = null;
         }
-        ReplicaDirectory directory = new ReplicaDirectory(root, key.groupId(), key.replicaId());
+
         location.created = !isRecorded(key) && Files.notExists(directory.path());
         if (location.created) {
             var durable = engine.workers()
@@ -137,7 +205,29 @@ public final class StateDirectories {
                 engine.await(durable, RECORD_TIMEOUT);
             }
         }
+        if (directory.owner() == null) {
+            if (directory.hasState()) {
+                location.unmarked = directory;
+            } else {
+                directory.setOwner(owner.text());
+            }
+        }
         return directory;
+    }
+
+    private void requireOwn(ReplicaKey key, ReplicaDirectory directory) throws IOException {
+        Location known = locations.get(key);
+        String conflict = owner.conflict(directory, known != null);
+        if (known != null) {
+            known.foreign = conflict != null;
+            known.unmarked = null;
+        }
+        if (conflict != null) {
+            throw new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED,
+                    key + " cannot start: " + conflict + "; mount this host's own disks, or move that directory away",
+                    null);
+        }
     }
 
     /**
@@ -151,9 +241,20 @@ public final class StateDirectories {
         }
     }
 
-    /** The write that records a claimed directory, if it may not be recorded yet. */
-    List<RecordWrite> recordWrites(ReplicaKey key) {
+    /**
+     * Called when a replica's state has opened, and fits its log. Only then is a directory without an owner adopted.
+     * Returns the write that records the directory, if it may not be recorded yet. Blocks.
+     */
+    List<RecordWrite> onStarted(ReplicaKey key) {
         Location location = locations.get(key);
+        ReplicaDirectory unmarked = location == null ? null : location.unmarked;
+        try {
+            if (unmarked != null) {
+                unmarked.setOwner(owner.text());
+            }
+        } catch (IOException e) {
+            LOG.warn("{} cannot name the owner of its directory until its next start: {}", key, e.toString());
+        }
         return location == null || location.record.equals(location.stored)
                 ? List.of()
                 : List.of(new RecordWrite(RecordKeys.directoryKey(key), RecordCodec.encode(location.record)));
@@ -189,7 +290,7 @@ public final class StateDirectories {
                             key,
                             location.record.root());
                 } else {
-                    directory.delete();
+                    owner.deleteIfOwned(directory);
                 }
             } catch (IOException | RuntimeException e) {
                 LOG.error("{} cannot delete its directory, and tries again when the host is next opened", key, e);

@@ -37,7 +37,7 @@ public final class Directories {
     }
 
     /** The entries of a directory, in ascending order. */
-    static List<Path> list(Path directory) throws IOException {
+    public static List<Path> list(Path directory) throws IOException {
         List<Path> entries = new ArrayList<>();
         try (DirectoryStream<Path> all = Files.newDirectoryStream(directory)) {
             all.forEach(entries::add);

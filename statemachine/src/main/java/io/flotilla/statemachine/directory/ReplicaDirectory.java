@@ -10,6 +10,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * root/GROUP-REPLICA/
+ *   OWNER                the host and log store that the directory belongs to, and a line feed
  *   CURRENT              the name of the live generation, and a line feed
  *   GENERATION/state/    what the state machine opens
  *   GENERATION/header    the snapshot's header, if the generation was received from a peer
@@ -30,10 +32,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaDirectory {
     private static final String POINTER = "CURRENT";
-    private static final String NEW_POINTER = "CURRENT.new";
+    private static final String OWNER = "OWNER";
+    private static final String NEW = ".new";
     private static final String FIRST_GENERATION = "initial";
     private static final Pattern NAME = Pattern.compile("[a-z0-9][a-z0-9-]{0,200}");
-    private static final int MAX_POINTER_BYTES = 256;
+    private static final int MAX_LINE_BYTES = 1024;
 
     /** Shared by all instances, because a predecessor's checkpoint may still wait for its deletion. */
     private static final AtomicLong NAMES = new AtomicLong();
@@ -60,18 +63,57 @@ public final class ReplicaDirectory {
 
     /** The name of the live generation; null if there is none yet. */
     public @Nullable String live() throws IOException {
-        Path pointer = path.resolve(POINTER);
+        String name = readLine(POINTER);
+        if (name != null && !NAME.matcher(name).matches()) {
+            throw new IOException(path.resolve(POINTER) + " is damaged");
+        }
+        return name;
+    }
+
+    /** The text that names the owner; null if there is none, as in a directory of release 0.6. */
+    public @Nullable String owner() throws IOException {
+        return readLine(OWNER);
+    }
+
+    /** Creates the directory if need be, and names its owner in printable ASCII. Durable when it returns. */
+    public void setOwner(String owner) throws IOException {
+        Directories.createDurably(path);
+        replaceLine(OWNER, owner);
+        Directories.sync(path);
+    }
+
+    /** Whether the directory exists, and has a generation. */
+    public boolean hasState() throws IOException {
+        return Files.isDirectory(path)
+                && Directories.list(path).stream().anyMatch(entry -> Files.isDirectory(entry.resolve("state")));
+    }
+
+    private static boolean holdsState(Path entry) {
+        return !List.of(OWNER, OWNER + NEW, POINTER + NEW).contains(String.valueOf(entry.getFileName()));
+    }
+
+    private @Nullable String readLine(String name) throws IOException {
+        Path file = path.resolve(name);
         try {
-            String name = Files.size(pointer) > MAX_POINTER_BYTES
+            return Files.size(file) > MAX_LINE_BYTES
                     ? ""
-                    : new String(Files.readAllBytes(pointer), US_ASCII).strip();
-            if (!NAME.matcher(name).matches()) {
-                throw new IOException(pointer + " is damaged");
-            }
-            return name;
+                    : new String(Files.readAllBytes(file), US_ASCII).strip().replaceAll("[^ -~]", "?");
         } catch (NoSuchFileException e) {
             return null;
         }
+    }
+
+    /** Replaces a file atomically. The caller syncs the directory. */
+    private void replaceLine(String name, String line) throws IOException {
+        Path next = path.resolve(name + NEW);
+        try (FileChannel file = FileChannel.open(
+                next, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
+            for (ByteBuffer text = US_ASCII.encode(line + "\n"); text.hasRemaining(); ) {
+                file.write(text);
+            }
+            file.force(true);
+        }
+        Files.move(next, path.resolve(name), StandardCopyOption.ATOMIC_MOVE);
     }
 
     /** Returns the live state, which is new and empty if the replica has none. */
@@ -81,7 +123,7 @@ public final class ReplicaDirectory {
             live = FIRST_GENERATION;
             Directories.createDurably(path);
             for (Path entry : Directories.list(path)) {
-                if (!entry.equals(generation(live)) && !entry.equals(path.resolve(NEW_POINTER))) {
+                if (!entry.equals(generation(live)) && holdsState(entry)) {
                     throw new IOException(path + " holds " + entry.getFileName() + ", but no file " + POINTER);
                 }
             }
@@ -105,15 +147,7 @@ public final class ReplicaDirectory {
             throw new NoSuchFileException(stateOf(name).toString(), null, "the replica's state is missing");
         }
         if (!name.equals(liveIfReadable())) {
-            Path next = path.resolve(NEW_POINTER);
-            try (FileChannel file = FileChannel.open(
-                    next, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
-                for (ByteBuffer text = US_ASCII.encode(name + "\n"); text.hasRemaining(); ) {
-                    file.write(text);
-                }
-                file.force(true);
-            }
-            Files.move(next, path.resolve(POINTER), StandardCopyOption.ATOMIC_MOVE);
+            replaceLine(POINTER, name);
         }
         Directories.sync(path); // a killed process may have left the pointer in the page cache
     }
@@ -132,7 +166,10 @@ public final class ReplicaDirectory {
     public void deleteLeftovers() throws IOException {
         String live = live();
         for (Path entry : Directories.list(path)) {
-            if (live != null && !entry.equals(generation(live)) && !entry.equals(path.resolve(POINTER))) {
+            if (live != null
+                    && !entry.equals(generation(live))
+                    && !entry.equals(path.resolve(POINTER))
+                    && !entry.equals(path.resolve(OWNER))) {
                 Directories.delete(entry);
             }
         }

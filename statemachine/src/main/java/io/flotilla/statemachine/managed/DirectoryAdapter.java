@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +49,14 @@ final class DirectoryAdapter implements OnDiskStateMachine<Checkpoint> {
             // leftovers only take space, and the next start tries again
         }
         return index;
+    }
+
+    void verify(StopSignal stop) throws Exception {
+        machine.verify(stop);
+    }
+
+    List<String> warnings() {
+        return machine.warnings();
     }
 
     @Override

@@ -64,6 +64,16 @@ public final class ManagedDirectory implements ManagedStateMachine {
         return openedIndex;
     }
 
+    /** See {@link DirectoryStateMachine#verify}. Call it after {@link #open}, before any other thread has this. */
+    public void verify(StopSignal stop) throws Exception {
+        instance.adapter.verify(stop);
+    }
+
+    /** See {@link DirectoryStateMachine#warnings}. Threading as for {@link #verify}. */
+    public List<String> warnings() {
+        return instance.adapter.warnings();
+    }
+
     @Override
     public void update(CommandBatch batch) throws Exception {
         instance.managed.update(batch);

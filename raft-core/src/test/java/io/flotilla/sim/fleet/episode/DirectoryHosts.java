@@ -111,7 +111,7 @@ final class DirectoryHosts {
         return disk(hostId).openFiles() == 0
                 && stage.snapshots(hostId).names().isEmpty()
                 && (members().contains(hostId)
-                        ? replicas.size() == 1 && list(replicas.get(0)).size() == 2
+                        ? replicas.size() == 1 && list(replicas.get(0)).size() == 3
                         : replicas.isEmpty());
     }
 

@@ -218,7 +218,7 @@ class DirectoryStateMachineTest {
                         .startReplica(
                                 GroupConfig.founding(GROUP, 3, Map.of(1L, "h1", 2L, "h2", 3L, "h3")),
                                 episode.machines.apply("h3")))
-                .hasMessageContaining("its log ends at 0");
+                .hasMessageContaining("/state/1-3 belongs to");
         hosts.crash("h3", 100);
         episode.open("h3");
         episode.stage.runFor(5_000);

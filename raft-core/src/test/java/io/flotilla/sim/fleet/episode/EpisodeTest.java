@@ -39,6 +39,12 @@ class EpisodeTest {
         forEachSeed(seed -> IncompleteBatches.run(seed, kind));
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void stateDiskFaultStaysContained(StateDiskFaults.Kind kind) {
+        forEachSeed(seed -> StateDiskFaults.run(seed, kind));
+    }
+
     @Test
     void largeMessagesStayWhole() {
         forEachSeed(LargeMessages::run);

@@ -27,10 +27,11 @@ public final class Episodes {
                                     "episode " + kind, (seed, exports) -> Histories.run(seed, kind, exports))))
             .toList();
 
-    /** A seed runs one entry of each row that matches it. No row matches the ordinal 2 modulo 8. */
+    /** A seed runs one entry of each row that matches it. */
     private static final List<Row> LONG = List.of(
             new Row(4, 0, kinds(SnapshotFaults.Kind.values(), SnapshotFaults::run)),
             new Row(8, 1, single("directories", DirectoryFaults::run)),
+            new Row(8, 2, kinds(StateDiskFaults.Kind.values(), StateDiskFaults::run)),
             new Row(8, 3, single("large messages", LargeMessages::run)),
             new Row(8, 5, kinds(IncompleteBatches.Kind.values(), IncompleteBatches::run)),
             new Row(8, 6, single("forgotten peers", ForgottenPeers::run)),

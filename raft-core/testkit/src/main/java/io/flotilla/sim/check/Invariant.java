@@ -87,6 +87,7 @@ public enum Invariant {
     HONEST_HEALTH("health reports a host that cannot serve, and a move that cannot proceed, with the reason"),
     DIRECTORIES_WHOLE(
             "a directory state machine counts every write once through faults at any step, and no file is left over"),
+    STATE_PROTECTED("damage does not spread, a foreign state is left alone, and no transfer fills a disk"),
     GROUPS_ISOLATED("a dead, slow or hung group leaves the others their memory and threads, and no cleanup is dropped"),
     FAILED_STATE("a state machine that has thrown gets no further command and no read, and its replica recovers"),
     APPLICATION_VERSIONS(

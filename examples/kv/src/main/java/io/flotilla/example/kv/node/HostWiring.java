@@ -68,6 +68,7 @@ public final class HostWiring {
                         logStore,
                         (deployment, hostId, listen, clock) ->
                                 transport.create(config.deployment(), hostId, listen, clock))
+                .stateDirectory(config.stateDir())
                 .listenAddress(config.listen().toString())
                 .advertisedAddress(config.advertised())
                 .addresses(addresses(config))

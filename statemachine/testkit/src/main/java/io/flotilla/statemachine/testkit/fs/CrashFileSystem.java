@@ -9,6 +9,8 @@ import java.nio.file.PathMatcher;
 import java.nio.file.WatchService;
 import java.nio.file.attribute.UserPrincipalLookupService;
 import java.nio.file.spi.FileSystemProvider;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -22,12 +24,14 @@ import org.jspecify.annotations.Nullable;
 public final class CrashFileSystem extends FileSystem {
     final Node root = new Node(true);
     final long id;
+    final CrashStore store = new CrashStore(this);
 
     private final Random random;
     private long steps;
     private long powerFailsAfter = Long.MAX_VALUE;
     private long fullAfter = Long.MAX_VALUE;
     private long writtenBytes;
+    private long refusedWrites;
     private int openChannels;
     private int boot;
 
@@ -55,6 +59,21 @@ public final class CrashFileSystem extends FileSystem {
     /** After this many more changes and syncs, nothing can be created or written until {@link #freeSpace}. */
     public synchronized void fillAfter(long moreSteps) {
         fullAfter = steps + moreSteps;
+    }
+
+    /** Sets the size of the disk, which is unlimited at first. Once files take that much, nothing can be written. */
+    public void setCapacity(long bytes) {
+        store.capacityBytes = bytes;
+    }
+
+    /** The total length of all files. A file with several links counts once. */
+    public synchronized long usedBytes() {
+        return root.size(Collections.newSetFromMap(new IdentityHashMap<>()));
+    }
+
+    /** The number of operations that have failed for lack of space. */
+    public synchronized long refusedWrites() {
+        return refusedWrites;
     }
 
     /** Ends {@link #fillAfter}. */
@@ -110,7 +129,9 @@ public final class CrashFileSystem extends FileSystem {
     void step(boolean needsSpace) throws IOException {
         steps++;
         requirePower();
-        if (needsSpace && steps > fullAfter) {
+        if (needsSpace
+                && (steps > fullAfter || (store.capacityBytes != Long.MAX_VALUE && store.getUsableSpace() == 0))) {
+            refusedWrites++;
             throw new IOException("No space left on device");
         }
     }
@@ -168,7 +189,7 @@ public final class CrashFileSystem extends FileSystem {
 
     @Override
     public Iterable<FileStore> getFileStores() {
-        return List.of();
+        return List.of(store);
     }
 
     @Override

@@ -253,7 +253,7 @@ public final class CrashProvider extends FileSystemProvider {
 
     @Override
     public FileStore getFileStore(Path path) {
-        throw new UnsupportedOperationException();
+        return ((CrashFileSystem) path.getFileSystem()).store;
     }
 
     @Override

@@ -61,6 +61,16 @@ final class Node {
         entries.values().forEach(node -> node.losePower(survives, visited));
     }
 
+    /** The length of the files in this tree that are not yet {@code counted}. */
+    long size(Set<Node> counted) {
+        return counted.add(this)
+                ? length
+                        + entries.values().stream()
+                                .mapToLong(node -> node.size(counted))
+                                .sum()
+                : 0;
+    }
+
     BasicFileAttributes attributes() {
         return new Attributes(isDirectory, length, this);
     }

@@ -1,0 +1,117 @@
+package io.flotilla.snapshot;
+
+import io.flotilla.statemachine.directory.ReplicaDirectory;
+import java.io.IOException;
+import java.nio.file.FileStore;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps snapshot transfers from filling a host's disks. A new member's snapshot must fit beside the other transfers and
+ * the disk's reserve. A voter's may use most of the reserve, and goes before those of new members, because its group
+ * may have no quorum without it. Thread safe; no disk is called under the lock.
+ */
+public final class DiskSpace {
+    /** The bytes that a snapshot has yet to take on one disk. */
+    static final class Claim {
+        private final String name;
+        private final Path path;
+        private final FileStore disk;
+        private final boolean voter;
+        private final long keptBytes;
+        private volatile long pendingBytes;
+
+        private Claim(String name, Path path, DiskUsage usage, long length, boolean voter) {
+            this.name = name;
+            this.path = path;
+            this.disk = usage.disk();
+            this.voter = voter;
+            this.keptBytes = voter ? usage.floorBytes(length) : usage.reserveBytes();
+            this.pendingBytes = length;
+        }
+
+        /** Checks that the rest still fits. Other writers may have taken half of the kept space meanwhile. Blocks. */
+        void beforeWrite(int bytes) throws IOException {
+            require(path, disk.getUsableSpace(), pendingBytes, keptBytes / 2);
+            long rest = pendingBytes - bytes; // only the transfer's thread writes
+            pendingBytes = rest;
+        }
+    }
+
+    private final @Nullable Path snapshotDirectory;
+    private final @Nullable Path stateDirectory;
+    /** Guarded by {@code this}. */
+    private final List<Claim> claims = new ArrayList<>();
+
+    private volatile boolean stateDiskLow;
+
+    /** Each directory is null if it is unknown, and its disk is then not protected. */
+    public DiskSpace(@Nullable Path snapshotDirectory, @Nullable Path stateDirectory) {
+        this.snapshotDirectory = snapshotDirectory;
+        this.stateDirectory = stateDirectory;
+    }
+
+    /** Whether a disk of the state machines had less free space than its reserve a moment ago. Does not block. */
+    public boolean isStateDiskLow() {
+        return stateDiskLow;
+    }
+
+    public void setStateDiskLow(boolean low) {
+        stateDiskLow = low;
+    }
+
+    /**
+     * Claims the space for a snapshot from a peer, until it is written or {@linkplain #release released}. Blocks.
+     *
+     * @return null if the disk is unknown
+     * @throws IOException if it does not fit; the caller must release the name
+     */
+    @Nullable
+    Claim claim(String name, long length, IncomingSnapshot.Receiver receiver) throws IOException {
+        ReplicaDirectory directory = receiver.directory();
+        if (directory == null && receiver.onDisk() && !receiver.voter()) {
+            claim(name, stateDirectory, length, false); // the restore makes a second copy before the file is deleted
+        }
+        return claim(
+                name, directory == null ? snapshotDirectory : directory.path().getParent(), length, receiver.voter());
+    }
+
+    private @Nullable Claim claim(String name, @Nullable Path path, long length, boolean voter) throws IOException {
+        DiskUsage usage = path == null ? null : DiskUsage.of(path);
+        if (path == null || usage == null) {
+            return null;
+        }
+        Claim claim = new Claim(name, path, usage, length, voter);
+        synchronized (this) {
+            claims.removeIf(other -> other.pendingBytes == 0);
+            long claimedBytes = claims.stream()
+                    .filter(other -> other.disk.equals(claim.disk) && (other.voter || !voter))
+                    .mapToLong(other -> other.pendingBytes)
+                    .sum();
+            require(path, usage.freeBytes(), length, claimedBytes + claim.keptBytes);
+            claims.add(claim);
+        }
+        return claim;
+    }
+
+    synchronized void release(String name) {
+        claims.removeIf(claim -> claim.name.equals(name));
+    }
+
+    /** Checks that a file that is being saved for a transfer may grow by {@code moreBytes}. Blocks. */
+    void requireForSave(long writtenBytes, long moreBytes) throws IOException {
+        DiskUsage usage = snapshotDirectory == null ? null : DiskUsage.of(snapshotDirectory);
+        if (snapshotDirectory != null && usage != null) {
+            require(snapshotDirectory, usage.freeBytes(), moreBytes, usage.floorBytes(writtenBytes));
+        }
+    }
+
+    private static void require(Path path, long freeBytes, long neededBytes, long keptBytes) throws IOException {
+        if (freeBytes - keptBytes < neededBytes) {
+            throw new IOException("not enough disk space: the snapshot needs " + neededBytes + " more bytes, "
+                    + freeBytes + " are free, and " + keptBytes + " are reserved; free space in " + path);
+        }
+    }
+}
