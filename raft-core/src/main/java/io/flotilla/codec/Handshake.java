@@ -81,6 +81,9 @@ public record Handshake(
     /** Feature: exchanges {@link io.flotilla.model.Message.LagReport lag reports}. */
     public static final long LAG_REPORTS = 1L << 21;
 
+    /** Feature: tells a member that cannot apply when a quorum needs it, and accepts progress notices from members. */
+    public static final long MEMBER_NOTICES = 1L << 24;
+
     /** Feature: reports on each accepted connection that bytes arrive, and expects that on each dialled one. */
     public static final long PROGRESS_REPORTS = 1L << 28;
 

@@ -162,7 +162,7 @@ public sealed interface HostRequest {
         public enum Kind {
             /**
              * Supplier to leader: member {@code replicaId} has fetched more of the snapshot at {@code index}. If {@code
-             * replicaId} is 0, the save of that snapshot has advanced.
+             * replicaId} is 0, the save of that snapshot has advanced. A member that names itself is still storing it.
              */
             PROGRESS,
             /** Leader to member and supplier: the group cannot commit without member {@code replicaId}. */

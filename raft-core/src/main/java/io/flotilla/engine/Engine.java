@@ -348,6 +348,7 @@ public final class Engine {
                         | Handshake.SUBSCRIPTIONS
                         | Handshake.FLOW_CONTROL
                         | Handshake.LAG_REPORTS
+                        | Handshake.MEMBER_NOTICES
                 : 0;
     }
 

@@ -62,7 +62,7 @@ record PeriodicWork(WorkerParts parts, PeerEvents peers, FrameDelivery frames) i
         parts.reclaimer.runHousekeeping();
         parts.compaction.syncNext();
         parts.snapshotFetcher.runHousekeeping();
-        parts.lifecycle.installer().runHousekeeping(nowNs);
+        parts.lifecycle.installer().runHousekeeping(nowNs, parts.snapshotFetcher::isFetching);
         publishGauges();
     }
 

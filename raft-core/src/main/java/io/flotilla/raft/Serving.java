@@ -136,6 +136,20 @@ public final class Serving {
 
     /** Whether a member is a voter, and this leader lacks a quorum of voters that {@link #isReplicating replicate}. */
     public boolean isNeededForQuorum(long member, long nowNs) {
+        return isNeeded(member, voter -> true, nowNs);
+    }
+
+    /** As {@link #isNeededForQuorum}, but without the voters that apply nothing, because they may refuse entries. */
+    public boolean mustTakeEntries(long member, long nowNs) {
+        return isNeeded(member, this::applies, nowNs);
+    }
+
+    private boolean applies(long member) {
+        Progress progress = progress(member);
+        return progress != null && progress.applyLagNs() != Message.LagReport.UNKNOWN;
+    }
+
+    private boolean isNeeded(long member, LongPredicate counts, long nowNs) {
         IndexedMembership replicas = raft.replicas();
         int position = replicas.positionOf(member);
         if (position < 0 || !replicas.isVoter(position)) {
@@ -143,7 +157,8 @@ public final class Serving {
         }
         boolean[] replicating = new boolean[replicas.size()];
         for (int i = 0; i < replicating.length; i++) {
-            replicating[i] = i == replicas.self() || isReplicating(replicas.idAt(i), nowNs);
+            replicating[i] =
+                    i == replicas.self() || (isReplicating(replicas.idAt(i), nowNs) && counts.test(replicas.idAt(i)));
         }
         return !Quorum.isQuorumActive(replicating, replicas.incoming(), replicas.outgoing());
     }

@@ -90,6 +90,11 @@ final class LagMonitor {
         if (leads()) {
             raft.serving().setLag(report.from(), report.lagNs());
             reportedLag |= report.lagNs() > 0;
+            if (report.lagNs() == LagReport.UNKNOWN
+                    && report.wantsReply()
+                    && raft.serving().mustTakeEntries(report.from(), protocolNowNs)) {
+                replica.offers().notifyNeeded(report.from());
+            }
         } else {
             leaderLagNs = report.lagNs();
             onLeaderCommit(report.term(), report.index());

@@ -230,14 +230,14 @@ public final class OutgoingTransfers {
     /** Returns whether the transfer continues. {@code match} is null unless this replica leads. */
     private boolean advance(SnapshotTransfer transfer, @Nullable Long match) {
         long compacted = raft.firstIndex() - 1;
-        if (match != null && match >= compacted) {
+        if (match != null && match >= compacted && !transfer.isRequested()) {
             transfer.onCatchingUp(match, raft.commitIndex());
             return match < checkedCommit;
         }
 
         transfer.onMemberBehind();
         transfer.expire(compacted);
-        if (match != null) {
+        if (match != null || transfer.isRequested()) {
             return true;
         }
         reportProgress(transfer);

@@ -58,12 +58,10 @@ public final class Replica extends Scheduled {
     private RoleKind lastRole = RoleKind.FOLLOWER;
     private @Nullable String failure;
     /**
-     * Whether the state machine is restoring a snapshot, or awaits an upgrade. Meanwhile the replica replicates its
+     * Null unless the state machine is restoring a snapshot, or awaits an upgrade. Meanwhile the replica replicates its
      * log, but serves nothing.
      */
-    private boolean installing;
-    /** The bytes of log that were written while {@link #installing}. */
-    private long waitingLogBytes;
+    private @Nullable WaitingLog waitingLog;
     /** A status text that overrides the usual one; null for none. */
     private @Nullable String statusOverride;
 
@@ -130,7 +128,7 @@ public final class Replica extends Scheduled {
 
     /** Limits the replica to elections and replication during a snapshot restore. Call before {@link #process}. */
     public void enterInstallingState(String why) {
-        installing = true;
+        waitingLog = new WaitingLog(handle.takeWaitingLogSize());
         statusOverride = why;
         feed.setPaused(true);
         raft.serving().deferElections();
@@ -143,7 +141,7 @@ public final class Replica extends Scheduled {
      */
     public void awaitUpgrade(int requiredVersion) {
         handle.publishMissingUpgrade(requiredVersion, applicationVersion());
-        installing = true;
+        waitingLog = new WaitingLog(snapshots.retained().size());
         raft.serving().deferElections();
         publishStatus(iterationNs);
         failPending(new FlotillaException.Unavailable(Outcome.UNKNOWN, key + " is " + handle.statusText(), null));
@@ -154,13 +152,13 @@ public final class Replica extends Scheduled {
         return Handshake.applicationVersion(services.featuresOf(services.hostId()));
     }
 
-    /** The bytes of log that cannot be applied or compacted until a restore ends, or the host is upgraded. */
-    public long waitingLogBytes() {
-        return waitingLogBytes;
+    /** Null unless the replica {@link #isInstalling}. */
+    public @Nullable WaitingLog waitingLog() {
+        return waitingLog;
     }
 
     public boolean isInstalling() {
-        return installing;
+        return waitingLog != null;
     }
 
     /** Sets a status text that overrides the usual one; null clears it. */
@@ -378,11 +376,11 @@ public final class Replica extends Scheduled {
         if (failure != null) {
             return;
         }
-        if (feed.missingVersion(raft.commitIndex()) != 0 && !installing) {
+        if (feed.missingVersion(raft.commitIndex()) != 0 && !isInstalling()) {
             awaitUpgrade(feed.missingVersion(raft.commitIndex()));
         }
         assertWorkIsMarked();
-        if (isMarked(SNAPSHOTS) && !installing) {
+        if (isMarked(SNAPSHOTS) && !isInstalling()) {
             snapshots.process(nowNs);
         }
         // Apply committed entries first, so that follow-up proposals from their callers are sent in this iteration.
@@ -494,13 +492,13 @@ public final class Replica extends Scheduled {
                 if (message instanceof Message.ReplicateAck) {
                     lag.beforeAcknowledgement(message.to());
                 }
-                services.send(host, installing ? markRestoring(message, host) : message);
+                services.send(host, isInstalling() ? markRestoring(message, host) : message);
             }
         }
         if (update.write != null) {
             services.save(update.write);
-            if (installing) {
-                update.write.blocks().forEach(block -> waitingLogBytes += block.length());
+            if (waitingLog != null) {
+                waitingLog.add(update.write.blocks(), services);
             }
         }
         for (int i = 0; i < update.ranges.size(); i++) {
@@ -683,7 +681,7 @@ public final class Replica extends Scheduled {
     public void publishStatus(long nowNs) {
         if (failure == null) {
             String active = handle.isWitness() ? "witness" : raft.role().describe();
-            String role = installing ? "installing" : active;
+            String role = isInstalling() ? "installing" : active;
             String text = statusOverride == null && clock != null ? clock.problem() : statusOverride;
             if (handle.awaitsUpgrade()) {
                 handle.publishRole("waiting", "waiting: " + handle.missingUpgrade());
@@ -753,7 +751,7 @@ public final class Replica extends Scheduled {
     /** Whether everything is applied, synced and compacted, and no caller waits, so that no timer is needed. */
     public boolean isIdle() {
         return failure == null
-                && !installing
+                && !isInstalling()
                 && (clock == null || !clock.isBlocked())
                 && callers().isEmpty()
                 && lag.isIdle(iterationNs)

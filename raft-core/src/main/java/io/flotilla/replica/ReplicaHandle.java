@@ -71,6 +71,7 @@ public final class ReplicaHandle {
     private volatile long logBytes;
 
     private volatile @Nullable LogSize appliedLogSize;
+    private volatile @Nullable LogSize waitingLogSize;
     /** Why this replica cannot fetch a snapshot, or as a leader supply one; null if nothing hinders that. */
     private volatile @Nullable String snapshotFailure;
 
@@ -172,6 +173,17 @@ public final class ReplicaHandle {
         LogSize size = appliedLogSize;
         appliedLogSize = null;
         return size;
+    }
+
+    /** Sets the size of the stored log of a replica that starts without a state machine. Call before it starts. */
+    public void restoreWaitingLogSize(LogSize size) {
+        waitingLogSize = size;
+    }
+
+    LogSize takeWaitingLogSize() {
+        LogSize size = waitingLogSize;
+        waitingLogSize = null;
+        return size == null ? new LogSize(0, 0) : size;
     }
 
     void publishLogBytes(long bytes) {

@@ -100,9 +100,21 @@ public final class RetainedLog {
     void onStarted(long appliedIndex, @Nullable LogSize stored) {
         long entries = appliedIndex - compactedAtStart;
         if (entries > 0) {
-            LogSize size = stored != null ? stored : new LogSize(entries * ASSUMED_ENTRY_BYTES, entries);
+            LogSize size = sizeOrEstimate(stored, entries);
             add(appliedIndex, size.bytes(), size.blocks());
         }
+    }
+
+    /** {@code stored} is what the log store reports for that many entries; null if it reports nothing. */
+    public static LogSize sizeOrEstimate(@Nullable LogSize stored, long entries) {
+        return stored != null ? stored : new LogSize(entries * ASSUMED_ENTRY_BYTES, entries);
+    }
+
+    /** The size of the applied log that counts against the budget. */
+    LogSize size() {
+        applied.compactTo(raft.firstIndex() - 1);
+        long last = beforeWindow(raft.lastIndex());
+        return new LogSize(applied.size(0, last, Unit.BYTES), applied.size(0, last, Unit.BLOCKS));
     }
 
     void onApplied(long lastIndex, int length) {

@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostRequest.SnapshotHeld;
 import io.flotilla.codec.HostRequest.SnapshotNotice;
@@ -42,6 +43,8 @@ public final class SnapshotOffers {
 
     /** Until when this replica counts as needed for a quorum. */
     private long neededUntilNs;
+    /** Null unless this replica has failed to restore the snapshot that it is installing. */
+    private @Nullable FailedRestore failedRestore;
 
     SnapshotOffers(Replica replica, Snapshots snapshots, ReplicaServices services) {
         this.replica = replica;
@@ -218,11 +221,13 @@ public final class SnapshotOffers {
 
     // ---- snapshots of followers -------------------------------------------------------------------------------------
 
-    /** Called when the leader asks which snapshot this follower has. Only the leader's log has to continue from it. */
+    /** Called when the leader, or a member whose file is damaged, asks for a snapshot from which its log continues. */
     public void onWanted(SnapshotWanted wanted, String fromHost) {
-        if (!isFromLeader(fromHost) || replica.handle().isWitness()) {
+        if (replica.handle().isWitness()
+                || !(isFromLeader(fromHost) || raft.membership().hasHost(fromHost))) {
             return;
         }
+        snapshots.transfers().to(fromHost).onRequested();
         SnapshotRecord held = snapshotFrom(wanted.index());
         if (held != null) {
             snapshots.transfers().onWanted();
@@ -261,29 +266,100 @@ public final class SnapshotOffers {
      * Called when a member reports its snapshot to the leader, or the leader passes that report to a lagging member.
      */
     public void onHeld(SnapshotHeld report, String fromHost) {
-        if (raft.role() == RoleKind.LEADER) {
+        if (failedRestore != null
+                && fromHost.equals(report.hostId())
+                && failedRestore.onAnswer(fromHost, services.nowNs())) {
+            fetch(report);
+        } else if (raft.role() == RoleKind.LEADER) {
             if (fromHost.equals(report.hostId())
                     && fromHost.equals(replica.hostOf(report.source()))
                     && isFollowedByLog(report.index())) {
                 snapshots.transfers().all().forEach(each -> each.supplier().onHeld(report, services.nowNs()));
             }
         } else if (isFromLeader(fromHost) && raft.lacks(report.index(), report.term())) {
-            SnapshotOffer offer = new SnapshotOffer(
-                    key.groupId(),
-                    replica.groupUid(),
-                    report.source(),
-                    key.replicaId(),
-                    raft.term(),
-                    report.index(),
-                    report.term(),
-                    report.length(),
-                    report.checksum());
-            services.fetch(replica, offer, report.hostId());
+            fetch(report);
         }
+    }
+
+    private void fetch(SnapshotHeld report) {
+        SnapshotOffer offer = new SnapshotOffer(
+                key.groupId(),
+                replica.groupUid(),
+                report.source(),
+                key.replicaId(),
+                raft.term(),
+                report.index(),
+                report.term(),
+                report.length(),
+                report.checksum());
+        services.fetch(replica, offer, report.hostId());
     }
 
     private boolean isFromLeader(String fromHost) {
         return raft.leaderId() != 0 && fromHost.equals(replica.leaderHost());
+    }
+
+    // ---- a replica that cannot apply --------------------------------------------------------------------------------
+
+    public void setFailedRestore(@Nullable FailedRestore restore) {
+        failedRestore = restore;
+    }
+
+    /** Whether this replica would install that snapshot. After a failed restore, another must promise some gain. */
+    public boolean accepts(long index, long term) {
+        if (!replica.isInstalling()) {
+            return raft.lacks(index, term);
+        }
+        return failedRestore != null
+                && !replica.handle().awaitsUpgrade()
+                && (failedRestore.isDamaged() ? isFollowedByLog(index) : isNeeded() && raft.lacks(index, term));
+    }
+
+    /** Whether the download of that snapshot may begin now. */
+    public boolean mayFetch(long index, long term) {
+        return !replica.isInstalling()
+                || (failedRestore != null
+                        && accepts(index, term)
+                        && failedRestore.mayFetch(isNeeded(), services.nowNs()));
+    }
+
+    /** Asks a member for a snapshot, if the received file is damaged. Call about once a second. */
+    public void askIfDamaged() {
+        List<String> hosts = reachableCopies();
+        if (failedRestore != null
+                && failedRestore.isDamaged()
+                && !hosts.isEmpty()
+                && !replica.handle().awaitsUpgrade()) {
+            services.send(
+                    failedRestore.supplier(hosts, services.nowNs()),
+                    new SnapshotWanted(0, key.groupId(), replica.groupUid(), 0, raft.firstIndex() - 1));
+        }
+    }
+
+    private List<String> reachableCopies() {
+        return raft.membership().voters().values().stream()
+                .filter(host -> !host.equals(services.hostId())
+                        && (host.equals(replica.leaderHost()) || !services.isLinkDown(host, services.hostId())))
+                .toList();
+    }
+
+    /** Whether the {@link WaitingLog} must not grow. An older leader would not say when a quorum needs this replica. */
+    public boolean refusesEntries() {
+        WaitingLog log = replica.waitingLog();
+        return switch (log == null ? WaitingLog.Limit.NONE : log.limit()) {
+            case NONE -> false;
+            case BUDGET ->
+                (failedRestore != null
+                                || replica.handle().awaitsUpgrade()
+                                || replica.handle().isStuck())
+                        && !isNeeded()
+                        && leaderHasMemberNotices();
+            case DISK -> true;
+        };
+    }
+
+    private boolean leaderHasMemberNotices() {
+        return raft.role() != RoleKind.LEADER && !services.lacksFeature(replica.leaderHost(), Handshake.MEMBER_NOTICES);
     }
 
     // ---- notices ----------------------------------------------------------------------------------------------------
@@ -295,7 +371,22 @@ public final class SnapshotOffers {
 
     /** Called when this replica has repeatedly failed to fetch the snapshot of replica {@code supplierId}. */
     public void onSupplierFailed(long supplierId) {
+        if (failedRestore != null) {
+            failedRestore.onSupplierFailed(reachableCopies());
+        }
         notifyLeader(Kind.FAILED, supplierId, 0);
+    }
+
+    /** Keeps the leader's log pinned while this replica stores chunks, and so asks for none. */
+    public void onStoring(long index) {
+        if (leaderHasMemberNotices()) {
+            notifyLeader(Kind.PROGRESS, key.replicaId(), index);
+        }
+    }
+
+    /** Tells a member that this leader cannot commit without it. */
+    void notifyNeeded(long member) {
+        sendNotice(replica.hostOf(member), Kind.NEEDED, member, 0);
     }
 
     void notifyLeader(Kind kind, long replicaId, long index) {
@@ -335,7 +426,7 @@ public final class SnapshotOffers {
 
     private void onNeeded(long member) {
         if (member == key.replicaId()) {
-            neededUntilNs = services.nowNs() + SnapshotSupplier.PATIENCE_NS;
+            neededUntilNs = services.nowNs() + Math.max(SnapshotSupplier.PATIENCE_NS, 2 * replica.electionTimeoutNs());
         } else if (raft.membership().contains(member)) {
             snapshots.transfers().to(replica.hostOf(member)).onNeeded();
         }
@@ -346,8 +437,10 @@ public final class SnapshotOffers {
         if (member == 0) {
             snapshots.transfers().onSaveProgress(supplierId, index);
         } else if (transfer != null && !transfer.isCatchingUp() && isFollowedByLog(index)) {
-            transfer.closeFile();
-            transfer.supplier().adopt(supplierId, services.nowNs());
+            if (supplierId != member) {
+                transfer.closeFile();
+                transfer.supplier().adopt(supplierId, services.nowNs());
+            }
             transfer.onFetchProgress(index);
         }
     }

@@ -54,6 +54,9 @@ public final class SnapshotTransfer {
     /** Until when the member counts as needed for a quorum. The leader repeats its judgement. */
     private long neededUntilNs;
 
+    /** Until when the member counts as asking for a snapshot itself, whatever its log holds. */
+    private long requestedUntilNs;
+
     private long offeredIndex = NO_PIN;
     private long offeredNs;
 
@@ -66,6 +69,7 @@ public final class SnapshotTransfer {
         this.supplier = new SnapshotSupplier(services.nowNs());
         this.progressNs = services.nowNs() - STALL_NS;
         this.neededUntilNs = services.nowNs();
+        this.requestedUntilNs = services.nowNs();
     }
 
     String host() {
@@ -125,6 +129,15 @@ public final class SnapshotTransfer {
     /** Called while the group cannot commit without this member. */
     void onNeeded() {
         neededUntilNs = services.nowNs() + SnapshotSupplier.PATIENCE_NS;
+    }
+
+    void onRequested() {
+        requestedUntilNs = services.nowNs() + SnapshotSupplier.PATIENCE_NS;
+        lag = -1;
+    }
+
+    boolean isRequested() {
+        return services.nowNs() - requestedUntilNs < 0;
     }
 
     boolean isNeeded() {

@@ -193,6 +193,12 @@ public final class Snapshots implements RetainedLog.Owner {
         return transfer == null ? null : transfer.snapshot();
     }
 
+    /** Whether that host has asked for a snapshot itself, and so needs none of this log after it. */
+    public boolean isRequestedBy(String host) {
+        SnapshotTransfer transfer = transfers == null ? null : transfers.find(host);
+        return transfer != null && transfer.isRequested();
+    }
+
     /** Advances and ends the transfers. Returns whether any is left. */
     public boolean updateTransfers() {
         if (transfers != null

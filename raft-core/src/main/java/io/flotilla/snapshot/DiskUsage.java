@@ -30,6 +30,10 @@ public record DiskUsage(FileStore disk, long freeBytes, long totalBytes) {
 
     /** The space that is left to the replicas that are already on the disk. */
     public long reserveBytes() {
+        return reserveOf(totalBytes);
+    }
+
+    public static long reserveOf(long totalBytes) {
         return Math.min(MAX_RESERVE_BYTES, totalBytes / 10);
     }
 

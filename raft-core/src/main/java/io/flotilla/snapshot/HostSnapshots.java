@@ -68,14 +68,15 @@ public final class HostSnapshots implements SnapshotStorage {
     /**
      * Returns the place for a snapshot from a peer: a new generation of {@code directory}, or a file if that is null.
      */
-    IncomingSnapshot.Target receive(String name, @Nullable ReplicaDirectory directory) throws IOException {
+    IncomingSnapshot.Target receive(String name, @Nullable ReplicaDirectory directory, Runnable onSynced)
+            throws IOException {
         if (directory == null) {
             return new ReceivedFile(files, name);
         }
         synchronized (this) {
             downloads.put(name, directory);
         }
-        return new ReceivedDirectory(directory, name);
+        return new ReceivedDirectory(directory, name, onSynced);
     }
 
     /** The names of the storage's files. */

@@ -3,6 +3,7 @@ package io.flotilla.snapshot;
 import io.flotilla.statemachine.directory.ReplicaDirectory;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,7 @@ public final class IncomingSnapshot {
     private @Nullable Target file;
     private DiskSpace.@Nullable Claim space;
     private long received;
+    private final AtomicLong steps = new AtomicLong();
     private @Nullable SnapshotHeader header;
 
     /**
@@ -69,7 +71,7 @@ public final class IncomingSnapshot {
             Target target = file;
             if (target == null) {
                 space = storage.space().claim(name, length, receiver);
-                target = storage.receive(name, receiver.directory());
+                target = storage.receive(name, receiver.directory(), steps::incrementAndGet);
                 file = target;
             }
             if (space != null) {
@@ -77,6 +79,7 @@ public final class IncomingSnapshot {
             }
             target.write(chunk);
             received += chunk.length;
+            steps.incrementAndGet();
             if (received == length) {
                 header = target.finish(checksum);
             }
@@ -89,6 +92,11 @@ public final class IncomingSnapshot {
     /** The bytes received so far, which is the offset of the next chunk. */
     public long received() {
         return received;
+    }
+
+    /** The number of chunks written and files synced so far. Thread safe. */
+    public long steps() {
+        return steps.get();
     }
 
     /** Null until the snapshot is complete and verified. */

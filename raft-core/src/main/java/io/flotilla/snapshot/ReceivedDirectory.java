@@ -23,10 +23,10 @@ public final class ReceivedDirectory implements IncomingSnapshot.Target {
     private final SnapshotParser parser;
     private boolean created;
 
-    ReceivedDirectory(ReplicaDirectory directory, String name) {
+    ReceivedDirectory(ReplicaDirectory directory, String name, Runnable onSynced) {
         this.directory = directory;
         this.name = name;
-        this.unpacker = new DirectoryUnpacker(directory.stateOf(name));
+        this.unpacker = new DirectoryUnpacker(directory.stateOf(name), onSynced);
         this.parser = new SnapshotParser(unpacker);
     }
 

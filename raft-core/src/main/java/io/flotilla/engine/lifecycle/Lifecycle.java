@@ -1,6 +1,7 @@
 package io.flotilla.engine.lifecycle;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.identity.PeerIncarnations;
@@ -277,6 +278,11 @@ public final class Lifecycle {
         ReplicaHandle handle = start.handle();
         if (fenced != null) {
             handle.publishRole("failed", "failed: " + fenced);
+            return;
+        }
+        SnapshotRecord snapshot = handle.snapshot();
+        if (snapshot != null && snapshot.installing() && !handle.awaitsUpgrade()) {
+            installs.resume(handle, start.start());
             return;
         }
         RaftNode raft = createRaftNode(handle, start.start());

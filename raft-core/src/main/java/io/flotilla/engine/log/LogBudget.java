@@ -5,6 +5,8 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.replica.AppliedLog.Unit;
 import io.flotilla.replica.RetainedLog.Reason;
+import io.flotilla.replica.WaitingLog;
+import io.flotilla.snapshot.DiskUsage;
 import io.flotilla.spi.StoreCapacity;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -93,6 +95,17 @@ public final class LogBudget {
     /** How much the log can grow until it reaches the target; negative above it. */
     long headroom(LogUsage host, Unit unit) {
         return -above(host, unit, host.sizeFrom(Reason.HOST_DOWN, unit), 0.5);
+    }
+
+    /** The waiting log gets the half of the budget above the target. On the disk, it leaves space for garbage. */
+    WaitingLog.Limit waitingLimit(LogUsage host) {
+        long diskBytes = capacity.get().diskBytes();
+        if (host.total(Unit.BYTES) > (diskBytes - DiskUsage.reserveOf(diskBytes)) / 3 * 2) {
+            return WaitingLog.Limit.DISK;
+        }
+        return LogUsage.UNITS.stream().anyMatch(unit -> host.waiting(unit) > target(host, unit))
+                ? WaitingLog.Limit.BUDGET
+                : WaitingLog.Limit.NONE;
     }
 
     boolean isExceeded(LogUsage host, Unit unit) {

@@ -6,9 +6,12 @@ import io.flotilla.replica.AppliedLog.Unit;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.RetainedLog.Parts;
 import io.flotilla.replica.RetainedLog.Reason;
+import io.flotilla.replica.WaitingLog;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -147,16 +150,26 @@ public final class LogReclaimer {
         measuredNs = timers.protocolNowNs();
         LogUsage usage = new LogUsage();
         List<Measured> logs = new ArrayList<>();
+        List<WaitingLog> waitingLogs = new ArrayList<>(0);
         Replica longestWaiting = null;
+        long longestBytes = 0;
         for (Replica replica : groups.all()) {
             usage.replicas++;
             if (replica.failure() != null) {
                 continue;
             }
-            if (replica.isInstalling()) {
-                usage.addWaiting(replica.waitingLogBytes());
-                if (replica.waitingLogBytes() > (longestWaiting == null ? 0 : longestWaiting.waitingLogBytes())) {
+            WaitingLog waiting = replica.waitingLog();
+            if (waiting != null) {
+                waitingLogs.add(waiting);
+                usage.addWaiting(waiting.size());
+                if (waiting.size().bytes() > longestBytes) {
+                    longestBytes = waiting.size().bytes();
                     longestWaiting = replica;
+                }
+                if (replica.offers().refusesEntries()) {
+                    usage.problems.add(
+                            replica.key()
+                                    + " takes no more entries, because it cannot apply them and the log store is at its limit; its group may stop if another member fails. Fix its restore, upgrade this host, or rebuild it");
                 }
                 continue;
             }
@@ -173,16 +186,19 @@ public final class LogReclaimer {
         } else if (longestWaiting != null && measuredNs - withinBudgetNs >= REPORT_NS) {
             usage.problems.add(
                     "the log exceeds its budget, and that of " + longestWaiting.key()
-                            + " grows until its restore ends or the host is upgraded; fix the cause, or stop or rebuild that replica");
+                            + " stays until its restore ends or the host is upgraded; fix the cause, or stop or rebuild that replica");
         } else if (!logs.isEmpty() && measuredNs - withinBudgetNs >= REPORT_NS) {
             usage.problems.add(
                     "the log exceeds its budget, because snapshots or syncs fail or are slower than the writes; check the state machines, or raise logBudgetBytes and maxBytesInMemory");
         }
-        usage.problems.stream()
-                .filter(line -> !published.problems.contains(line))
-                .forEach(line -> LOG.warn("{}", line));
+        Set<String> known = new TreeSet<>(published.problems);
+        usage.problems.stream().filter(line -> !known.contains(line)).forEach(line -> LOG.warn("{}", line));
         published = usage;
         budget.publish(worker, usage);
+        if (!waitingLogs.isEmpty()) {
+            WaitingLog.Limit limit = budget.waitingLimit(budget.usage());
+            waitingLogs.forEach(log -> log.setLimit(limit));
+        }
         return logs;
     }
 

@@ -3,6 +3,7 @@ package io.flotilla.engine.log;
 import io.flotilla.replica.AppliedLog.Unit;
 import io.flotilla.replica.RetainedLog.Parts;
 import io.flotilla.replica.RetainedLog.Reason;
+import io.flotilla.spi.LogSize;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -14,6 +15,8 @@ final class LogUsage {
     private final long[] sizes = new long[UNITS.size() * REASONS.size()];
     private long totalBytes;
     private long totalBlocks;
+    private long waitingBytes;
+    private long waitingBlocks;
 
     /** The known size of the states. */
     long stateBytes;
@@ -32,8 +35,15 @@ final class LogUsage {
     }
 
     /** Counts log that nothing can free now. */
-    void addWaiting(long bytes) {
-        totalBytes += bytes;
+    void addWaiting(LogSize size) {
+        totalBytes += size.bytes();
+        totalBlocks += size.blocks();
+        waitingBytes += size.bytes();
+        waitingBlocks += size.blocks();
+    }
+
+    long waiting(Unit unit) {
+        return unit == Unit.BYTES ? waitingBytes : waitingBlocks;
     }
 
     void add(LogUsage other) {
@@ -42,6 +52,8 @@ final class LogUsage {
         }
         totalBytes += other.totalBytes;
         totalBlocks += other.totalBlocks;
+        waitingBytes += other.waitingBytes;
+        waitingBlocks += other.waitingBlocks;
         stateBytes += other.stateBytes;
         replicas += other.replicas;
         problems.addAll(other.problems);

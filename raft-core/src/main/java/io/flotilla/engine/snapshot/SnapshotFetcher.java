@@ -101,7 +101,7 @@ public final class SnapshotFetcher {
     private void begin(Replica replica, SnapshotOffer offer, String fromHost, Consumer<Download> fetch) {
         Download known = byGroup.get(offer.groupId());
         if (!groups.contains(replica)
-                || replica.isInstalling()
+                || !replica.offers().mayFetch(offer.index(), offer.indexTerm())
                 || (known != null && (known.isInFlight() || known.isBackingOff(offer, timers.nowNs())))) {
             return;
         }
@@ -267,9 +267,7 @@ public final class SnapshotFetcher {
             LOG.error("{} received a snapshot that is {}: {}", replica.key(), mismatch, header);
             pause(download, true, "the snapshot was " + mismatch);
             transfers.submitFileIo(download.file::discard);
-        } else if (replica.failure() != null
-                || replica.isInstalling()
-                || !replica.raft().lacks(header.index(), header.term())) {
+        } else if (replica.failure() != null || !replica.offers().accepts(header.index(), header.term())) {
             // The log caught up during the transfer, and the leader may count on those entries.
             discard(download);
         } else if (!replica.handle().isWitness() && requiredVersion > replica.applicationVersion()) {
@@ -332,10 +330,18 @@ public final class SnapshotFetcher {
         }
     }
 
-    /** Deletes the paused transfers that are too old or no longer needed. */
+    public boolean isFetching(long groupId) {
+        Download download = byGroup.get(groupId);
+        return download != null && download.isInFlight();
+    }
+
+    /** Reports the progress of slow disks, and deletes the paused transfers that are too old or no longer needed. */
     public void runHousekeeping() {
         for (Download download : new ArrayList<>(byGroup.values())) {
-            if (!download.isInFlight()
+            if (download.isInFlight() && download.takeDiskProgress() && groups.contains(download.replica)) {
+                takeSlot(download.replica, download.fromHost());
+                download.replica.offers().onStoring(download.offer().index());
+            } else if (!download.isInFlight()
                     && (download.pausedForNs(timers.nowNs()) > MAX_PAUSE_NS || !isNeeded(download))) {
                 discard(download);
                 groups.touchIfPresent(download.replica); // a sleeping replica does not refresh its status
@@ -347,8 +353,8 @@ public final class SnapshotFetcher {
     private boolean isNeeded(Download download) {
         return groups.contains(download.replica)
                 && download.replica
-                        .raft()
-                        .lacks(download.offer().index(), download.offer().indexTerm());
+                        .offers()
+                        .accepts(download.offer().index(), download.offer().indexTerm());
     }
 
     private void discard(Download download) {

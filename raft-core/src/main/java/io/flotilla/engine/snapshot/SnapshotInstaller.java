@@ -18,10 +18,12 @@ import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.model.TermRuns;
 import io.flotilla.raft.InitialState;
+import io.flotilla.replica.FailedRestore;
 import io.flotilla.replica.GroupWork;
 import io.flotilla.replica.Replica;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ReplicaServices;
+import io.flotilla.replica.WaitingLog;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.spi.WriteBatch;
@@ -29,6 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,12 +48,10 @@ import org.jspecify.annotations.Nullable;
  * entries and takes no snapshots. It leads only if no other voter can, and then hands over. After a crash before step
  * 2, the replica restarts from its old log. After a later crash, the snapshot is restored again, regardless of the
  * state machine's own data.
+ *
+ * <p>If the file is damaged, the temporary replica fetches another, and begins again at step 1.
  */
 public final class SnapshotInstaller {
-    /** The pause after a failed restore; doubled each time. */
-    private static final long RETRY_NS = 5_000_000_000L;
-
-    private static final int MAX_DOUBLINGS = 6;
 
     /** Starts the temporary replica. */
     @FunctionalInterface
@@ -60,7 +61,9 @@ public final class SnapshotInstaller {
 
     private static final class Install {
         final Replica replica;
-        final SnapshotHeader header;
+        /** That of the snapshot; null if an earlier process has already replaced the log. */
+        final @Nullable MembershipEntry membership;
+
         final SnapshotRecord record;
         boolean writing;
         /** The state of the log after the snapshot; null until that state is durable. */
@@ -68,20 +71,16 @@ public final class SnapshotInstaller {
         InitialState next;
 
         Control.@Nullable Stop stop;
-        int failures;
-        /** When the restore is retried. Valid while {@link #failed} is set. */
-        long retryAtNs;
+        /** Null until a restore has failed. */
+        @Nullable
+        FailedRestore failed;
+        /** Whether the restore waits for a place in the queue. */
+        boolean refused;
 
-        boolean failed;
-
-        Install(Replica replica, SnapshotHeader header, SnapshotRecord record) {
+        Install(Replica replica, @Nullable MembershipEntry membership, SnapshotRecord record) {
             this.replica = replica;
-            this.header = header;
+            this.membership = membership;
             this.record = record;
-        }
-
-        String statusText() {
-            return "installing a snapshot up to index " + record.index();
         }
     }
 
@@ -124,17 +123,40 @@ public final class SnapshotInstaller {
 
     /** Starts to install a snapshot that was received completely. */
     void begin(Replica replica, SnapshotHeader header, SnapshotRecord record) {
-        Install install = new Install(replica, header, record);
+        Install install = new Install(replica, header.membership(), record);
         groups.remove(record.groupId());
-        byGroup.put(record.groupId(), install);
+        Install earlier = byGroup.put(record.groupId(), install);
+        if (earlier != null && earlier.failed != null) {
+            install.failed = earlier.failed;
+            earlier.failed.onReplaced();
+        }
         starting.installing.add(record.groupId());
         replica.takeRepeatable().forEach(router::dispatch);
         replica.failPending(new FlotillaException.Unavailable(
-                Outcome.UNKNOWN, replica.key() + " " + install.statusText() + "; try again", null));
+                Outcome.UNKNOWN, replica.key() + " " + statusText(install.record) + "; try again", null));
         replica.handle().machine().stopSaving();
         replica.snapshots().supersede();
-        replica.handle().publishRole("installing", install.statusText());
+        replica.handle().publishRole("installing", statusText(install.record));
         onWorkEnded();
+    }
+
+    /** Continues the install of an earlier run, whose file has turned out to be unusable. */
+    public void resume(ReplicaHandle handle, InitialState from) {
+        SnapshotRecord record = Objects.requireNonNull(handle.snapshot());
+        temporaryReplicas.start(handle, from, statusText(record));
+        Replica temporary = groups.find(record.groupId());
+        if (temporary != null) {
+            Install install = new Install(temporary, null, record);
+            install.writing = true;
+            install.next = from;
+            byGroup.put(record.groupId(), install);
+            starting.installing.add(record.groupId());
+            recover(install, from);
+        }
+    }
+
+    private static String statusText(SnapshotRecord record) {
+        return "installing a snapshot up to index " + record.index();
     }
 
     /** Continues the installs whose replicas have no more work on other threads. */
@@ -155,31 +177,42 @@ public final class SnapshotInstaller {
         }
     }
 
-    /** Replaces the log with the snapshot in one batch. All earlier writes must be durable. */
+    /**
+     * Replaces the log with the snapshot in one batch. All earlier writes must be durable. A log that has the
+     * snapshot's last entry stays, because the leader may have counted its later entries.
+     */
     private void replaceLog(Install install) {
-        SnapshotHeader header = install.header;
+        SnapshotRecord snapshot = install.record;
         ReplicaKey key = install.replica.key();
         InitialState last = install.replica.raft().restart();
+        WriteBatch.RecordWrite recordWrite =
+                new WriteBatch.RecordWrite(RecordKeys.snapshotKey(key.groupId()), RecordCodec.encode(snapshot));
+        WaitingLog waiting = install.replica.waitingLog();
+        if (waiting != null && !install.replica.raft().lacks(snapshot.index(), snapshot.term())) {
+            install.replica.handle().restoreWaitingLogSize(waiting.size());
+            writes.add(recordWrite);
+            writes.whenDurable(() -> onReplaced(install, last.withAppliedIndex(snapshot.index())));
+            return;
+        }
         HardState known = last.hardState();
-        HardState hardState = header.term() > known.term()
-                ? new HardState(header.term(), 0, header.index())
-                : new HardState(known.term(), known.vote(), header.index());
+        HardState hardState = snapshot.term() > known.term()
+                ? new HardState(snapshot.term(), 0, snapshot.index())
+                : new HardState(known.term(), known.vote(), snapshot.index());
         long writeId = last.lastWriteId() + 1;
-        List<MembershipEntry> memberships = List.of(header.membership());
+        List<MembershipEntry> memberships = List.of(Objects.requireNonNull(install.membership));
         writes.add(new LogWrite(
                 key,
-                header.groupUid(),
+                snapshot.groupUid(),
                 writeId,
                 hardState,
-                header.index(),
+                snapshot.index(),
                 List.of(),
                 0,
-                new LogStart(header.index(), header.term())));
-        services.recordMemberships(key.groupId(), header.groupUid(), memberships);
-        writes.add(
-                new WriteBatch.RecordWrite(RecordKeys.snapshotKey(key.groupId()), RecordCodec.encode(install.record)));
-        TermRuns terms = new TermRuns(header.index(), header.term());
-        InitialState next = new InitialState(hardState, terms, writeId, memberships, header.index());
+                new LogStart(snapshot.index(), snapshot.term())));
+        services.recordMemberships(key.groupId(), snapshot.groupUid(), memberships);
+        writes.add(recordWrite);
+        TermRuns terms = new TermRuns(snapshot.index(), snapshot.term());
+        InitialState next = new InitialState(hardState, terms, writeId, memberships, snapshot.index());
         writes.whenDurable(() -> onReplaced(install, next));
     }
 
@@ -197,12 +230,12 @@ public final class SnapshotInstaller {
             return;
         }
         install.next = next;
-        temporaryReplicas.start(handle, next, install.statusText());
+        temporaryReplicas.start(handle, next, statusText(install.record));
         recover(install, next);
     }
 
     private void recover(Install install, InitialState next) {
-        install.failed =
+        install.refused =
                 !transfers.submitRecovery(new Recovery(install.replica.handle(), next, events, new SnapshotMeter()));
     }
 
@@ -224,12 +257,13 @@ public final class SnapshotInstaller {
     public void onNotRecovered(Control.NotRecovered order, long nowNs) {
         Install install = byGroup.get(order.handle().key().groupId());
         if (install != null && install.replica.handle() == order.handle()) {
-            install.failed = true;
-            install.retryAtNs = nowNs + (RETRY_NS << Math.min(install.failures, MAX_DOUBLINGS));
-            install.failures++;
+            FailedRestore failed = Objects.requireNonNullElseGet(install.failed, FailedRestore::new);
+            failed.onFailed(order.damaged(), nowNs);
+            install.failed = failed;
             Replica temporary = groups.find(order.handle().key().groupId());
             if (temporary != null) {
-                temporary.overrideStatus(install.statusText() + "; retrying after a failure: " + order.reason());
+                temporary.offers().setFailedRestore(failed);
+                temporary.overrideStatus(statusText(install.record) + "; retrying after a failure: " + order.reason());
             }
         }
     }
@@ -242,11 +276,22 @@ public final class SnapshotInstaller {
         }
     }
 
-    /** Retries the restores that are due. */
-    public void runHousekeeping(long nowNs) {
+    /** Retries the restores that are due, unless another snapshot is being fetched for the group. */
+    public void runHousekeeping(long nowNs, LongPredicate isFetching) {
         for (Install install : byGroup.values()) {
             InitialState next = install.next;
-            if (install.failed && next != null && nowNs - install.retryAtNs >= 0) {
+            FailedRestore failed = install.failed;
+            Replica temporary = groups.find(install.record.groupId());
+            if (failed != null && temporary != null && temporary.isActive()) {
+                temporary.offers().askIfDamaged();
+            }
+            if (next != null && install.refused) {
+                recover(install, next);
+            } else if (next != null
+                    && failed != null
+                    && failed.isRetryDue(nowNs)
+                    && !isFetching.test(install.record.groupId())) {
+                failed.onRetry();
                 recover(install, next);
             }
         }

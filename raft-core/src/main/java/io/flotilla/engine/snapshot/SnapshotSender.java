@@ -128,7 +128,8 @@ public final class SnapshotSender {
                 || request.source() != replica.key().replicaId()
                 || !replica.raft().membership().hasHost(toHost)
                 || (replica.raft().role() == RoleKind.LEADER
-                        && request.index() < replica.raft().firstIndex() - 1)) {
+                        && request.index() < replica.raft().firstIndex() - 1
+                        && !replica.snapshots().isRequestedBy(toHost))) {
             return null;
         }
         SnapshotRecord begun = replica.snapshots().snapshotInTransfer(toHost);

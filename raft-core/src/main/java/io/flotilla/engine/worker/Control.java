@@ -34,8 +34,8 @@ public sealed interface Control {
     /** Stops a replica. {@code done} gets the state to restart from; null if the state in memory cannot be trusted. */
     record Stop(long groupId, CompletableFuture<@Nullable InitialState> done) implements Control {}
 
-    /** Reports that a state machine failed to restore a received snapshot. */
-    record NotRecovered(ReplicaHandle handle, String reason) implements Control {}
+    /** Reports that a state machine failed to restore a received snapshot, and whether the file is to blame. */
+    record NotRecovered(ReplicaHandle handle, String reason, boolean damaged) implements Control {}
 
     /**
      * Reports that the old state machine of a replica has no more calls in progress, so the snapshot install can

@@ -35,6 +35,8 @@ public final class Download {
     /** When the last attempt ended. */
     private long pausedSinceNs;
 
+    private long seenSteps;
+
     public Download(
             Replica replica,
             SnapshotOffer offer,
@@ -108,6 +110,13 @@ public final class Download {
     /** Whether so many attempts have failed that another supplier is worth the loss of the received chunks. */
     public boolean keepsFailing() {
         return failures >= FAILURES_PER_SUPPLIER;
+    }
+
+    /** Whether the disk has done some work on the file since the last call. */
+    public boolean takeDiskProgress() {
+        long before = seenSteps;
+        seenSteps = file.steps();
+        return seenSteps != before;
     }
 
     /** Called when a chunk has arrived. */

@@ -2,6 +2,7 @@ package io.flotilla.engine.worker;
 
 import io.flotilla.model.Message;
 import io.flotilla.model.Message.Replicate;
+import io.flotilla.raft.RaftNode;
 import io.flotilla.replica.Replica;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -10,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Pauses the leaders whose entries a step worker has no memory for, and invites them again in order. Owned by that
- * worker.
+ * worker. It also pauses the leader of a replica whose {@link io.flotilla.replica.WaitingLog} is at its limit.
  *
  * <p>It needs no messages of its own, so it works with leaders of any release. The refusal is an ordinary rejection,
  * after which the leader sends a probe and waits. The invitation is the delayed answer to that probe.
@@ -52,6 +53,11 @@ public final class RefusedAppends {
                 || append.previousIndex() > replica.raft().lastIndex()) {
             return message;
         }
+        if (replica.isInstalling()
+                && extendsLog(replica.raft(), append)
+                && replica.offers().refusesEntries()) {
+            return append.blocks().isEmpty() ? null : append.probeAfter(); // the leader repeats its probe
+        }
         Refusal refusal = refused.isEmpty() ? null : refused.get(replica);
         if (refusal != null && refusal.term == append.term()) {
             refusal.probe = append.probeBefore();
@@ -61,6 +67,10 @@ public final class RefusedAppends {
             refused.put(replica, new Refusal(append));
         }
         return append.blocks().isEmpty() ? null : append.probeAfter();
+    }
+
+    private static boolean extendsLog(RaftNode raft, Replicate append) {
+        return append.previousIndex() == raft.lastIndex() && append.previousTerm() == raft.termAt(raft.lastIndex());
     }
 
     /**

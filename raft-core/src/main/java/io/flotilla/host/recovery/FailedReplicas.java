@@ -17,7 +17,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Watches the replicas that are quarantined or cannot open. They process no messages, so this class asks the peers
  * whether the group has removed them or was destroyed, and deletes them if so. It also tells placement which of them,
- * and of the damaged replicas, to replace, and restarts a replica that has waited for an upgrade that it no longer needs. Thread safe.
+ * and of the damaged replicas, to replace, and restarts a replica that has waited for an upgrade that it no longer
+ * needs. Thread safe.
  */
 public final class FailedReplicas {
     private static final Logger LOG = LoggerFactory.getLogger(FailedReplicas.class);

@@ -17,6 +17,7 @@ import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.snapshot.SnapshotReader;
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.SnapshotStorage.StoredFile;
+import io.flotilla.statemachine.DamagedStateException;
 import io.flotilla.statemachine.SnapshotFile;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
@@ -174,14 +175,19 @@ public final class MachineOpener {
             throw unusable(key, record, "cannot be read: " + e, e);
         }
         if (directory != null) {
-            long opened = machine.open(stop);
+            long opened;
+            try {
+                opened = machine.open(stop);
+            } catch (DamagedStateException e) {
+                throw unusable(key, record, "is damaged: " + e.getMessage(), e);
+            }
             if (opened < header.commandIndex() || opened > header.index()) {
                 throw unavailable(
                         key + " has opened a snapshot at index " + opened + ", but its last command is at index "
                                 + header.commandIndex()
                                 + ". A checkpoint must hold the applied index of its moment; fix the state machine"
                                 + REMEDY,
-                        null);
+                        new UnusableSnapshot("lacks its last command", null));
             }
             if (record.isDirectory()) {
                 snapshots.delete(record.name()); // only forgets the download, which is now the state
@@ -237,7 +243,18 @@ public final class MachineOpener {
         return unavailable(
                 key + " needs snapshot \"" + record.name() + "\" of index " + record.index() + ", which " + problem
                         + REMEDY,
-                cause);
+                new UnusableSnapshot(problem, cause));
+    }
+
+    /** Whether {@link #open} has failed because of the snapshot, so that another one may help. */
+    static boolean isSnapshotUnusable(FlotillaException failure) {
+        return failure.getCause() instanceof UnusableSnapshot;
+    }
+
+    private static final class UnusableSnapshot extends IOException {
+        UnusableSnapshot(String problem, @Nullable Throwable cause) {
+            super("the snapshot " + problem, cause);
+        }
     }
 
     private void recover(

@@ -188,7 +188,8 @@ public final class ReplicaLifecycle {
                 slots.onInstallFailed(groupId, slot, String.valueOf(e.getMessage()));
                 engine.workers()
                         .get(handle.worker())
-                        .submit(new Control.NotRecovered(handle, String.valueOf(e.getMessage())));
+                        .submit(new Control.NotRecovered(
+                                handle, String.valueOf(e.getMessage()), MachineOpener.isSnapshotUnusable(e)));
             }
         } finally {
             slots.endOpening(opening);

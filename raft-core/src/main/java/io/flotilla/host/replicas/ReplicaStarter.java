@@ -35,6 +35,7 @@ import io.flotilla.model.TermRuns;
 import io.flotilla.placement.Placement;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.replica.RetainedLog;
 import io.flotilla.rsm.NoMachine;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.rsm.StateDamage;
@@ -45,6 +46,7 @@ import io.flotilla.spi.WriteBatch.RecordWrite;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.statemachine.StopSignal;
+import io.flotilla.statemachine.directory.ReplicaDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -303,9 +305,17 @@ public final class ReplicaStarter {
                 .features()
                 .applicationVersion();
         if (required > config.applicationVersion() && !entry.isWitness()) {
-            return withoutStateMachine(entry, group, state, required);
+            String reason = ReplicaHandle.describeMissingUpgrade(required, config.applicationVersion());
+            Prepared waiting = withoutStateMachine(entry, group, state, reason, List.of());
+            waiting.command.handle().publishMissingUpgrade(required, config.applicationVersion());
+            return waiting;
         }
-        ReplicaMachine machine = open(entry, state.terms(), factory, meter, stop);
+        ReplicaMachine machine;
+        try {
+            machine = open(entry, state.terms(), factory, meter, stop);
+        } catch (FlotillaException e) {
+            return awaitAnotherSnapshot(entry, group, state, factory, e);
+        }
         MachineOpener.requireReplayableLog(entry.key(), machine, state.terms());
         boolean fromSnapshot = entry.snapshot != null && entry.snapshot.installing();
         if (!fromSnapshot) {
@@ -322,26 +332,53 @@ public final class ReplicaStarter {
                 entry, createHandle(group, entry.group, machine), state.withAppliedIndex(machine.appliedIndex()), null);
     }
 
-    /**
-     * Prepares a replica that only votes and stores, because this build may not understand its state or its snapshot.
-     */
+    /** Keeps the vote and the log of a replica whose received snapshot is unusable. Rethrows any other failure. */
+    private Prepared awaitAnotherSnapshot(
+            ReplicaCatalog.Entry entry,
+            GroupConfig group,
+            InitialState state,
+            StateMachineFactory factory,
+            FlotillaException failure) {
+        Membership members =
+                state.memberships().get(state.memberships().size() - 1).membership();
+        if (!MachineOpener.isSnapshotUnusable(failure)
+                || entry.snapshot == null
+                || !entry.snapshot.installing()
+                || entry.isWitness()
+                || members.voters().values().stream().allMatch(config.hostId()::equals)) {
+            throw failure;
+        }
+        Prepared waiting = withoutStateMachine(
+                entry, group, state, String.valueOf(failure.getMessage()), awaitedHosts(entry, state));
+        Path root = factory.directoryRoot();
+        if (root != null) {
+            waiting.command
+                    .handle()
+                    .machine()
+                    .setDirectory(new ReplicaDirectory(root, entry.group.groupId(), entry.group.replicaId()));
+        }
+        return waiting;
+    }
+
+    /** Prepares a replica that only votes and stores. */
     private Prepared withoutStateMachine(
-            ReplicaCatalog.Entry entry, GroupConfig group, InitialState state, int requiredVersion) {
-        String reason = ReplicaHandle.describeMissingUpgrade(requiredVersion, config.applicationVersion());
+            ReplicaCatalog.Entry entry, GroupConfig group, InitialState state, String reason, List<String> waitFor) {
         LOG.warn("{} votes and stores, but applies nothing: {}", entry.key(), reason);
         SnapshotRecord snapshot = entry.snapshot;
         long covered = Math.max(state.terms().firstIndex() - 1, snapshot == null ? 0 : snapshot.index());
         NoMachine none = new NoMachine(StateMachineKind.ofCode(entry.group.kindCode()), reason);
         ReplicaHandle handle = createHandle(group, entry.group, new ReplicaMachine(none, covered));
         handle.restoreTerm(state.hardState().term());
-        handle.publishMissingUpgrade(requiredVersion, config.applicationVersion());
+        TermRuns log = state.terms();
+        handle.restoreWaitingLogSize(RetainedLog.sizeOrEstimate(
+                catalog.store().sizeOf(entry.key(), log.lastIndex()), log.lastIndex() - log.firstIndex() + 1));
         if (snapshot != null) {
             handle.publishSnapshot(snapshot);
         }
         return new Prepared(
                 entry,
                 new Control.Start(
-                        handle, state.withAppliedIndex(covered), null, settingsWrites(entry, handle), List.of(), null));
+                        handle, state.withAppliedIndex(covered), null, settingsWrites(entry, handle), waitFor, null));
     }
 
     private static List<RecordWrite> settingsWrites(ReplicaCatalog.Entry entry, ReplicaHandle handle) {
@@ -563,12 +600,16 @@ public final class ReplicaStarter {
                         entry.sessions == null ? null : RecordCodec.encode(entry.sessions)));
             }
         }
+        return new Prepared(
+                entry, new Control.Start(handle, state, firstWrite, records, awaitedHosts(entry, state), null));
+    }
+
+    private List<String> awaitedHosts(ReplicaCatalog.Entry entry, InitialState state) {
         // After a membership change the initial members may be gone, so the replica no longer waits for them.
         boolean waits = needsAcceptance(entry.group)
-                && engine.incarnations().initialStores().storeOf(groupId, config.hostId()) == 0
+                && engine.incarnations().initialStores().storeOf(entry.group.groupId(), config.hostId()) == 0
                 && state.memberships().get(state.memberships().size() - 1).index() <= 1;
-        List<String> waitFor = waits ? otherHosts(entry.group.initialMembership()) : List.of();
-        return new Prepared(entry, new Control.Start(handle, state, firstWrite, records, waitFor, null));
+        return waits ? otherHosts(entry.group.initialMembership()) : List.of();
     }
 
     /** A state keeps its mark across restarts, until a snapshot replaces it. Returns the write for a replaced one. */

@@ -117,7 +117,7 @@ public final class StateDirectories {
         }
     }
 
-    /** Whether the directory at {@code path}, which has that replica's name, is in use or about to be deleted. Blocks. */
+    /** Whether a directory, which has that replica's name, is in use or about to be deleted. Blocks. */
     public boolean isOwned(ReplicaKey key, Path path) throws IOException {
         Location location = locations.get(key);
         if (location == null || location.foreign) {

@@ -209,7 +209,7 @@ final class SimAgents implements AgentRunner, InternalLimits.Source {
             this.mayBlock = pace == Pace.DISK
                     ? SlowLogDb.isNeeded(world.shape())
                     : SlowStateMachine.isNeeded(world.shape())
-                            && agent.roleName().matches("(apply|read|cleanup|snapshot|recovery)-.*");
+                            && agent.roleName().matches("(apply|read|cleanup|snapshot|recovery|transfer)-.*");
         }
 
         void startIteration(boolean timer) {

@@ -12,20 +12,16 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the stream of a {@link DirectoryArchive} into an empty directory, as it arrives. It trusts nothing in the
- * stream, creates only regular files and directories, and has at most two open files. Not thread safe.
+ * stream, creates only regular files and directories, and has at most 17 open files. Not thread safe.
  */
 public final class DirectoryUnpacker extends OutputStream {
     /** The bytes between syncs. Syncing a large file at once would delay the syncs of the host's log. */
     private static final int SYNC_BYTES = 4 << 20;
-    /** The most files between syncs. Files that are synced together share the journal commit of their names. */
-    private static final int SYNC_FILES = 256;
 
     /** The next item of the stream. */
     private enum Expected {
@@ -47,9 +43,15 @@ public final class DirectoryUnpacker extends OutputStream {
     private @Nullable FileChannel file;
     private long remainingBytes;
     private long unsyncedBytes;
-    private final List<Path> unsyncedFiles = new ArrayList<>();
+    private final SyncBatch unsynced;
 
     public DirectoryUnpacker(Path directory) {
+        this(directory, () -> {});
+    }
+
+    /** @param onSynced is called after each file or directory is synced, on any thread */
+    public DirectoryUnpacker(Path directory, Runnable onSynced) {
+        this.unsynced = new SyncBatch(onSynced);
         this.directory = directory;
         this.entry = directory;
         field.limit(DirectoryArchive.MAGIC.length);
@@ -152,7 +154,8 @@ public final class DirectoryUnpacker extends OutputStream {
         unsyncedBytes += count;
         if (unsyncedBytes >= SYNC_BYTES) {
             target.force(false);
-            syncFiles();
+            unsynced.sync();
+            unsyncedBytes = 0;
         }
         endFileIfComplete();
         return count;
@@ -162,21 +165,8 @@ public final class DirectoryUnpacker extends OutputStream {
         if (remainingBytes == 0) {
             close();
             expect(Expected.TYPE, Byte.BYTES);
-            unsyncedFiles.add(entry);
-            if (unsyncedFiles.size() == SYNC_FILES) {
-                syncFiles();
-            }
+            unsynced.add(entry);
         }
-    }
-
-    private void syncFiles() throws IOException {
-        for (Path complete : unsyncedFiles) {
-            try (FileChannel channel = FileChannel.open(complete, StandardOpenOption.WRITE)) {
-                channel.force(true);
-            }
-        }
-        unsyncedFiles.clear();
-        unsyncedBytes = 0;
     }
 
     /** Checks that the stream was complete, and makes the directory's content durable. Blocks. */
@@ -184,17 +174,17 @@ public final class DirectoryUnpacker extends OutputStream {
         if (expected != Expected.NOTHING) {
             throw new IOException("the snapshot ends in the middle of its directory");
         }
-        syncFiles();
         syncTree(directory);
+        unsynced.sync();
     }
 
-    private static void syncTree(Path tree) throws IOException {
+    private void syncTree(Path tree) throws IOException {
         for (Path each : Directories.list(tree)) {
             if (Files.isDirectory(each, LinkOption.NOFOLLOW_LINKS)) {
                 syncTree(each);
             }
         }
-        Directories.sync(tree);
+        unsynced.add(tree);
     }
 
     /** Closes the file that is being written. It deletes nothing. */

@@ -13,7 +13,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -115,5 +118,22 @@ class DirectoryArchiveTest {
                         .isInstanceOf(IOException.class);
             }
         }
+    }
+
+    @Test
+    void manySmallFilesAreAllSyncedBySeveralThreads(@TempDir Path target) throws IOException {
+        Path source = Files.createDirectory(disk.getPath("/source"));
+        for (int i = 0; i < 300; i++) {
+            Files.write(source.resolve("f" + i), new byte[1]);
+        }
+        List<Thread> syncs = new CopyOnWriteArrayList<>();
+        try (DirectoryUnpacker unpacker = new DirectoryUnpacker(target, () -> syncs.add(Thread.currentThread()))) {
+            unpacker.write(pack(source));
+            unpacker.finish();
+        }
+
+        assertThat(syncs).as("the files and their directory").hasSize(301);
+        assertThat(Set.copyOf(syncs)).hasSizeGreaterThanOrEqualTo(16);
+        assertThat(pack(target)).isEqualTo(pack(source));
     }
 }

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -84,12 +85,19 @@ final class Episode extends CounterHosts {
         try {
             return future.join();
         } catch (CompletionException e) {
-            throw stage.world().violated(invariant, "a call fails with " + e.getCause(), e);
+            throw stage.world().violated(invariant, "a call fails with " + e.getCause() + describeHosts(), e);
         }
     }
 
     void until(BooleanSupplier condition, String violation) {
         require(stage.runUntil(condition, 2 * TIMEOUT.toMillis()), () -> violation);
+    }
+
+    /** The status of each running host, on a line of its own. */
+    String describeHosts() {
+        return stage.hosts().keySet().stream()
+                .map(hostId -> "\n" + hostId + ": " + stage.host(hostId).status())
+                .collect(Collectors.joining());
     }
 
     void after(long ms, Runnable action) {

@@ -45,6 +45,12 @@ class EpisodeTest {
         forEachSeed(seed -> StateDiskFaults.run(seed, kind));
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void replicaThatCannotApplyStaysContained(RestoreFaults.Kind kind) {
+        forEachSeed(seed -> RestoreFaults.run(seed, kind));
+    }
+
     @Test
     void largeMessagesStayWhole() {
         forEachSeed(LargeMessages::run);

@@ -34,6 +34,7 @@ final class FragileMachine
         SAVE_THROWS,
         SAVE_HANGS,
         SAVE_TRICKLES,
+        RESTORE_THROWS,
         RESTORE_HANGS,
         RESTORE_TRICKLES
     }
@@ -187,6 +188,9 @@ final class FragileMachine
     public void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) throws IOException {
         DataInputStream data = new DataInputStream(in);
         State restored = new State(data.readLong(), data.readLong());
+        if (has(Fault.RESTORE_THROWS)) {
+            throw new IOException("injected failure of a restore");
+        }
         while (has(Fault.RESTORE_HANGS) || (has(Fault.RESTORE_TRICKLES) && data.read() >= 0)) {
             pause();
         }

@@ -23,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Hosts with placement and a state disk each, and one group of {@link CheckedCounter}s on the first three. */
@@ -201,13 +200,7 @@ final class StateHosts implements AutoCloseable {
     }
 
     void require(boolean holds, String violation) {
-        episode.require(
-                holds,
-                () -> violation
-                        + stage.hosts().keySet().stream()
-                                .map(hostId ->
-                                        "\n" + hostId + ": " + host(hostId).status())
-                                .collect(Collectors.joining()));
+        episode.require(holds, () -> violation + episode.describeHosts());
     }
 
     @Override

@@ -88,6 +88,7 @@ public enum Invariant {
     DIRECTORIES_WHOLE(
             "a directory state machine counts every write once through faults at any step, and no file is left over"),
     STATE_PROTECTED("damage does not spread, a foreign state is left alone, and no transfer fills a disk"),
+    RESTORES_CONTAINED("a replica that cannot apply keeps its vote, bounds its log, and replaces a damaged snapshot"),
     GROUPS_ISOLATED("a dead, slow or hung group leaves the others their memory and threads, and no cleanup is dropped"),
     FAILED_STATE("a state machine that has thrown gets no further command and no read, and its replica recovers"),
     APPLICATION_VERSIONS(
