@@ -8,15 +8,28 @@ import java.util.List;
  * @param live false once the host is closed or disabled: it must be reopened, or its data directory needs attention
  * @param ready true if the host can serve all its groups: every replica, except removed ones, has caught up since its
  *     start, has not been behind its peers for long, is active and knows a
- *     leader, no join is pending, no restart has failed, and the log store is neither full nor stalled
+ *     leader, no join is pending, no restart has failed, no replica is missing, and the log store is neither full nor
+ *     stalled. A replica that placement adds to a group with all its voters does not count
  * @param problems one message per problem; empty if there are none
  * @param breakdown the failure of the log store or of an engine thread that has disabled the host; otherwise empty.
  *     Reopening the host clears the failure unless its cause persists. Also empty for a full disk, and for a data
  *     directory that was rolled back or replaced
  * @param unreadyGroups the groups whose running replica keeps the host from being ready, in ascending order
+ * @param missingReplicas those of the problems that name replicas which groups wait for: they have not started yet, are
+ *     being rebuilt, or were lost with a disk
  */
 public record HostHealth(
-        boolean live, boolean ready, List<String> problems, String breakdown, List<Long> unreadyGroups) {
+        boolean live,
+        boolean ready,
+        List<String> problems,
+        String breakdown,
+        List<Long> unreadyGroups,
+        List<String> missingReplicas) {
+    /** Creates an instance without missing replicas. */
+    public HostHealth(boolean live, boolean ready, List<String> problems, String breakdown, List<Long> unreadyGroups) {
+        this(live, ready, problems, breakdown, unreadyGroups, List.of());
+    }
+
     /** Creates an instance without unready groups. */
     public HostHealth(boolean live, boolean ready, List<String> problems, String breakdown) {
         this(live, ready, problems, breakdown, List.of());
@@ -29,6 +42,7 @@ public record HostHealth(
 
     public HostHealth {
         problems = List.copyOf(problems);
+        missingReplicas = List.copyOf(missingReplicas);
         unreadyGroups = List.copyOf(unreadyGroups);
     }
 }

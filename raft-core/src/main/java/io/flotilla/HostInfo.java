@@ -24,6 +24,7 @@ import java.util.SortedMap;
  * @param peers the links to the peers that have connected, by host id
  * @param logBudget the log budget and its use
  * @param state the storage of the state machines
+ * @param underReplicatedGroups the number of managed groups that have a voter here, and fewer copies than configured
  */
 public record HostInfo(
         String deployment,
@@ -37,8 +38,9 @@ public record HostInfo(
         SortedMap<String, Long> underWay,
         SortedMap<String, PeerInfo> peers,
         LogBudgetInfo logBudget,
-        StateInfo state) {
-    /** Creates an instance that knows no disk of the state. */
+        StateInfo state,
+        int underReplicatedGroups) {
+    /** Creates an instance that knows no disk of the state, and no under-replicated group. */
     public HostInfo(
             String deployment,
             String hostId,
@@ -63,7 +65,8 @@ public record HostInfo(
                 underWay,
                 peers,
                 logBudget,
-                new StateInfo(-1, -1, 0, 0));
+                new StateInfo(-1, -1, 0, 0),
+                0);
     }
 
     /** Creates an instance whose {@code logBudget} is all zeros. */

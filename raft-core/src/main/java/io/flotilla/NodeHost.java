@@ -251,6 +251,24 @@ public final class NodeHost implements AutoCloseable {
     }
 
     /**
+     * Asks the other members of this host's groups whether they would keep a serving quorum without this host. It wakes
+     * no group. A member that does not answer within {@code timeout}, is behind, or is on a draining host does not
+     * count. Replicas of this host that are stopped or have failed are left out, because their groups already do
+     * without them.
+     *
+     * <p>Call {@link #drain} first. Other hosts' checks and rebuilds then stop counting on this host, so that only a
+     * new failure or your own membership change can make the answer wrong.
+     *
+     * @return by group id, why that group would lose its quorum; empty if this host may stop. Fails with
+     *     {@link FlotillaException.Stopped} if the host is closed, and with {@link FlotillaException.Unavailable} if it
+     *     has failed
+     * @since 0.7
+     */
+    public CompletableFuture<SortedMap<Long, String>> checkStop(Duration timeout) {
+        return host.recovery.checkStop(timeout);
+    }
+
+    /**
      * Ends a {@link #drain}, so that this host is given leaderships again once its peers learn that the drain has
      * ended. Does nothing after {@link #close} was called.
      */

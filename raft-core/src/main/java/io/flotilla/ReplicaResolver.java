@@ -33,9 +33,8 @@ public interface ReplicaResolver {
 
     /**
      * Deletes what the state machine of a replica keeps on disk, after the replica was removed, deleted or destroyed.
-     * The state machine is closed, and no new replica of the group starts before this returns. It must be idempotent:
-     * after a crash or an exception it is called again when the host is next opened, unless the group has a new replica
-     * here.
+     * The state machine is closed, and no new replica of the group starts before this has returned normally. It must be
+     * idempotent: it is called again 1 to 64 s after an exception, and after a crash when the host is next opened.
      */
     default void deleteState(long groupId, long replicaId) throws Exception {}
 }

@@ -52,6 +52,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -154,8 +155,17 @@ public final class HostGroups implements Groups {
     public SortedMap<Long, FlotillaException> startAll(LongFunction<@Nullable StateMachineFactory> factories) {
         EngineThreads.requireNonEngineThread("Groups.startAll");
         lifecycle.requireOpen();
+        return run(startsOf(group -> true, factories));
+    }
+
+    /** As {@link #startAll}, but leaves the replicas of other groups to the application. */
+    public SortedMap<Long, FlotillaException> startOnly(long groupId, StateMachineFactory factory) {
+        return run(startsOf(group -> group == groupId, group -> factory));
+    }
+
+    private static SortedMap<Long, FlotillaException> run(SortedMap<Long, Consumer<SnapshotMeter>> starts) {
         SortedMap<Long, FlotillaException> failures = new TreeMap<>();
-        startsOf(factories).forEach((groupId, start) -> {
+        starts.forEach((groupId, start) -> {
             try {
                 start.accept(new SnapshotMeter());
             } catch (RuntimeException e) {
@@ -173,7 +183,7 @@ public final class HostGroups implements Groups {
             SortedMap<Long, FlotillaException> failures = new ConcurrentSkipListMap<>();
             StartQueue queue = lifecycle.restarts.newQueue();
             List<CompletableFuture<?>> ended = new ArrayList<>();
-            startsOf(factories)
+            startsOf(group -> true, factories)
                     .forEach((groupId, start) -> ended.add(queue.add(start).exceptionally(failure -> {
                         failures.put(groupId, Futures.toFlotillaException(failure));
                         return null;
@@ -186,10 +196,12 @@ public final class HostGroups implements Groups {
     }
 
     /** By group: what starts its recorded replica, and continues its unfinished rebuild. */
-    private SortedMap<Long, Consumer<SnapshotMeter>> startsOf(LongFunction<@Nullable StateMachineFactory> factories) {
+    private SortedMap<Long, Consumer<SnapshotMeter>> startsOf(
+            LongPredicate groups, LongFunction<@Nullable StateMachineFactory> factories) {
         SortedMap<Long, Consumer<SnapshotMeter>> starts = new TreeMap<>();
         for (ReplicaCatalog.Entry entry : catalog.all()) {
             long groupId = entry.group.groupId();
+            lifecycle.slots.setLeftStopped(groupId, false);
             starts.put(groupId, meter -> {
                 try {
                     lifecycle.restarts.startRecorded(entry, factories, meter);
@@ -199,7 +211,7 @@ public final class HostGroups implements Groups {
                 }
             });
         }
-        for (long groupId : rebuilds.unfinishedGroups()) {
+        for (long groupId : rebuilds.begunGroups()) {
             Consumer<SnapshotMeter> start = starts.getOrDefault(groupId, meter -> {});
             starts.put(groupId, meter -> {
                 try {
@@ -209,6 +221,7 @@ public final class HostGroups implements Groups {
                 }
             });
         }
+        starts.keySet().removeIf(groupId -> !groups.test(groupId));
         return starts;
     }
 

@@ -138,6 +138,24 @@ public record PlacementConfig(
         return registry ? groupId != Placement.METADATA_GROUP : groupId >= firstGroup && groupId < firstGroup + groups;
     }
 
+    /**
+     * Returns the number of voters that a managed group, or the metadata group, should have.
+     *
+     * @since 0.7
+     */
+    public int replicasOf(long groupId) {
+        List<String> pin = pins.get(groupId);
+        if (pin != null) {
+            return pin.size();
+        }
+        int wanted = replicas == 0 ? stayingHosts() : replicas;
+        return groupId == Placement.METADATA_GROUP ? Math.min(stayingHosts(), wanted >= 5 ? 5 : 3) : wanted;
+    }
+
+    private int stayingHosts() {
+        return (int) hosts.values().stream().filter(host -> !host.leaving()).count();
+    }
+
     /** Returns a copy with the group registry turned on. */
     public PlacementConfig withRegistry() {
         return new PlacementConfig(version, firstGroup, groups, replicas, hosts, pins, balancing, true);

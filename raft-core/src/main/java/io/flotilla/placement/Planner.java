@@ -33,7 +33,7 @@ public final class Planner {
     private final Map<String, Integer> zones = new TreeMap<>();
     private final List<PlannedHost> available;
     private final List<PlannedHost> receivers;
-    private final int staying;
+
     /** The groups that may be changed. */
     private final List<PlannedGroup> groups = new ArrayList<>();
 
@@ -45,7 +45,7 @@ public final class Planner {
                 .map(this::host)
                 .filter(host -> !host.leaving)
                 .toList();
-        staying = members.size();
+        int staying = members.size();
         available = members.stream().filter(PlannedHost::isAvailable).toList();
         receivers = members.stream().filter(PlannedHost::acceptsReplicas).toList();
         // No host counts as dead if over a third are down. That suggests a partition, and rebuilding would only
@@ -172,10 +172,7 @@ public final class Planner {
     }
 
     private void restoreReplicaCount(PlannedGroup group) {
-        int wanted = config.replicas() == 0 ? staying : config.replicas();
-        if (!group.isCounted()) {
-            wanted = Math.min(staying, wanted >= 5 ? 5 : 3);
-        }
+        int wanted = config.replicasOf(group.observed.groupId());
         List<PlannedHost> evicted = group.hosts.stream()
                 .filter(host -> host.leaving || host.dead)
                 .sorted(Comparator.comparing(host -> host.leaving))
@@ -200,7 +197,7 @@ public final class Planner {
 
     /**
      * Replaces one damaged replica of a group that needs no other change. Without a spare host, it only removes the
-     * replica, if all others work and are a quorum. The next plan then adds that host again.
+     * replica, if all others work, are a quorum, and are not draining. The next plan then adds that host again.
      */
     private void replaceDamaged(PlannedGroup group, boolean mayMove) {
         PlannedHost damaged = group.hosts.stream()
@@ -217,7 +214,7 @@ public final class Planner {
             group.add(spare);
         } else if (!damaged.acceptsReplicas()
                 || group.hosts.size() < 2
-                || !group.hosts.stream().allMatch(group::worksOn)) {
+                || !group.hosts.stream().allMatch(host -> group.worksOn(host) && host.state.acceptsLeaders())) {
             group.add(damaged);
             return;
         }

@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * decides no vote and no commit, so a wrong or outdated lag can cost time, but nothing else.
  */
 public final class Serving {
+    /** A result of {@link #awaitedIndex}. */
+    public static final long FAULT = -1;
+
     /**
      * A congested link delays responses by up to this many election timeouts, before the leader gives up on a member.
      */
@@ -112,6 +115,15 @@ public final class Serving {
         }
         return votes[replicas.positionOf(candidate)]
                 && Quorum.isQuorumActive(votes, replicas.incoming(), replicas.outgoing());
+    }
+
+    /**
+     * The lowest index beyond which this replica waits for its store, a quorum or a member; {@code Long.MAX_VALUE} for
+     * none, and 0 while a member's state machine is behind. Waiting is normal as long as the result keeps changing. It
+     * is {@link #FAULT} if the status names something that a healthy group never shows.
+     */
+    public long awaitedIndex(long nowNs) {
+        return Status.awaitedIndex(raft, nowNs);
     }
 
     /** Whether this replica leads, or has led and has followed no leader since. The others may then need its log. */

@@ -29,6 +29,41 @@ final class Status {
                 : "ok";
     }
 
+    /** See {@link Serving#awaitedIndex}. */
+    static long awaitedIndex(Raft raft, long nowNs) {
+        RaftLog log = raft.log();
+        if (!(raft.role() instanceof Leader leader)) {
+            return raft.leaderId() == 0 ? Serving.FAULT : log.applyTo() < log.commit() ? log.applyTo() : Long.MAX_VALUE;
+        }
+        long lowest = hasSingleCopy(raft, leader, nowNs)
+                ? Serving.FAULT
+                : log.commit() < log.lastIndex() ? log.commit() : Long.MAX_VALUE;
+        for (Progress member : leader.replication().progresses()) {
+            if (member == null) {
+                continue;
+            }
+            if (isSilent(raft, member, nowNs) || member.isRestoring() || member.state() == Progress.State.SNAPSHOT) {
+                return Serving.FAULT;
+            }
+            if (!new Serving(raft).keepsUp(member.applyLagNs(), raft.applyLagNs)) {
+                lowest = Math.min(lowest, 0);
+            } else if (member.state() != Progress.State.REPLICATE) {
+                lowest = Math.min(lowest, member.match());
+            }
+        }
+        return lowest;
+    }
+
+    private static boolean hasSingleCopy(Raft raft, Leader leader, long nowNs) {
+        return !raft.membership().witnesses().isEmpty()
+                && WitnessFeed.highestIndexWithTwoCopies(raft, leader.replication(), nowNs) < 0;
+    }
+
+    private static boolean isSilent(Raft raft, Progress progress, long nowNs) {
+        return !progress.wasHeardSince(
+                nowNs - raft.config().electionTimeoutNs() + 1, raft.log().lastIndex());
+    }
+
     private static String ofLeader(Raft raft, Leader leader, long nowNs) {
         StringBuilder text = new StringBuilder();
         RaftLog log = raft.log();
@@ -39,8 +74,7 @@ final class Status {
             add(text, "waiting for a quorum: " + describeIndexes(log));
         }
         IndexedMembership replicas = raft.replicas();
-        if (!raft.membership().witnesses().isEmpty()
-                && WitnessFeed.highestIndexWithTwoCopies(raft, leader.replication(), nowNs) < 0) {
+        if (hasSingleCopy(raft, leader, nowNs)) {
             add(text, "new data has a single copy, because no other full replica is keeping up");
         }
         for (int i = 0; i < replicas.size(); i++) {
@@ -53,8 +87,7 @@ final class Status {
     }
 
     private static void addProgress(StringBuilder text, Raft raft, Progress progress, long nowNs) {
-        if (!progress.wasHeardSince(
-                nowNs - raft.config().electionTimeoutNs() + 1, raft.log().lastIndex())) {
+        if (isSilent(raft, progress, nowNs)) {
             long silentNs = nowNs - progress.heardAtNs();
             add(text, "replica " + progress.id() + " has not responded for " + silentNs / NANOS_PER_MS + " ms");
         }

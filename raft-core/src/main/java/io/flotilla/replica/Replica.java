@@ -686,7 +686,10 @@ public final class Replica extends Scheduled {
             if (handle.awaitsUpgrade()) {
                 handle.publishRole("waiting", "waiting: " + handle.missingUpgrade());
             } else {
-                handle.publishRole(role, text != null ? text : describeProgress(nowNs));
+                handle.publishRole(
+                        role,
+                        text != null ? text : describeProgress(nowNs),
+                        status.isAdvancing(nowNs) && text == null && !lag.cannotServe());
             }
             handle.publishMatched(raft.matched());
             handle.publishLogBytes(snapshots.bytesSinceSnapshot());

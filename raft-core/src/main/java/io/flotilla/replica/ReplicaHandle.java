@@ -91,6 +91,7 @@ public final class ReplicaHandle {
     /** Whether the state machine was left unopened for an entry that the log has since dropped. */
     private volatile boolean openable;
 
+    private volatile boolean invited;
     private volatile boolean destroyed;
     /** A copy of {@code status.isRemoved()}, because every request reads it. */
     private volatile boolean removed;
@@ -118,7 +119,7 @@ public final class ReplicaHandle {
         this.memory = memory.budget();
         this.limit = memory.newLimit(config.maxUncommittedBytes());
         LeaderInfo nobody = new LeaderInfo(config.groupId(), 0, "", 0);
-        this.status = new ReplicaStatus(membership, BOOTSTRAP_INDEX, nobody, "waiting", "starting");
+        this.status = new ReplicaStatus(membership, BOOTSTRAP_INDEX, nobody, "waiting", "starting", false);
     }
 
     public ReplicaKey key() {
@@ -395,6 +396,16 @@ public final class ReplicaHandle {
         return destroyed;
     }
 
+    /** Whether this run of the replica began with an invitation. */
+    public boolean isInvited() {
+        return invited;
+    }
+
+    /** Call before the replica starts. */
+    public void markInvited() {
+        invited = true;
+    }
+
     /** Whether the replica was started as a witness. That never changes. */
     public boolean isWitness() {
         return witness;
@@ -454,10 +465,15 @@ public final class ReplicaHandle {
     }
 
     public void publishRole(String role, String text) {
+        publishRole(role, text, false);
+    }
+
+    /** @param routine see {@link ReplicaStatus#isRoutine} */
+    void publishRole(String role, String text, boolean routine) {
         ReplicaStatus now = status;
-        if (!now.text().equals(text) || !now.role().equals(role)) {
+        if (!now.text().equals(text) || !now.role().equals(role) || now.isRoutine() != routine) {
             removed = role.equals(ReplicaStatus.REMOVED);
-            status = now.withRole(role, text);
+            status = now.withRole(role, text, routine);
             notifyWatcher();
         }
     }

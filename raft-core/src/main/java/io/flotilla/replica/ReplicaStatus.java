@@ -13,8 +13,10 @@ import java.util.List;
  * @param leader the leader, as far as this replica knows
  * @param role in lower case; see {@link io.flotilla.GroupInfo} for the values
  * @param text why the replica makes no progress; "ok" otherwise
+ * @param isRoutine whether the text describes only the work in progress of a healthy group
  */
-public record ReplicaStatus(Membership membership, long membershipIndex, LeaderInfo leader, String role, String text) {
+public record ReplicaStatus(
+        Membership membership, long membershipIndex, LeaderInfo leader, String role, String text, boolean isRoutine) {
     static final String FAILED = "failed";
     static final String QUARANTINED = "quarantined";
     static final String REMOVED = "removed";
@@ -45,14 +47,14 @@ public record ReplicaStatus(Membership membership, long membershipIndex, LeaderI
     }
 
     ReplicaStatus withMembership(Membership inForce, long index) {
-        return new ReplicaStatus(inForce, index, leader, role, text);
+        return new ReplicaStatus(inForce, index, leader, role, text, isRoutine);
     }
 
     ReplicaStatus withLeader(LeaderInfo newLeader) {
-        return new ReplicaStatus(membership, membershipIndex, newLeader, role, text);
+        return new ReplicaStatus(membership, membershipIndex, newLeader, role, text, isRoutine);
     }
 
-    ReplicaStatus withRole(String newRole, String newText) {
-        return new ReplicaStatus(membership, membershipIndex, leader, newRole, newText);
+    ReplicaStatus withRole(String newRole, String newText, boolean routine) {
+        return new ReplicaStatus(membership, membershipIndex, leader, newRole, newText, routine);
     }
 }

@@ -4,6 +4,7 @@ import io.flotilla.LeaderInfo;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
 import io.flotilla.raft.RaftNode;
+import io.flotilla.raft.Serving;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +26,8 @@ final class StatusPublisher {
     private long firstIndex;
     private long commitIndex;
     private long lastIndex;
+    private long awaitedIndex = Long.MAX_VALUE;
+    private long awaitedSinceNs;
 
     StatusPublisher(Replica replica, RaftNode raft, ReplicaHandle handle, ReplicaServices services) {
         this.replica = replica;
@@ -65,6 +68,17 @@ final class StatusPublisher {
             handle.publishCommitted(committed);
             services.onCommitted(replica, committed.membership());
         }
+    }
+
+    /** Whether the protocol has no fault, and has waited for nothing for an election timeout. Call it periodically. */
+    boolean isAdvancing(long nowNs) {
+        long index = raft.serving().awaitedIndex(nowNs);
+        if (index != awaitedIndex) {
+            awaitedIndex = index;
+            awaitedSinceNs = nowNs;
+        }
+        return index == Long.MAX_VALUE
+                || (index != Serving.FAULT && nowNs - awaitedSinceNs < replica.electionTimeoutNs());
     }
 
     /** Publishes that the replica is disabled and knows no leader. */

@@ -105,5 +105,12 @@ public interface Transport extends AutoCloseable {
      * @param framesDropped frames rejected by {@link #send}
      * @param lastProblem the reason why the host is not connected; empty while it is connected
      */
-    record ConnectionInfo(boolean connected, long framesSent, long framesDropped, String lastProblem) {}
+    record ConnectionInfo(boolean connected, long framesSent, long framesDropped, String lastProblem) {
+        /**
+         * The {@code lastProblem} until the first attempt to connect has ended.
+         *
+         * @since 0.7
+         */
+        public static final String NOT_DIALLED = "not dialled yet";
+    }
 }

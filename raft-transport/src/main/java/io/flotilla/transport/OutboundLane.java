@@ -3,6 +3,7 @@ package io.flotilla.transport;
 import static io.flotilla.transport.Unwatched.unwatched;
 
 import io.flotilla.spi.FrameParts;
+import io.flotilla.spi.Transport;
 import io.flotilla.spi.Transport.ConnectionInfo;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -63,7 +64,7 @@ final class OutboundLane {
     private boolean closed;
     private int failures;
     private volatile boolean connected;
-    private volatile String lastProblem = "not dialled yet";
+    private volatile String lastProblem = Transport.ConnectionInfo.NOT_DIALLED;
 
     OutboundLane(
             String hostId, List<HostAddress> addresses, TransportContext context, EventLoop loop, Dialler dialler) {

@@ -92,6 +92,7 @@ final class HostInfoMeters {
                 "Log that is kept for snapshot transfers",
                 info -> info.logBudget().pinnedBytes());
         registerState();
+        gauge("flotilla.groups.underreplicated", "Local groups with too few copies", HostInfo::underReplicatedGroups);
         QUEUE_DEPTHS.forEach(
                 (queue, key) -> gauge("flotilla.queue.depth", "Pending items", pending(key), "queue", queue));
         QUEUE_BYTES.forEach(

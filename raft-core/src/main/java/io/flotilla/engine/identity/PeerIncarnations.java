@@ -45,6 +45,7 @@ public final class PeerIncarnations {
     /** The peers that have persisted a store incarnation from before this host was wiped. */
     private final Set<String> knowFormerStore = new TreeSet<>();
 
+    private volatile Runnable formerStoreListener = () -> {};
     private final PeerLoads loads = new PeerLoads();
     private final FeatureReports reports = new FeatureReports();
     private final InitialStores initialStores = new InitialStores();
@@ -327,10 +328,21 @@ public final class PeerIncarnations {
     }
 
     /** Records that a peer has persisted some store incarnation of this host. */
-    public synchronized void onKnownBy(String hostId, long incarnation) {
-        knownBy.add(hostId);
-        if (incarnation != ownIncarnation) {
-            knowFormerStore.add(hostId);
+    public void onKnownBy(String hostId, long incarnation) {
+        synchronized (this) {
+            knownBy.add(hostId);
+            if (incarnation == ownIncarnation || !knowFormerStore.add(hostId)) {
+                return;
+            }
+        }
+        formerStoreListener.run();
+    }
+
+    /** Sets the callback for a peer that knows an earlier store, and calls it if there is one. It must not block. */
+    public void setFormerStoreListener(Runnable listener) {
+        formerStoreListener = listener;
+        if (!hostsPinningFormerStore().isEmpty()) {
+            listener.run();
         }
     }
 

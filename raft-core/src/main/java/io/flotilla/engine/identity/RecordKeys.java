@@ -163,6 +163,16 @@ public final class RecordKeys {
         return REBUILD_PREFIX + groupId;
     }
 
+    /** Key of the members that an unfinished rebuild must reach. */
+    public static String rebuildMembersKey(long groupId) {
+        return "rebuild-members/" + groupId;
+    }
+
+    /** Key of the record stating that groups may still count on the replicas of an earlier store of this host. */
+    public static String lostReplicasKey() {
+        return "lost-replicas";
+    }
+
     public static boolean isRebuildKey(String key) {
         return key.startsWith(REBUILD_PREFIX);
     }

@@ -38,6 +38,7 @@ import io.flotilla.host.placement.MetadataMachine;
 import io.flotilla.host.placement.PlacementContext;
 import io.flotilla.host.recovery.RecoveryContext;
 import io.flotilla.host.recovery.ReplicaRecovery;
+import io.flotilla.host.replicas.Copies;
 import io.flotilla.host.replicas.CurrentMembers;
 import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.MachineOpener;
@@ -45,6 +46,7 @@ import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaJoins;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.host.subscription.HostSubscriptions;
+import io.flotilla.placement.Placement;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
@@ -84,6 +86,7 @@ public final class HostAssembly {
     public final HostGroups groups;
     public final HostReads reads;
     public final HostStatus status;
+    public final ReplicaRecovery recovery;
     public final HostCallRouter hostCalls;
     public final InactiveMembers inactiveMembers;
     public final @Nullable HostPlacement placement;
@@ -95,7 +98,7 @@ public final class HostAssembly {
     private final HostSubscriptions subscriptions;
     private final ConditionReporter condition;
     private final StateDiskWatch stateDisks;
-    private final ReplicaRecovery recovery;
+    private final Copies copies;
     private final List<AgentRunner.Running> agents = new ArrayList<>();
     private final CountDownLatch closed = new CountDownLatch(1);
     /** The thread that runs the shutdown; null until {@link #close} is called. */
@@ -127,6 +130,7 @@ public final class HostAssembly {
             this.hostCalls = new HostCallRouter(engine, requests);
             this.inactiveMembers = new InactiveMembers(engine, replicas, catalog, lifecycle, calls, hostCalls);
             GroupCreator creator = createGroupCreator(resolver);
+            this.copies = new Copies(engine.incarnations(), replicas, this::placement);
             this.recovery = createRecovery(events, resolver);
             this.groups = new HostGroups(
                     engine,
@@ -145,7 +149,14 @@ public final class HostAssembly {
             this.condition = new ConditionReporter(engine, replicas);
             this.stateDisks = new StateDiskWatch(engine, lifecycle.directories, replicas);
             this.status = new HostStatus(
-                    config.hostId(), engine, transport, lifecycle, replicas, recovery.rebuilds, this::agentProblems);
+                    config.hostId(),
+                    engine,
+                    transport,
+                    lifecycle,
+                    replicas,
+                    copies,
+                    recovery::missingReplicas,
+                    this::agentProblems);
             events.connect(
                     engine, catalog, lifecycle, joins, new GroupCallServer(requests, config.placement()), hostCalls);
             this.placement = config.placement() ? new HostPlacement(placementContext(creator), store.records()) : null;
@@ -194,7 +205,8 @@ public final class HostAssembly {
     private ReplicaRecovery createRecovery(HostEvents events, @Nullable ReplicaResolver resolver) {
         boolean deletesState = RecoveryContext.implementsDeleteState(config.resolver());
         ReplicaRecovery created = new ReplicaRecovery(
-                new RecoveryContext(engine, replicas, lifecycle, requests, calls, hostCalls, resolver, deletesState),
+                new RecoveryContext(
+                        engine, replicas, lifecycle, requests, calls, hostCalls, copies, resolver, deletesState),
                 store.records());
         events.setInactiveReplicas(created.failed::onMessage, created.failed::onDestroyed);
         return created;
@@ -221,11 +233,12 @@ public final class HostAssembly {
             lifecycle.directories.addRoot(stateDirectory);
         }
         lifecycle.directories.setRootListener(stateDisks::start);
+        recovery.start();
     }
 
     /** A replica that is being rebuilt has no membership, and needs its former members to join again. */
     private Predicate<String> neededMembers() {
-        boolean rebuilds = !recovery.rebuilds.unfinishedGroups().isEmpty();
+        boolean rebuilds = !recovery.rebuilds.begunGroups().isEmpty();
         Set<String> members = new CurrentMembers(catalog, replicas).hosts();
         return host -> members.contains(host) || (rebuilds && engine.addresses().contains(host));
     }
@@ -247,6 +260,10 @@ public final class HostAssembly {
                 Objects.requireNonNullElse(config.leaderBalancing(), LeaderBalancing.DEFAULT));
     }
 
+    private @Nullable Placement placement() {
+        return placement;
+    }
+
     private @Nullable GroupRegistry groupRegistry() {
         return placement == null ? null : placement.registry();
     }
@@ -254,7 +271,8 @@ public final class HostAssembly {
     private List<String> agentProblems() {
         List<String> lines = new ArrayList<>(condition.problems());
         lines.addAll(stateDisks.problems());
-        lines.addAll(recovery.rebuilds.problems());
+        lines.addAll(lifecycle.cleanup.problems());
+        lines.addAll(copies.problems());
         lines.addAll(placement == null ? List.of() : placement.problems());
         return lines;
     }
@@ -274,7 +292,8 @@ public final class HostAssembly {
                 engine.gauges(),
                 engine.links().info(),
                 engine.logBudget().info(),
-                stateDisks.info());
+                stateDisks.info(),
+                copies.underReplicated().size());
     }
 
     public void awaitClosed() throws InterruptedException {

@@ -3,12 +3,14 @@ package io.flotilla.host.monitor;
 import io.flotilla.HostHealth;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.flow.Timings;
-import io.flotilla.host.recovery.Rebuilds;
+import io.flotilla.host.replicas.Copies;
 import io.flotilla.host.replicas.LocalReplicas;
+import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.replica.ReplicaStatus;
 import io.flotilla.replica.ServingState;
 import io.flotilla.spi.Transport;
 import java.util.ArrayList;
@@ -24,14 +26,13 @@ public final class HostStatus {
     /** A log store commit that takes longer than this is reported as a problem. */
     public static final long SLOW_COMMIT_MS = 2_000;
 
-    private static final String OK = "ok";
-
     private final String hostId;
     private final Engine engine;
     private final Transport transport;
     private final ReplicaLifecycle lifecycle;
     private final LocalReplicas replicas;
-    private final Rebuilds rebuilds;
+    private final Copies copies;
+    private final Supplier<List<String>> awaitedReplicas;
     private final Supplier<List<String>> agentProblems;
 
     public HostStatus(
@@ -40,9 +41,11 @@ public final class HostStatus {
             Transport transport,
             ReplicaLifecycle lifecycle,
             LocalReplicas replicas,
-            Rebuilds rebuilds,
+            Copies copies,
+            Supplier<List<String>> awaitedReplicas,
             Supplier<List<String>> agentProblems) {
-        this.rebuilds = rebuilds;
+        this.copies = copies;
+        this.awaitedReplicas = awaitedReplicas;
         this.agentProblems = agentProblems;
         this.hostId = hostId;
         this.engine = engine;
@@ -53,6 +56,7 @@ public final class HostStatus {
 
     public HostHealth health() {
         boolean live = !lifecycle.isClosed() && engine.failure() == null;
+        List<String> missing = missingReplicas(); // first, so that a replica that starts now is in one of the lists
         List<Long> unready = replicas.all().stream()
                 .filter(handle -> !isReady(handle))
                 .map(handle -> handle.config().groupId())
@@ -61,18 +65,56 @@ public final class HostStatus {
                 && !engine.isStoreFull()
                 && engine.pendingWriteAgeMs() < TimeUnit.NANOSECONDS.toMillis(Timings.STORE_STALL_NS)
                 && lifecycle.failures().openFailures().isEmpty()
-                && lifecycle.slots.describePendingJoins().isEmpty()
-                && rebuilds.unfinishedGroups().isEmpty()
+                && lifecycle.slots.describePendingJoins(copies::isPlaced).isEmpty()
+                && missing.isEmpty()
                 && unready.isEmpty();
-        return new HostHealth(live, ready, problems(), Objects.requireNonNullElse(engine.fatalFailure(), ""), unready);
+        return new HostHealth(
+                live,
+                ready,
+                problems(missing),
+                Objects.requireNonNullElse(engine.fatalFailure(), ""),
+                unready,
+                missing);
+    }
+
+    private List<String> missingReplicas() {
+        List<String> lines = new ArrayList<>(awaitedReplicas.get());
+        List<ReplicaCatalog.Entry> unstarted = lifecycle.slots.unstarted();
+        if (!unstarted.isEmpty()) {
+            lines.add(unstarted.size() + " recorded replicas have not started yet, such as "
+                    + unstarted.get(0).key()
+                    + "; Groups.startAll starts them, or leaves them stopped if it gets no factory");
+        }
+        return lines;
     }
 
     private boolean isReady(ReplicaHandle handle) {
         return handle.isRemoved()
+                || isExtra(handle)
                 || (handle.status().isReady()
                         && !handle.isStuck()
                         && !isCatchingUp(handle)
                         && !(handle.serving() == ServingState.BEHIND && peersKeepUp(handle)));
+    }
+
+    /**
+     * Whether placement is adding a working replica to a group that, as far as the replica knows, has all its voters.
+     */
+    private boolean isExtra(ReplicaHandle handle) {
+        long groupId = handle.config().groupId();
+        if (!copies.isPlaced(groupId) || handle.status().hasFailed() || handle.isStuck()) {
+            return false;
+        }
+        ReplicaStatus status = handle.status();
+        Member self = status.membership().members().get(handle.config().replicaId());
+        if (self == null) {
+            return true;
+        }
+        // Until its first entry, the replica has only the membership of its invitation.
+        return self.role() == MemberRole.LEARNER
+                && (self.target() == MemberRole.LEARNER
+                        ? status.membershipIndex() == 0 || (handle.committedMembership() == null && handle.isInvited())
+                        : copies.missingVoters(groupId, status.membership()) <= 0);
     }
 
     /** A replica that is being moved here does not count, because placement moves replicas to all hosts at once. */
@@ -101,7 +143,7 @@ public final class HostStatus {
     }
 
     public String text() {
-        List<String> problems = problems();
+        List<String> problems = problems(missingReplicas());
         return problems.isEmpty()
                 ? "ok: "
                         + replicas.all().stream()
@@ -110,7 +152,7 @@ public final class HostStatus {
                 : String.join("\n", problems);
     }
 
-    private List<String> problems() {
+    private List<String> problems(List<String> missingReplicas) {
         List<String> lines = new ArrayList<>();
         if (lifecycle.isClosed()) {
             lines.add("host " + hostId + " is closed");
@@ -126,7 +168,7 @@ public final class HostStatus {
         if (commitMs >= SLOW_COMMIT_MS) {
             lines.add("the log store has not answered for " + commitMs + " ms: the disk is slow or stalled");
         }
-        lines.addAll(lifecycle.slots.describePendingJoins());
+        lines.addAll(lifecycle.slots.describePendingJoins(copies::isPlaced));
         lifecycle
                 .failures()
                 .joinFailures()
@@ -136,6 +178,7 @@ public final class HostStatus {
                 lines.add("group " + group + " could not be started: " + reason);
             }
         });
+        lines.addAll(missingReplicas);
         lines.addAll(agentProblems.get());
         lines.addAll(engine.refusedHosts().messages());
         lines.addAll(engine.links().describeProblems());
@@ -151,7 +194,7 @@ public final class HostStatus {
             }
         });
         replicas.all().forEach(handle -> {
-            if (!handle.statusText().equals(OK) && !handle.isStuck() && !handle.isRemoved()) {
+            if (!handle.status().isRoutine() && !handle.isStuck() && !handle.isRemoved()) {
                 lines.add("[" + handle.config().groupId() + ":"
                         + handle.config().replicaId() + "] " + handle.statusText());
             } else if (handle.status().isReady() && isCatchingUp(handle)) {

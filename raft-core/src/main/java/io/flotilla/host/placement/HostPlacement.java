@@ -63,7 +63,7 @@ public final class HostPlacement implements Placement {
             applyToHost(known);
         }
         host.groups()
-                .startAll(group -> group == METADATA_GROUP ? MetadataMachine.FACTORY : null)
+                .startOnly(METADATA_GROUP, MetadataMachine.FACTORY)
                 .forEach((group, failure) -> LOG.error("the metadata replica cannot be started", failure));
         host.hostCalls().register(Survey.SERVICE, this::report);
         host.hostCalls().register(ReplicaSizes.SERVICE, request -> ReplicaSizes.serve(host.replicas(), request));

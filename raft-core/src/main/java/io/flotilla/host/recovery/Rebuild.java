@@ -21,7 +21,10 @@ import io.flotilla.replica.ServingState;
 import io.flotilla.request.Futures;
 import io.flotilla.spi.WriteBatch;
 import io.flotilla.statemachine.StateMachineFactory;
+import java.util.List;
 import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,12 +36,12 @@ import org.slf4j.LoggerFactory;
  * or crash.
  *
  * <pre>
- *   1 Check the membership with the {@link RebuildGuard}, store the intent, and remove the replica
- *     if the membership is unchanged.
+ *   1 Check the membership with the {@link RebuildGuard}, and store the intent. Check again, and remove
+ *     the replica if the membership is unchanged. Withdraw a waiting removal once the check fails.
  *   2 Wait until the replica is deleted. Only a removal notice does that, as for any removed replica.
  *   3 Wait for an invitation, and add this host in its former role.
  *     This happens once: a later removal ends the rebuild.
- *   4 Delete the intent once the new replica is recorded, and wait until it can serve.
+ *   4 Wait until the new replica has that role and can serve, and delete the intent.
  * </pre>
  */
 final class Rebuild {
@@ -186,8 +189,10 @@ final class Rebuild {
             throw removedByOthers();
         }
         if (self != null) {
-            throw Deadline.notYet(
-                    "the group has not yet committed the removal; a majority of the other voters must be current");
+            if (!current.membership().isJoint() && isRecorded && !host.hasFailed(old.groupId())) {
+                return withdrawIfUnsafe(current, self);
+            }
+            throw awaitsRemoval();
         }
         if (isRecorded) {
             failed.expectRemoval(old.groupId());
@@ -215,15 +220,68 @@ final class Rebuild {
         if (handle != null) {
             released = handle.machine().released();
         }
-        if (membership.isJoint()) {
-            throw Deadline.notYet("another membership change is in joint consensus");
+        if (membership.isJoint()
+                || membership.members().values().stream()
+                        .anyMatch(member -> !member.equals(self) && member.role() != member.target())) {
+            throw Deadline.notYet("another membership change is pending; wait for it, or cancel it");
         }
-        MembershipEdit removal = new MembershipEdit.Replace(
-                new MembershipEdit.OneHost(host.hostId(), null).targetOf(membership), current.index());
-        return guard.check(old, groupUid, membership, hasFailed)
-                .thenCompose(safe -> storeIntent(self.target()))
-                .thenCompose(stored -> host.calls()
-                        .changeOnLeader(old.groupId(), removal, host.requests().attemptTimeout()));
+        if (role != self.target()) {
+            return guard.check(old, groupUid, membership, hasFailed)
+                    .thenCompose(safe -> storeIntent(self.target(), current));
+        }
+        guard.states.setLeaving(old, true);
+        return CompletableFuture.completedFuture(membership)
+                .thenCompose(checked -> guard.check(old, groupUid, checked, hasFailed))
+                .thenCompose(safe -> change(current, null))
+                .whenComplete((result, cause) -> guard.states.setLeaving(old, false));
+    }
+
+    /** A removal waits until a majority of the others is current. By then, they may no longer be enough. */
+    private CompletableFuture<?> withdrawIfUnsafe(MembershipEntry current, Member self) {
+        return CompletableFuture.completedFuture(current.membership())
+                .thenCompose(membership -> guard.check(old, groupUid, membership, false))
+                .handle((safe, cause) -> cause == null)
+                .thenCompose(safe -> {
+                    if (safe) {
+                        throw awaitsRemoval();
+                    }
+                    return change(current, new MemberSpec(self.role(), ""));
+                });
+    }
+
+    private static FlotillaException awaitsRemoval() {
+        return Deadline.notYet(
+                "the group has not yet committed the removal; a majority of the other voters must be current");
+    }
+
+    /** Sets this host's target, or removes it for null, unless the membership has changed. */
+    private CompletableFuture<Membership> change(MembershipEntry current, @Nullable MemberSpec target) {
+        MembershipEdit edit = new MembershipEdit.Replace(
+                new MembershipEdit.OneHost(host.hostId(), target).targetOf(current.membership()), current.index());
+        return host.calls().changeOnLeader(old.groupId(), edit, host.requests().attemptTimeout());
+    }
+
+    /** The members and their addresses are stored first, because the replica's own records are about to be deleted. */
+    private CompletableFuture<?> storeIntent(MemberRole target, MembershipEntry current) {
+        Membership membership = current.membership();
+        SortedMap<String, String> addresses = host.engine().addresses().addresses();
+        SortedMap<Long, Member> members = new TreeMap<>(membership.members());
+        members.replaceAll(
+                (id, member) -> member.withAddress(addresses.getOrDefault(member.hostId(), member.address())));
+        MembershipEntry known = new MembershipEntry(
+                current.index(),
+                current.term(),
+                Membership.of(members, membership.outgoing(), membership.highestReplicaId())
+                        .withFeatures(membership.features()));
+        synchronized (this) {
+            if (!cancelled) {
+                var unused = save(
+                        RecordKeys.rebuildMembersKey(old.groupId()),
+                        RecordCodec.encode(
+                                new StoredRecord.MembershipsRecord(old.groupId(), groupUid, List.of(known))));
+            }
+            return storeIntent(target);
+        }
     }
 
     private CompletableFuture<?> storeIntent(MemberRole target) {
@@ -236,7 +294,9 @@ final class Rebuild {
             }
             role = target;
             // Saved under the lock, so that the write cannot follow the deletion by end.
-            return saveIntent(RecordCodec.encode(new StoredRecord.RebuildRecord(groupUid, target, added, settings)));
+            return save(
+                    RecordKeys.rebuildKey(old.groupId()),
+                    RecordCodec.encode(new StoredRecord.RebuildRecord(groupUid, target, added, settings)));
         }
     }
 
@@ -244,28 +304,23 @@ final class Rebuild {
         return cancelled;
     }
 
-    /** Gives the rebuild up, and stops its join. Completes when the intent is deleted. */
+    /** Ends the rebuild, and stops a join that still waits. Completes when the intent is deleted. */
     CompletableFuture<?> end() {
         synchronized (this) {
             cancelled = true;
         }
-        if (!hasBegun() || joined) {
+        if (!hasBegun()) {
             return CompletableFuture.completedFuture(null);
         }
-        host.lifecycle().slots.cancelJoin(old.groupId());
-        return saveIntent(null);
-    }
-
-    private void deleteIntent() {
-        if (hasBegun() && !joined) {
-            var unused = saveIntent(null);
+        if (!joined) {
+            host.lifecycle().slots.cancelJoin(old.groupId());
         }
+        var unused = save(RecordKeys.rebuildKey(old.groupId()), null);
+        return save(RecordKeys.rebuildMembersKey(old.groupId()), null);
     }
 
-    private CompletableFuture<?> saveIntent(byte @Nullable [] record) {
-        return host.engine()
-                .workers()
-                .saveRecord(old.groupId(), new WriteBatch.RecordWrite(RecordKeys.rebuildKey(old.groupId()), record));
+    private CompletableFuture<?> save(String key, byte @Nullable [] record) {
+        return host.engine().workers().saveRecord(old.groupId(), new WriteBatch.RecordWrite(key, record));
     }
 
     private CompletableFuture<?> join(Membership membership) {
@@ -278,6 +333,7 @@ final class Rebuild {
             added = true;
             return storeIntent(Objects.requireNonNull(role));
         }
+        host.lifecycle().cleanup.requireDeleted(groupId);
         if (!joinRequested && host.lifecycle().slots.isVacant(groupId)) {
             return findFactory()
                     .thenRun(() -> {
@@ -322,7 +378,10 @@ final class Rebuild {
     }
 
     private boolean canServe() {
-        deleteIntent();
+        if (!added) {
+            added = true;
+            var unused = storeIntent(Objects.requireNonNull(role));
+        }
         joined = true;
         ReplicaHandle handle = host.replicas().member(old.groupId());
         if (handle == null) {

@@ -2,14 +2,13 @@ package io.flotilla.host.recovery;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.host.calls.Deadline;
-import io.flotilla.host.calls.HostService;
-import io.flotilla.host.calls.ServiceCodec;
+import io.flotilla.host.recovery.MemberStates.Answer;
+import io.flotilla.host.recovery.MemberStates.Group;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.replica.ReplicaHandle;
-import io.flotilla.replica.ServingState;
 import io.flotilla.request.Futures;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.ArrayList;
@@ -30,45 +29,18 @@ import org.jspecify.annotations.Nullable;
  * so concurrent rebuilds cannot count on each other.
  */
 final class RebuildGuard {
-    /**
-     * Request: a group id and a group uid. Answer: the id of the host's replica if it can serve, otherwise 0. The id is
-     * negated if the state is damaged.
-     */
-    private static final HostService<Group, Long> SERVICE = new HostService<>(
-            "flotilla.member.serving",
-            new ServiceCodec<>(
-                    group -> ServiceCodec.longs(group.id, group.uid), in -> new Group(in.getLong(), in.getLong())),
-            ServiceCodec.LONG);
 
     static final String FAILED_REMEDY =
             "; try again when the other members are reachable, or fix the cause and call Groups.resume";
 
-    private record Group(long id, long uid) {}
-
     private final RecoveryContext host;
+    final MemberStates states;
     private final CopyVerifier verifier;
 
-    RebuildGuard(RecoveryContext host, CopyVerifier verifier) {
+    RebuildGuard(RecoveryContext host, MemberStates states, CopyVerifier verifier) {
         this.verifier = verifier;
         this.host = host;
-        host.hostCalls().register(SERVICE, group -> CompletableFuture.completedFuture(servingReplica(group)));
-    }
-
-    private long servingReplica(Group group) {
-        ReplicaHandle handle = host.replicas().member(group.id);
-        boolean serves = handle != null
-                && handle.groupUid() == group.uid
-                && handle.status().isReady()
-                && !handle.isStuck()
-                && handle.serving() == ServingState.SERVING
-                && host.engine().failure() == null
-                && !host.engine().isStoreBlocked();
-        if (handle == null || !serves) {
-            return 0;
-        }
-        return handle.isDamaged()
-                ? -handle.config().replicaId()
-                : handle.config().replicaId();
+        this.states = states;
     }
 
     /**
@@ -112,40 +84,35 @@ final class RebuildGuard {
                             ? "; fix the cause and call Groups.resume, or use StoppedHost.repair"
                             : "; add a voter first"));
         }
-        SortedMap<Long, CompletableFuture<Long>> answers = new TreeMap<>();
-        others.forEach((id, member) -> answers.put(
-                id,
-                host.hostCalls()
-                        .call(
-                                member.hostId(),
-                                SERVICE,
-                                new Group(key.groupId(), groupUid),
-                                host.requests().attemptTimeout())));
-        return Futures.allSettled(answers.values()).thenRun(() -> requireServing(membership, others, answers, failed));
+        Deadline deadline = new Deadline(host.requests(), host.requests().attemptTimeout());
+        SortedMap<Long, CompletableFuture<List<Answer>>> answers = new TreeMap<>();
+        others.forEach((id, member) ->
+                answers.put(id, states.ask(member.hostId(), List.of(new Group(key.groupId(), groupUid)), deadline)));
+        // A host that is draining cannot stop while this replica has failed, and would wait for its rebuild.
+        return Futures.allSettled(answers.values())
+                .thenRun(() -> requireServing(membership, answers, failed, host.hasFailed(key.groupId())));
     }
 
     private static void requireServing(
             Membership membership,
-            SortedMap<Long, Member> others,
-            SortedMap<Long, CompletableFuture<Long>> answers,
-            boolean failed) {
+            SortedMap<Long, CompletableFuture<List<Answer>>> answers,
+            boolean failed,
+            boolean drainingCounts) {
         List<Member> serving = new ArrayList<>();
         List<String> missing = new ArrayList<>();
         List<String> damaged = new ArrayList<>();
-        answers.forEach((id, answer) -> {
-            Member member = Objects.requireNonNull(others.get(id));
-            String reason = answer.handle((replicaId, cause) -> cause != null
-                            ? String.valueOf(Futures.toFlotillaException(cause).getMessage())
-                            : id == Math.abs(replicaId) ? "" : "its replica is not running, or is behind")
-                    .join();
-            if (reason.isEmpty()) {
-                serving.add(member);
-                if (answer.join() < 0) {
-                    damaged.add(member.hostId());
-                    missing.add(member.hostId() + " (its state is damaged)");
-                }
-            } else {
+        answers.forEach((id, call) -> {
+            Member member = Objects.requireNonNull(membership.members().get(id));
+            Answer answer = call.join().get(0);
+            String reason = answer.problem(id, drainingCounts);
+            if (reason != null) {
                 missing.add(member.hostId() + " (" + reason + ")");
+                return;
+            }
+            serving.add(member);
+            if (answer.state() == MemberStates.State.DAMAGED) {
+                damaged.add(member.hostId());
+                missing.add(member.hostId() + " (its state is damaged)");
             }
         });
         String problem = problem(membership, serving, damaged, failed);

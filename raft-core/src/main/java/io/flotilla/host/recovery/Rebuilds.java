@@ -76,8 +76,19 @@ public final class Rebuilds {
                 Rebuild rebuild = new Rebuild(
                         host, guard, failed, intent.settings(), intent.groupUid(), intent.role(), intent.added());
                 runs.put(rebuild.old.groupId(), new Run(rebuild, "call Groups.startAll to continue", host.nowNs()));
+                restoreMembers(rebuild.old.groupId(), records);
             }
         });
+    }
+
+    private void restoreMembers(long groupId, Map<String, byte[]> records) {
+        String key = RecordKeys.rebuildMembersKey(groupId);
+        byte[] bytes = records.get(key);
+        if (bytes != null) {
+            HostIdentity.decode(key, bytes, StoredRecord.MembershipsRecord.class)
+                    .entries()
+                    .forEach(entry -> host.engine().addresses().onMembership(entry.membership()));
+        }
     }
 
     /** Starts a rebuild, or waits for the one in progress. Throws if it is impossible whatever the group's state. */
@@ -91,9 +102,12 @@ public final class Rebuilds {
                 throw refusal;
             }
             Run run = runs.get(groupId);
-            if (run == null || (run.rebuild.hasJoined() && host.hasFailed(groupId))) {
+            if (run == null || (run.rebuild.hasJoined() && (host.hasFailed(groupId) || host.isDamaged(groupId)))) {
                 Run next = new Run(create(groupId), "the group's leader has not answered", host.nowNs());
-                next.callers.addAll(run == null ? List.of() : run.callers);
+                if (run != null) {
+                    next.callers.addAll(run.callers);
+                    var unused = run.rebuild.end();
+                }
                 runs.put(groupId, next);
                 run = next;
             }
@@ -119,10 +133,10 @@ public final class Rebuilds {
         return new Rebuild(host, guard, failed, entry.settings, entry.group.groupUid(), null, false);
     }
 
-    /** The groups whose rebuild has begun, and has no new replica yet. */
-    public synchronized List<Long> unfinishedGroups() {
+    /** The groups whose rebuild has begun. */
+    public synchronized List<Long> begunGroups() {
         return runs.values().stream()
-                .filter(Rebuilds::isUnfinished)
+                .filter(run -> run.rebuild.hasBegun())
                 .map(run -> run.rebuild.old.groupId())
                 .toList();
     }
@@ -170,10 +184,11 @@ public final class Rebuilds {
         wake.run();
     }
 
-    /** Describes each unfinished rebuild. */
+    /** Describes each rebuild that has begun, unless its new replica was stopped. */
     public synchronized List<String> problems() {
         return runs.values().stream()
-                .filter(Rebuilds::isUnfinished)
+                .filter(run -> isUnfinished(run)
+                        || (run.rebuild.hasJoined() && host.replicas().get(run.rebuild.old.groupId()) != null))
                 .map(run -> "group " + run.rebuild.old.groupId() + " is being rebuilt: " + run.reason)
                 .toList();
     }
@@ -232,6 +247,7 @@ public final class Rebuilds {
                 .join();
         if (failure == null && step.join()) {
             LOG.info("{} was replaced by a fresh copy", run.rebuild.old);
+            var unused = run.rebuild.end();
             answer(run, null, answers);
             return true;
         }
@@ -256,7 +272,8 @@ public final class Rebuilds {
                         ? "no connected host runs a replica of the group"
                         : String.valueOf(failure.getMessage());
         run.pauseNs = failure == null ? 0 : Math.min(Math.max(FIRST_PAUSE_NS, 2 * run.pauseNs), MAX_PAUSE_NS);
-        run.stepAtNs = host.nowNs() + run.pauseNs;
+        // Two rebuilds of one group see each other leave, and must not keep trying at the same moments.
+        run.stepAtNs = host.nowNs() + run.pauseNs - run.pauseNs * (run.rebuild.old.replicaId() % 7) / 14;
         return false;
     }
 
@@ -279,7 +296,7 @@ public final class Rebuilds {
                             "the rebuild of " + key + " has not finished, and continues: " + run.reason);
             answers.add(() -> caller.future.completeExceptionally(timeout));
         }
-        return cancelled || (run.callers.isEmpty() && run.rebuild.hasJoined());
+        return cancelled;
     }
 
     private static void answer(Run run, @Nullable FlotillaException failure, List<Runnable> answers) {

@@ -5,6 +5,7 @@ import io.flotilla.engine.Engine;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.RequestIntake;
+import io.flotilla.host.replicas.Copies;
 import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.host.replicas.ReplicaLifecycle;
@@ -25,6 +26,7 @@ public record RecoveryContext(
         RequestIntake requests,
         GroupCalls calls,
         HostCallRouter hostCalls,
+        Copies copies,
         @Nullable ReplicaResolver resolver,
         boolean deletesState) {
     String hostId() {

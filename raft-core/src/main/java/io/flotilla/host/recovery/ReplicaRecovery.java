@@ -2,12 +2,17 @@ package io.flotilla.host.recovery;
 
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.EngineAgent;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the {@link FailedReplicas} and the {@link Rebuilds} of a host. Its thread starts at the first failure or
- * rebuild, so a healthy host has none. Thread safe.
+ * Runs the {@link FailedReplicas}, the {@link Rebuilds} and the {@link LostReplicas} of a host, and repeats failed
+ * cleanups. Its thread starts at the first need, so a healthy host has none. Thread safe.
  */
 public final class ReplicaRecovery implements EngineAgent {
     private static final long FAILURE_TICK_NS = 500_000_000L;
@@ -17,6 +22,10 @@ public final class ReplicaRecovery implements EngineAgent {
     public final Rebuilds rebuilds;
 
     private final RecoveryContext host;
+    private final MemberStates states;
+    private final LostReplicas lost;
+    private boolean asksPeers;
+    private long askAtNs;
     /** Guarded by {@code this}, as is {@link #closed}. */
     private AgentRunner.@Nullable Running running;
 
@@ -24,11 +33,34 @@ public final class ReplicaRecovery implements EngineAgent {
 
     public ReplicaRecovery(RecoveryContext host, Map<String, byte[]> records) {
         this.host = host;
+        this.states = new MemberStates(host);
+        this.lost = new LostReplicas(host, records);
+        this.askAtNs = host.nowNs();
         CopyVerifier verifier = new CopyVerifier(host);
         this.failed = new FailedReplicas(host, verifier, this::wake);
-        this.rebuilds = new Rebuilds(host, new RebuildGuard(host, verifier), failed, records, this::wake);
+        this.rebuilds = new Rebuilds(host, new RebuildGuard(host, states, verifier), failed, records, this::wake);
         host.replicas().setFailureListener(failed::watch);
         host.lifecycle().failures().setOpenFailureListener(failed::watch);
+    }
+
+    /** Call once the host is assembled. */
+    public void start() {
+        host.lifecycle().cleanup.setFailureListener(this::wake);
+        host.engine().incarnations().setFormerStoreListener(this::wake);
+        if (lost.isRecorded()) {
+            wake();
+        }
+    }
+
+    /** See {@link io.flotilla.NodeHost#checkStop}. */
+    public CompletableFuture<SortedMap<Long, String>> checkStop(Duration timeout) {
+        return StopCheck.run(host, states, timeout);
+    }
+
+    /** Describes the replicas that are being rebuilt, or were lost with a disk. */
+    public List<String> missingReplicas() {
+        return Stream.concat(Stream.ofNullable(lost.problem()), rebuilds.problems().stream())
+                .toList();
     }
 
     private synchronized void wake() {
@@ -43,12 +75,20 @@ public final class ReplicaRecovery implements EngineAgent {
     public int doWork() {
         failed.poll();
         rebuilds.poll();
+        host.lifecycle().cleanup.retryFailed();
+        if (!asksPeers || host.nowNs() - askAtNs >= 0) {
+            askAtNs = host.nowNs() + FAILURE_TICK_NS;
+            asksPeers = lost.poll();
+        }
         return 0;
     }
 
     @Override
     public long nextDeadlineNs() {
-        if (rebuilds.isEmpty() && failed.isEmpty()) {
+        if (rebuilds.isEmpty()
+                && failed.isEmpty()
+                && !asksPeers
+                && !host.lifecycle().cleanup.hasFailures()) {
             return Long.MAX_VALUE;
         }
         return host.nowNs() + (rebuilds.isEmpty() ? FAILURE_TICK_NS : REBUILD_TICK_NS);

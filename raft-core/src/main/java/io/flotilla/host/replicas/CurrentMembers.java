@@ -28,13 +28,13 @@ public record CurrentMembers(ReplicaCatalog catalog, LocalReplicas replicas) {
     }
 
     /** The committed and the latest membership; empty if the replica has not been active. */
-    static List<Membership> ofRunning(ReplicaHandle handle) {
+    public static List<Membership> ofRunning(ReplicaHandle handle) {
         MembershipEntry committed = handle.committedMembership();
         return committed == null ? List.of() : List.of(committed.membership(), handle.membership());
     }
 
     /** The last membership that is known to be committed, and the later ones. */
-    static List<Membership> ofStopped(ReplicaCatalog.Entry entry) {
+    public static List<Membership> ofStopped(ReplicaCatalog.Entry entry) {
         InitialState state = entry.restart;
         if (state == null) {
             return withInvitation(entry, entry.lastMemberships);

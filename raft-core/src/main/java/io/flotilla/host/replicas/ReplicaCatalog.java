@@ -65,6 +65,8 @@ public final class ReplicaCatalog {
         /** Why the on-disk state counted as damaged when the replica last ran; null if it did not. */
         @Nullable
         String damage;
+        /** Whether the application has stopped the replica, or declined to start it. */
+        volatile boolean leftStopped;
         /** Whether {@code resume} was called, and no {@code startReplica} since. */
         volatile boolean resumed;
         /** The factory of the last start, if that failed; otherwise null. */

@@ -46,6 +46,7 @@ public final class ReplicaJoins {
         GroupConfig group = join.settings();
         try {
             lifecycle.starter.validate(group);
+            lifecycle.cleanup.requireDeleted(groupId);
             lifecycle.slots.activate(
                     slot,
                     lifecycle.starter.prepareInvited(

@@ -40,7 +40,7 @@ public final class ReplicaLifecycle {
     public final ReplicaRestarts restarts;
     public final StateDirectories directories;
 
-    final StateCleanup cleanup;
+    public final StateCleanup cleanup;
     private final StartFailures failures;
 
     public ReplicaLifecycle(
@@ -100,6 +100,7 @@ public final class ReplicaLifecycle {
         ReplicaSlot slot = opening.slot();
         engine.beginStart(groupId, meter);
         try {
+            cleanup.requireDeleted(groupId);
             StopSignal stop = () -> slots.isCancelled(slot);
             slots.activate(
                     slot,

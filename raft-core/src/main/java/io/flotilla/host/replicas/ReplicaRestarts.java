@@ -61,6 +61,7 @@ public final class ReplicaRestarts {
         String quarantine = restart.quarantine();
         StateMachineFactory factory = startable || quarantine != null ? factories.apply(groupId) : null;
         if (factory == null) {
+            entry.leftStopped = startable;
             return;
         }
         if (startable) {

@@ -23,7 +23,9 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -153,6 +155,7 @@ public final class ReplicaSlots {
                 return null;
             }
             checks.throwIfRefused(decision, groupId);
+            setLeftStopped(groupId, false);
             ReplicaSlot slot = new ReplicaSlot(factory, null);
             slots.put(groupId, slot);
             return new Opening(slot, slot.beginOpening());
@@ -173,6 +176,14 @@ public final class ReplicaSlots {
             state = "is already running; stop it first";
         }
         return new FlotillaException.InvalidRequest("the replica of group " + groupId + " on this host " + state);
+    }
+
+    /** Records whether the application means to leave the group's recorded replica stopped. */
+    public void setLeftStopped(long groupId, boolean value) {
+        ReplicaCatalog.Entry entry = catalog.get(groupId);
+        if (entry != null) {
+            entry.leftStopped = value;
+        }
     }
 
     /** Frees the slot of a failed start, unless a stop is doing that. */
@@ -391,6 +402,7 @@ public final class ReplicaSlots {
             // Check under the lock, so that a concurrent close either refuses this stop or completes it.
             requireOpen();
             ReplicaSlot slot = slots.get(groupId);
+            setLeftStopped(groupId, true);
             ReplicaHandle handle = replicas.remove(groupId);
             failures.clear(groupId);
             if (handle == null && (slot == null || slot.state() == State.STOPPING)) {
@@ -585,12 +597,21 @@ public final class ReplicaSlots {
         return groups;
     }
 
-    /** Describes each pending join. */
-    public List<String> describePendingJoins() {
+    /** The recorded replicas that should run, and have neither started nor failed to, ordered by group id. */
+    public List<ReplicaCatalog.Entry> unstarted() {
+        return catalog.groupIds(groupId -> replicas.get(groupId) == null).stream()
+                .sorted()
+                .flatMap(groupId -> Stream.ofNullable(catalog.get(groupId)))
+                .filter(entry -> !entry.leftStopped && !failures.hasFailedToOpen(entry.group.groupId()))
+                .toList();
+    }
+
+    /** Describes each pending join, except those that the resolver has accepted for a {@code managed} group. */
+    public List<String> describePendingJoins(LongPredicate managed) {
         Map<Long, String> lines = new TreeMap<>();
         synchronized (lock) {
             slots.forEach((group, slot) -> {
-                if (slot.isJoining()) {
+                if (slot.isJoining() && !(slot.resolved && managed.test(group))) {
                     lines.put(
                             group,
                             "group " + group

@@ -511,9 +511,11 @@ public final class ReplicaStarter {
                     key + " is a new replica, but its state machine already has data up to index "
                             + machine.appliedIndex() + "; delete the data of the former replica and join again");
         }
+        ReplicaHandle handle = createHandle(group, entry.group, machine);
+        handle.markInvited();
         return buildStart(
                 entry,
-                createHandle(group, entry.group, machine),
+                handle,
                 new InitialState(HardState.EMPTY, new TermRuns(0, 0), 1, known, 0),
                 new LogWrite(key, invitation.groupUid(), 1, HardState.EMPTY, 0, List.of(), 0));
     }

@@ -1,5 +1,7 @@
 package io.flotilla.host.replicas;
 
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
 import io.flotilla.ReplicaResolver;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.Engine;
@@ -8,7 +10,11 @@ import io.flotilla.engine.runtime.BackgroundThreads;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -16,14 +22,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Deletes the directory of a deleted replica, and calls {@link ReplicaResolver#deleteState} for any other data.
- * A record in the log store marks each pending call, so that the call is repeated after a restart. The calls run on
- * their own threads. Their queue needs no limit, because a group has at most one. Thread safe.
+ * A record in the log store marks each pending call, so that the call is repeated after a restart. A call that fails is
+ * repeated until it succeeds, and the group gets no new replica before that. The calls run on their own threads. Their
+ * queue needs no limit, because a group has at most one. Thread safe.
  */
-final class StateCleanup {
+public final class StateCleanup {
     private static final Logger LOG = LoggerFactory.getLogger(StateCleanup.class);
 
     /** Blocked threads are replaced. Half of the replacements are kept for {@link #expedite}. */
     private static final int MAX_SUBMITTED = BackgroundThreads.THREADS + Limits.MAX_REPLACED_THREADS / 2;
+
+    private static final long RETRY_NS = 1_000_000_000L;
+    private static final int MAX_DOUBLINGS = 6;
 
     private final @Nullable ReplicaResolver resolver;
     private final StateDirectories directories;
@@ -35,6 +45,14 @@ final class StateCleanup {
     private final Map<Long, Pending> waiting = new LinkedHashMap<>();
 
     private int running;
+
+    /** @param retryAtNs empty while the retry is queued or running */
+    private record Failure(ReplicaKey key, String reason, int count, OptionalLong retryAtNs) {}
+
+    /** By group id. Guarded by {@code this}. */
+    private final SortedMap<Long, Failure> failures = new TreeMap<>();
+
+    private volatile Runnable failureListener = () -> {};
 
     StateCleanup(@Nullable ReplicaResolver resolver, StateDirectories directories, Engine engine) {
         this.directories = directories;
@@ -100,8 +118,64 @@ final class StateCleanup {
             resolver.deleteState(key.groupId(), key.replicaId());
             var unused = engine.workers()
                     .saveRecord(key.groupId(), new RecordWrite(RecordKeys.cleanupKey(key.groupId()), null));
+            synchronized (this) {
+                failures.remove(key.groupId());
+            }
         } catch (Throwable e) { // user code may throw anything
-            LOG.error("{} ReplicaResolver.deleteState failed; it is called again when the host is next opened", key, e);
+            if (onFailed(key, e.toString()) == 1) {
+                LOG.error("{} ReplicaResolver.deleteState failed, and is called again", key, e);
+            }
+            failureListener.run();
         }
+    }
+
+    /** Returns the number of failures in a row. */
+    private synchronized int onFailed(ReplicaKey key, String reason) {
+        Failure last = failures.get(key.groupId());
+        int earlier = last == null ? 0 : last.count;
+        long retryAtNs = engine.clock().nanoTime() + (RETRY_NS << Math.min(earlier, MAX_DOUBLINGS));
+        failures.put(key.groupId(), new Failure(key, reason, earlier + 1, OptionalLong.of(retryAtNs)));
+        return earlier + 1;
+    }
+
+    /** Sets the callback for a failed cleanup, after which {@link #retryFailed} must be called. It must not block. */
+    public void setFailureListener(Runnable listener) {
+        failureListener = listener;
+        if (hasFailures()) {
+            listener.run();
+        }
+    }
+
+    public synchronized boolean hasFailures() {
+        return !failures.isEmpty();
+    }
+
+    /** Queues the retries that are due. */
+    public synchronized void retryFailed() {
+        for (Failure failure : List.copyOf(failures.values())) {
+            if (failure.retryAtNs.isPresent() && engine.clock().nanoTime() - failure.retryAtNs.getAsLong() >= 0) {
+                failures.put(
+                        failure.key.groupId(),
+                        new Failure(failure.key, failure.reason, failure.count, OptionalLong.empty()));
+                var unused = start(failure.key);
+            }
+        }
+    }
+
+    /** Refuses a new replica of the group while the state of the last one may be partly deleted. */
+    public synchronized void requireDeleted(long groupId) {
+        Failure failure = failures.get(groupId);
+        if (failure != null) {
+            throw new FlotillaException.Unavailable(Outcome.NOT_APPLIED, describe(failure), null);
+        }
+    }
+
+    public synchronized List<String> problems() {
+        return failures.values().stream().map(StateCleanup::describe).toList();
+    }
+
+    private static String describe(Failure failure) {
+        return failure.key + " was deleted, but ReplicaResolver.deleteState fails (" + failure.reason
+                + "); the group gets no replica here until a retry succeeds";
     }
 }

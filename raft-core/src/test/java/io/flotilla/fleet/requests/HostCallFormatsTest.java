@@ -96,6 +96,28 @@ class HostCallFormatsTest {
     }
 
     @Test
+    void memberStates() {
+        fleet.await(fleet.host(2).drain(TIMEOUT));
+        String serving = i64(2) + i64(fleet.host(2).info(GROUP).membershipIndex()) + "01" + "01";
+        assertAnswer(
+                "h2", "flotilla.member.states", i64(GROUP) + UID + i64(8) + UID, serving + i64(0) + i64(0) + "0000");
+    }
+
+    @Test
+    void verifiedMember() {
+        assertAnswer("h1", "flotilla.member.verify", i64(GROUP) + i64(1), "00");
+        fleet.stage.runFor(1_000);
+        assertAnswer("h1", "flotilla.member.verify", i64(GROUP) + i64(1), "01");
+    }
+
+    @Test
+    void awaitedReplicas() {
+        fleet.wipe(3);
+        fleet.stage.runFor(2_000);
+        assertSeen("flotilla.member.awaited", text("h3"), i64(1));
+    }
+
+    @Test
     void failedReplica() {
         enableRegistry();
         PlacementConfig config =

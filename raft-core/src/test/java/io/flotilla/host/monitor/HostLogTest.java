@@ -124,7 +124,7 @@ class HostLogTest {
             long leader = group == 1 ? 0 : others;
             LeaderInfo led = new LeaderInfo(group, leader, leader == 0 ? "" : "h" + leader, 1);
             Membership members = Membership.ofVoters(new TreeMap<>(Map.of(1L, "h1", 2L, "h2")));
-            groups.put(group, new ReplicaStatus(members, 0, led, "follower", "without a leader"));
+            groups.put(group, new ReplicaStatus(members, 0, led, "follower", "without a leader", false));
         }
         return groups;
     }

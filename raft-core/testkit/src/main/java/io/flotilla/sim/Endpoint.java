@@ -94,7 +94,7 @@ final class Endpoint implements Transport {
         /** Data frames that wait for {@link Link#holdData} to end. */
         final ArrayDeque<byte[]> held = new ArrayDeque<>();
 
-        String problem = "not dialled yet";
+        String problem = ConnectionInfo.NOT_DIALLED;
 
         SendQueue queue;
 
@@ -403,6 +403,9 @@ final class Endpoint implements Transport {
                 || host.pausedUntilNs() > now
                 || other.host.pausedUntilNs() > now) {
             dial(lane);
+            if (lane.problem.equals(ConnectionInfo.NOT_DIALLED)) {
+                lane.problem = "cannot connect";
+            }
             return;
         }
         String target = SimHost.nameOf(lane.target);

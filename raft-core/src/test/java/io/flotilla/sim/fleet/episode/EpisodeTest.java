@@ -52,6 +52,11 @@ class EpisodeTest {
     }
 
     @Test
+    void rollingRestartCostsNoQuorum() {
+        forEachSeed(RollingRestart::run);
+    }
+
+    @Test
     void largeMessagesStayWhole() {
         forEachSeed(LargeMessages::run);
     }

@@ -36,6 +36,7 @@ public final class Episodes {
             new Row(8, 3, single("large messages", LargeMessages::run)),
             new Row(8, 5, kinds(IncompleteBatches.Kind.values(), IncompleteBatches::run)),
             new Row(8, 6, single("forgotten peers", ForgottenPeers::run)),
+            new Row(4, 1, single("a rolling restart", RollingRestart::run)),
             new Row(8, 7, kinds(LinkEpisode.Kind.values(), LinkEpisode::run)),
             new Row(8, 7, single("a witness and a drain", WitnessDrain::run)));
 

@@ -127,7 +127,10 @@ public final class Facts {
             return;
         }
         if (request instanceof HostRequest.CallHost call) {
-            // The only host call here is the question of addMember. Its request ends with a group id and a replica id.
+            if (call.service().equals("flotilla.member.awaited")) {
+                return; // the question of a wiped host names no group
+            }
+            // The only other one is the question of addMember. Its request ends with a group id and a replica id.
             long groupId = ByteBuffer.wrap(call.request()).getLong(call.request().length - 2 * Long.BYTES);
             world.expect(
                     host.wasAskedToReconfigure(groupId),

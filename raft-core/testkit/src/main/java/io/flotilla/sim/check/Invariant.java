@@ -89,6 +89,8 @@ public enum Invariant {
             "a directory state machine counts every write once through faults at any step, and no file is left over"),
     STATE_PROTECTED("damage does not spread, a foreign state is left alone, and no transfer fills a disk"),
     RESTORES_CONTAINED("a replica that cannot apply keeps its vote, bounds its log, and replaces a damaged snapshot"),
+    SAFE_RESTARTS(
+            "the manual's rolling restart costs no group its quorum, also during rebuilds, moves and disk losses"),
     GROUPS_ISOLATED("a dead, slow or hung group leaves the others their memory and threads, and no cleanup is dropped"),
     FAILED_STATE("a state machine that has thrown gets no further command and no read, and its replica recovers"),
     APPLICATION_VERSIONS(

@@ -55,7 +55,7 @@ public final class Readiness implements AutoCloseable {
     private final boolean awaitsConfig;
 
     private final GroupReplicas replicas;
-    private final RebuildReadiness rebuild;
+
     private final Reachability peers;
     private final HiddenLeaders hiddenLeaders;
     /** Null unless this host is joining. */
@@ -78,7 +78,7 @@ public final class Readiness implements AutoCloseable {
                 && host.groups().recorded().isEmpty();
         this.replicas = replicas;
         this.joining = joining;
-        this.rebuild = new RebuildReadiness(host, config.hostId());
+
         this.peers = new Reachability(
                 node -> NodeCalls.PING.call(host.calls(), node, Empty.EMPTY, Reachability.PING_TIMEOUT),
                 System::nanoTime);
@@ -110,9 +110,6 @@ public final class Readiness implements AutoCloseable {
                 Map<Boolean, List<String>> failing =
                         others.stream().collect(Collectors.partitioningBy(peers::isFailing));
                 hiddenLeaders.poll(failing.getOrDefault(true, List.of()), failing.getOrDefault(false, List.of()));
-                rebuild.poll(placement);
-            } else if (!rebuild.reason().isEmpty()) {
-                var unused = notReadyReason(); // ends the check once this node is a voter of every group
             }
         } catch (RuntimeException e) { // an uncaught exception would cancel all later polls
             LOG.debug("will retry: {}", e.toString());
@@ -174,13 +171,11 @@ public final class Readiness implements AutoCloseable {
             return reason;
         }
         if (placement == null) {
-            rebuild.skip();
             return "";
         }
-        reason = local.stream().filter(group -> group.leader().isKnown()).count() < groups
+        return local.stream().filter(group -> group.leader().isKnown()).count() < groups
                 ? forwardingReason(neededPeers(placement))
                 : "";
-        return reason.isEmpty() ? rebuild.reason() : reason;
     }
 
     /** Why forwarding would fail for groups that have no replica on this node; empty if no reason is known. */
@@ -216,6 +211,7 @@ public final class Readiness implements AutoCloseable {
         }
         // A replica that is moving here, or the metadata group, does not keep this node from serving.
         boolean excused = placed
+                && health.missingReplicas().isEmpty()
                 && !hasFullOrStalledDisk(health)
                 && local.stream()
                         .allMatch(group -> !health.unreadyGroups().contains(group.groupId())
