@@ -1,6 +1,5 @@
 package io.flotilla.rocksdb;
 
-import java.io.EOFException;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -14,7 +13,7 @@ import org.rocksdb.WalFileType;
 /**
  * Makes checkpoints by RocksDB's procedure for backups: it links the table files, and copies the manifest and the WAL.
  * The Java API's own checkpoint always flushes. That can start a compaction, whose inputs the checkpoint would then
- * keep on disk for the whole transfer.
+ * keep on disk for the whole transfer. The OPTIONS file is left out: it has no checksum, and opening does not read it.
  */
 final class Checkpoints {
     private Checkpoints() {}
@@ -30,7 +29,7 @@ final class Checkpoints {
                 if (name.startsWith("MANIFEST")) {
                     copy(directory.resolve(name), target.resolve(name), live.manifestFileSize);
                     Files.writeString(target.resolve("CURRENT"), name + "\n"); // the live one may name a newer manifest
-                } else if (!name.equals("CURRENT")) {
+                } else if (!name.equals("CURRENT") && !name.startsWith("OPTIONS")) {
                     Files.createLink(target.resolve(name), directory.resolve(name));
                 }
             }
@@ -56,7 +55,8 @@ final class Checkpoints {
             for (long position = 0; position < length; ) {
                 long count = in.transferTo(position, length - position, out);
                 if (count == 0) {
-                    throw new EOFException(source + " has fewer than " + length + " bytes");
+                    throw Failures.damage(
+                            source.resolveSibling(""), source.getFileName() + " has fewer than " + length + " bytes");
                 }
                 position += count;
             }

@@ -1,10 +1,13 @@
 package io.flotilla.rocksdb;
 
 import io.flotilla.StateHash;
+import io.flotilla.statemachine.StopSignal;
+import io.flotilla.statemachine.StoppedException;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReadWriteLock;
@@ -16,60 +19,88 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteOptions;
 
 /**
- * One replica's RocksDB. The key {@code 0x00} holds the applied index and the group time, as big-endian i64. Each key
- * of the user follows a byte {@code 0x01}.
+ * One replica's RocksDB. It holds the {@link Progress} and the application's {@link Keys}. Its methods throw RocksDB's errors as {@link Failures} translates them.
  *
  * <p>Writes go to RocksDB's WAL, and {@link #sync} syncs that. The engine syncs every few seconds, so a flush for each
  * sync would fill level 0 with tiny files.
  */
 final class Database implements AutoCloseable {
-    private static final byte[] PROGRESS_KEY = {0};
-
-    /** The last entry that was applied, and its group time. */
-    record Progress(long index, long timeMs) {}
+    /** The memory of the memtable that accepts writes, and that of all unflushed ones. */
+    record Memtables(long activeBytes, long allBytes) {}
 
     private final Options options;
     private final Path directory;
     private final RocksDB db;
     private final WriteOptions unsynced;
+    private final WalSequence walSequence;
+    private final EmptyStarts emptyStarts = new EmptyStarts();
+    private final List<String> warnings;
+    private final long arenaBlockBytes;
+    private final long fullMemtableBytes;
     /** The views of the hashes that have not begun. */
     private final Set<SnapshotView> hashViews = ConcurrentHashMap.newKeySet();
     /**
-     * Calls that may overlap {@link #close} hold the read lock: a hash that a reader has obtained, and other groups'
+     * Calls that may overlap {@link #close} hold the read lock: a hash that a reader has obtained, metrics, and other groups'
      * flushes.
      */
     private final ReadWriteLock inUse = new ReentrantReadWriteLock();
 
     private volatile boolean closing;
+    /** Whether a flush has failed since the last write. */
+    private volatile boolean unflushable;
 
     /** Takes over {@code options}, even if it throws. */
-    Database(Options options, Path directory) throws RocksDBException {
+    Database(CheckedOptions options, Path directory) throws IOException {
         this.options = options;
         this.directory = directory;
         try {
-            this.db = RocksDB.open(options, directory.toString());
-        } catch (RocksDBException | RuntimeException e) {
+            DatabaseFiles files = new DatabaseFiles(directory);
+            this.warnings = options.enforce(files.holdDatabase());
+            this.walSequence = WalSequence.replayAfter(files.holdDatabase() ? check(options, directory, files) : 0);
+            this.db = open(options, directory, walSequence);
+        } catch (IOException | RuntimeException e) {
             options.close();
             throw e;
         }
         this.unsynced = new WriteOptions();
+        // RocksDB applies the same minimum and the same default.
+        this.fullMemtableBytes = Math.max(64 << 10, options.writeBufferSize());
+        this.arenaBlockBytes =
+                options.arenaBlockSize() > 0 ? options.arenaBlockSize() : Math.min(1 << 20, fullMemtableBytes / 8);
     }
 
-    static UncheckedIOException failure(RocksDBException cause) {
-        return new UncheckedIOException(new IOException("RocksDB failed: " + cause.getMessage(), cause));
-    }
-
-    Progress progress() throws RocksDBException {
-        byte[] stored = db.get(PROGRESS_KEY);
-        if (stored == null) {
-            return new Progress(0, 0);
+    private static long check(Options options, Path directory, DatabaseFiles files) throws IOException {
+        try (Verifier verifier = new Verifier(options, directory)) {
+            return verifier.checkBeforeOpen(files);
+        } catch (RocksDBException e) {
+            throw Failures.of(directory, e);
         }
-        ByteBuffer fields = ByteBuffer.wrap(stored);
-        return new Progress(fields.getLong(), fields.getLong());
+    }
+
+    private static RocksDB open(Options options, Path directory, WalSequence wal) {
+        try {
+            return RocksDB.open(
+                    options.walFilter() == null ? options.setWalFilter(wal) : options, directory.toString());
+        } catch (RocksDBException e) {
+            wal.close();
+            throw Failures.of(directory, e);
+        }
+    }
+
+    List<String> warnings() {
+        return warnings;
+    }
+
+    Progress progress() {
+        try {
+            return Progress.readFrom(db);
+        } catch (RocksDBException e) {
+            throw Failures.of(directory, e);
+        }
     }
 
     SnapshotView newSnapshot() {
-        return new SnapshotView(db);
+        return new SnapshotView(db, db.getSnapshot(), directory, emptyStarts);
     }
 
     /** A hash of the current state. It can be computed once, and only while the database is open. */
@@ -82,8 +113,10 @@ final class Database implements AutoCloseable {
                 if (!hashViews.remove(view)) {
                     throw new IllegalStateException("the hash was already computed, or its database is closed");
                 }
-                try (view) {
+                try {
                     return view.hash(() -> closing || stop.isStopped());
+                } finally {
+                    view.release();
                 }
             } finally {
                 inUse.readLock().unlock();
@@ -92,64 +125,134 @@ final class Database implements AutoCloseable {
     }
 
     BatchView newBatch() {
-        return new BatchView(db);
+        return new BatchView(db, directory, emptyStarts);
     }
 
     /** Stores a batch's writes and its progress atomically. */
-    void commit(BatchView batch, Progress progress) throws RocksDBException {
-        batch.writes.put(
-                PROGRESS_KEY,
-                ByteBuffer.allocate(2 * Long.BYTES)
-                        .putLong(progress.index)
-                        .putLong(progress.timeMs)
-                        .array());
-        db.write(unsynced, batch.writes);
+    void commit(BatchView batch, Progress progress) {
+        batch.commit(unsynced, progress);
+        unflushable = false;
     }
 
-    void sync() throws RocksDBException {
-        db.flushWal(true);
-    }
-
-    /** The approximate size of the data in memtables; 0 if there is none, or the database is closed. Thread safe. */
-    long unflushedBytes() {
-        inUse.readLock().lock();
+    void sync() {
         try {
-            boolean empty = closing
-                    || (db.getLongProperty("rocksdb.num-entries-active-mem-table") == 0
-                            && db.getLongProperty("rocksdb.num-immutable-mem-table") == 0);
-            return empty ? 0 : db.getLongProperty("rocksdb.cur-size-all-mem-tables");
+            db.flushWal(true);
         } catch (RocksDBException e) {
-            return 0; // it could not be flushed either
+            throw Failures.of(directory, e);
+        }
+    }
+
+    /** The memory that a flush would free, approximately. Thread safe. */
+    Memtables memtables() {
+        if (unflushable) {
+            return new Memtables(0, 0);
+        }
+        long used = property("rocksdb.cur-size-active-mem-table");
+        long flushing = Math.max(0, property("rocksdb.cur-size-all-mem-tables") - used);
+        // RocksDB's sizes leave out the unused rest of a memtable's last block.
+        long active = property("rocksdb.num-entries-active-mem-table") == 0 ? 0 : used + arenaBlockBytes;
+        return new Memtables(active, active + (flushing == 0 ? 0 : flushing + arenaBlockBytes));
+    }
+
+    long fullMemtableBytes() {
+        return fullMemtableBytes;
+    }
+
+    /** The size of the table and blob files. Thread safe. */
+    long diskBytes() {
+        return property("rocksdb.total-sst-files-size") + property("rocksdb.total-blob-file-size");
+    }
+
+    /** Returns 0 once the database is closing, and does not wait for that. */
+    private long property(String name) {
+        if (!inUse.readLock().tryLock()) {
+            return 0;
+        }
+        try {
+            return closing ? 0 : db.getLongProperty(name);
+        } catch (RocksDBException e) {
+            throw new IllegalStateException("this version of RocksDB lacks the property " + name, e);
         } finally {
             inUse.readLock().unlock();
         }
     }
 
-    /** Waits until the memtables are in table files. Does nothing once the database is closed. Thread safe. */
-    void flush() throws RocksDBException {
-        inUse.readLock().lock();
-        try (FlushOptions waiting = new FlushOptions().setWaitForFlush(true)) {
+    /** As {@link #flush}, without waiting. */
+    void startFlush() {
+        requestFlush(false);
+    }
+
+    /**
+     * Waits until the memtables are in table files. Does nothing once the database is closed. Thread safe. A failure is
+     * not thrown, because the caller may be another group. RocksDB reports it to this group's next write.
+     */
+    void flush() {
+        requestFlush(true);
+    }
+
+    private void requestFlush(boolean wait) {
+        if (!inUse.readLock().tryLock()) {
+            return;
+        }
+        try (FlushOptions flush = new FlushOptions().setWaitForFlush(wait).setAllowWriteStall(true)) {
             if (!closing) {
-                db.flush(waiting);
+                db.flush(flush);
             }
+        } catch (RocksDBException e) {
+            unflushable = true;
         } finally {
             inUse.readLock().unlock();
         }
     }
 
-    void checkpoint(Path target) throws IOException, RocksDBException {
-        Checkpoints.create(db, directory, target);
+    void checkpoint(Path target) throws IOException {
+        try {
+            Checkpoints.create(db, directory, target);
+        } catch (RocksDBException e) {
+            throw Failures.of(directory, e);
+        } catch (NoSuchFileException e) {
+            if (Files.isDirectory(target)
+                    && options.dbPaths().isEmpty()
+                    && options.cfPaths().isEmpty()) {
+                throw Failures.damage(directory, "a file is missing: " + e.getMessage(), e);
+            }
+            throw e;
+        }
+    }
+
+    void verifyCheckpoint(Path target, long index, StopSignal stop) throws IOException, StoppedException {
+        try (Verifier verifier = new Verifier(options, target)) {
+            verifier.checkCheckpoint(index, stop);
+        } catch (RocksDBException e) {
+            throw Failures.of(directory, e);
+        }
+    }
+
+    void verify(StopSignal stop) throws StoppedException {
+        try (Verifier verifier = new Verifier(options, directory)) {
+            db.disableFileDeletions();
+            try {
+                verifier.checkData(db, stop);
+            } finally {
+                db.enableFileDeletions();
+            }
+        } catch (RocksDBException e) {
+            throw Failures.of(directory, e);
+        }
     }
 
     @Override
-    public void close() throws RocksDBException {
+    public void close() {
         closing = true;
         inUse.writeLock().lock();
-        try (options;
+        try (walSequence;
+                options;
                 unsynced) {
-            hashViews.forEach(SnapshotView::close);
+            hashViews.forEach(SnapshotView::release);
             hashViews.clear();
             db.closeE();
+        } catch (RocksDBException e) {
+            throw Failures.of(directory, e);
         } finally {
             inUse.writeLock().unlock();
         }

@@ -1,66 +1,134 @@
 package io.flotilla.rocksdb;
 
+import java.util.Collections;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.LongSupplier;
-import org.rocksdb.RocksDBException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the memtables of all databases within the memory limit. RocksDB flushes only a database that is being written,
- * and does not wait for that. Its own stall at the limit could thus wait forever for the memtables of idle groups.
- * Thread safe.
+ * Takes memory from the groups that hold it. When the memtables that accept writes exceed half the limit, the largest
+ * is flushed in the background. When all memtables near the whole limit, writers wait for flushes. RocksDB's own limit
+ * is off, because it flushes the database that is being written, however little that holds. Thread safe.
  */
 final class MemtableLimit {
-    private record Usage(Database database, long bytes) {}
+    /** A database is measured after writes of about this size, and not after each batch. */
+    private static final long MEASURE_EVERY_BYTES = 16 << 10;
 
-    private final Set<Database> databases = ConcurrentHashMap.newKeySet();
-    private final long limitBytes;
-    private final LongSupplier usedBytes;
+    private static final long OVERHEAD_BYTES_PER_WRITE = 48;
 
-    MemtableLimit(long limitBytes, LongSupplier usedBytes) {
-        this.limitBytes = limitBytes;
-        this.usedBytes = usedBytes;
-    }
+    /** One database's memory, as last measured. The sizes change under the limit's lock. */
+    final class Share {
+        private final Database database;
+        private volatile long active;
+        /** Includes the memtables that are being flushed. */
+        private long all;
+        /** Only the database's writer uses it. */
+        private long unmeasuredBytes;
 
-    void add(Database database) {
-        databases.add(database);
-    }
-
-    void remove(Database database) {
-        databases.remove(database);
-    }
-
-    /** Blocks while the limit is exceeded. Call after a write to {@code writer}. */
-    void enforce(Database writer) throws RocksDBException {
-        if (usedBytes.getAsLong() > limitBytes) {
-            flushLargest(writer);
+        private Share(Database database) {
+            this.database = database;
         }
-    }
 
-    /** Frees a quarter of the limit, so that many writes follow before the next wait. */
-    private synchronized void flushLargest(Database writer) throws RocksDBException {
-        if (usedBytes.getAsLong() <= limitBytes) {
-            return; // another writer has just flushed
-        }
-        List<Usage> largestFirst = databases.stream()
-                .map(database -> new Usage(database, database.unflushedBytes()))
-                .filter(usage -> usage.bytes > 0)
-                .sorted(Comparator.comparingLong(Usage::bytes).reversed())
-                .toList();
-        for (Usage usage : largestFirst) {
-            if (usedBytes.getAsLong() <= limitBytes - limitBytes / 4) {
-                return;
-            }
-            try {
-                usage.database.flush();
-            } catch (RocksDBException e) {
-                // Another group's failure must not fail this one. That group's own next write reports it.
-                if (usage.database.equals(writer)) {
-                    throw e;
+        /** Call after each commit. Blocks while the limit is exceeded. */
+        void afterWrite(BatchView batch) {
+            unmeasuredBytes += batch.writtenBytes() + (batch.writeCount() + 1) * OVERHEAD_BYTES_PER_WRITE;
+            if (active == 0 || unmeasuredBytes >= MEASURE_EVERY_BYTES) {
+                unmeasuredBytes = 0;
+                measure(this);
+                if (active >= database.fullMemtableBytes()) {
+                    // RocksDB would flush it only at the next write, and until then reports none of the excess.
+                    database.startFlush();
+                    measure(this);
                 }
+                enforce();
             }
+        }
+
+        void remove() {
+            synchronized (MemtableLimit.this) {
+                resize(this, 0, 0);
+                shares.remove(this);
+            }
+        }
+    }
+
+    private final Set<Share> shares = ConcurrentHashMap.newKeySet();
+    private final long flushAboveBytes;
+    private final long waitAboveBytes;
+    private final AtomicLong activeBytes = new AtomicLong();
+    private final AtomicLong allBytes = new AtomicLong();
+    private final LongAdder waitedNs = new LongAdder();
+
+    MemtableLimit(long limitBytes) {
+        this.flushAboveBytes = limitBytes / 2;
+        this.waitAboveBytes = limitBytes - limitBytes / 8;
+    }
+
+    Share add(Database database) {
+        Share share = new Share(database);
+        shares.add(share);
+        return share;
+    }
+
+    /** Adds up a figure of all open databases. */
+    long sum(ToLongFunction<Database> figure) {
+        return shares.stream().map(share -> share.database).mapToLong(figure).sum();
+    }
+
+    long waitedNs() {
+        return waitedNs.sum();
+    }
+
+    /** Flushes run outside the lock, so that a slow one delays only the writers that need its memory. */
+    private void enforce() {
+        for (int left = shares.size(); left > 0; left--) {
+            Share largest = takeLargestActive();
+            if (largest == null) {
+                break;
+            }
+            largest.database.startFlush();
+        }
+        for (int left = shares.size(); left > 0 && allBytes.get() > waitAboveBytes; left--) {
+            long startNs = System.nanoTime();
+            shares.forEach(this::measure); // flushes may have ended since the last writes
+            Share awaited = chooseFlushToAwait();
+            if (awaited != null) {
+                awaited.database.flush();
+            }
+            waitedNs.add(System.nanoTime() - startNs);
+        }
+    }
+
+    private synchronized @Nullable Share takeLargestActive() {
+        if (activeBytes.get() <= flushAboveBytes) {
+            return null;
+        }
+        Share largest = Collections.max(shares, Comparator.comparingLong(share -> share.active));
+        resize(largest, 0, largest.all);
+        return largest;
+    }
+
+    private synchronized @Nullable Share chooseFlushToAwait() {
+        return allBytes.get() <= waitAboveBytes
+                ? null
+                : Collections.max(shares, Comparator.comparingLong(share -> share.all));
+    }
+
+    private void measure(Share share) {
+        Database.Memtables sizes = share.database.memtables();
+        resize(share, sizes.activeBytes(), sizes.allBytes());
+    }
+
+    private synchronized void resize(Share share, long active, long all) {
+        if (shares.contains(share)) {
+            activeBytes.addAndGet(active - share.active);
+            allBytes.addAndGet(all - share.all);
+            share.active = active;
+            share.all = all;
         }
     }
 }

@@ -3,21 +3,31 @@ package io.flotilla.rocksdb;
 import io.flotilla.StateHash;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.CommandBatch;
+import io.flotilla.statemachine.DamagedStateException;
 import io.flotilla.statemachine.DirectoryStateMachine;
 import io.flotilla.statemachine.LeaderAware;
+import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.StopSignal;
+import io.flotilla.statemachine.StoppedException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.RocksDBException;
 
 /** Runs a {@link RocksDbStateMachine} on the database in its replica's directory. */
 class RocksDbAdapter implements DirectoryStateMachine {
     private final RocksDbStateMachine machine;
     private final RocksDbStores stores;
     private volatile @Nullable Database database;
+    private MemtableLimit.@Nullable Share memory;
+    private long index;
     private long timeMs;
+    /** The applied index at the last checkpoint. */
+    private volatile long checkpointIndex;
+
+    private volatile boolean flushedAfterDamage;
 
     RocksDbAdapter(RocksDbStateMachine machine, RocksDbStores stores) {
         this.machine = machine;
@@ -29,28 +39,44 @@ class RocksDbAdapter implements DirectoryStateMachine {
     }
 
     @Override
-    public final long open(Path directory, StopSignal stop) throws RocksDBException {
+    public final long open(Path directory, StopSignal stop) throws IOException {
         database = new Database(stores.newOptions(), directory);
-        stores.memtableLimit().add(database());
-        Database.Progress progress = database().progress();
+        memory = stores.memtableLimit().add(database());
+        Progress progress = database().progress();
+        index = progress.index();
         timeMs = progress.timeMs();
-        return progress.index();
+        return index;
+    }
+
+    @Override
+    public final void verify(StopSignal stop) throws StoppedException {
+        database().verify(stop);
+    }
+
+    @Override
+    public final List<String> warnings() {
+        return database().warnings();
     }
 
     @Override
     public final void update(CommandBatch batch) throws Exception {
-        try (BatchView view = database().newBatch()) {
+        BatchView view = database().newBatch();
+        try {
+            View.Call<Result, Exception> update = () -> machine.update(batch.command(), view);
             while (batch.next()) {
                 timeMs = batch.command().timeMs();
-                batch.result(machine.update(batch.command(), view));
+                batch.result(view.guard(update));
             }
             commit(view, batch.lastIndex());
+        } finally {
+            view.release();
         }
     }
 
-    private void commit(BatchView view, long index) throws RocksDBException {
-        database().commit(view, new Database.Progress(index, timeMs));
-        stores.memtableLimit().enforce(database());
+    private void commit(BatchView view, long lastIndex) {
+        database().commit(view, new Progress(lastIndex, timeMs));
+        index = lastIndex;
+        Objects.requireNonNull(memory).afterWrite(view);
     }
 
     @Override
@@ -58,8 +84,12 @@ class RocksDbAdapter implements DirectoryStateMachine {
         if (StateHash.QUERY.equals(query)) {
             return database().newHash();
         }
-        try (SnapshotView view = database().newSnapshot()) {
-            return machine.lookup(query, view);
+        SnapshotView view = database().newSnapshot();
+        try {
+            return view.guard(() -> Optional.ofNullable(machine.lookup(query, view)))
+                    .orElse(null);
+        } finally {
+            view.release();
         }
     }
 
@@ -75,21 +105,51 @@ class RocksDbAdapter implements DirectoryStateMachine {
     }
 
     @Override
-    public final void sync() throws RocksDBException {
+    public final void sync() {
         database().sync();
     }
 
     @Override
-    public final void checkpoint(Path target) throws IOException, RocksDBException {
-        database().checkpoint(target);
+    public final void checkpoint(Path target) throws IOException {
+        try {
+            database().checkpoint(target);
+        } catch (DamagedStateException e) {
+            replaceWal();
+            throw e;
+        }
+        checkpointIndex = index;
     }
 
     @Override
-    public final void close() throws RocksDBException {
+    public final void finishCheckpoint(Path target, StopSignal stop) throws IOException, StoppedException {
+        try {
+            database().verifyCheckpoint(target, checkpointIndex, stop);
+            flushedAfterDamage = false;
+        } catch (DamagedStateException e) {
+            replaceWal();
+            throw e;
+        }
+    }
+
+    /**
+     * Repairs a damaged WAL, whose data is still in memory. It tries only once: if a table is damaged, more flushes
+     * would hasten the compaction that stops the replica.
+     */
+    private void replaceWal() {
+        if (!flushedAfterDamage) {
+            flushedAfterDamage = true;
+            database().flush();
+        }
+    }
+
+    @Override
+    public final void close() {
         Database open = database;
         database = null;
+        if (memory != null) {
+            memory.remove();
+        }
         if (open != null) {
-            stores.memtableLimit().remove(open);
             open.close();
         }
     }
@@ -100,18 +160,35 @@ class RocksDbAdapter implements DirectoryStateMachine {
         return timeMs;
     }
 
+    public final long timerGraceMs() {
+        return timed().timerGraceMs();
+    }
+
     public final long nextDeadlineMs() {
-        try (SnapshotView view = database().newSnapshot()) {
-            return ((RocksDbStateMachine.Timed) machine).nextDeadlineMs(view);
+        SnapshotView view = database().newSnapshot();
+        try {
+            return view.guard(() -> timed().nextDeadlineMs(view));
+        } finally {
+            view.release();
         }
     }
 
     public final void onTimer(Command timer) throws Exception {
-        try (BatchView view = database().newBatch()) {
+        BatchView view = database().newBatch();
+        try {
             timeMs = timer.timeMs();
-            ((RocksDbStateMachine.Timed) machine).onTimer(timer, view);
+            view.guard(() -> {
+                timed().onTimer(timer, view);
+                return Result.NONE;
+            });
             commit(view, timer.index());
+        } finally {
+            view.release();
         }
+    }
+
+    private RocksDbStateMachine.Timed timed() {
+        return (RocksDbStateMachine.Timed) machine;
     }
 
     public final void onLeaderStart(long term) throws Exception {

@@ -27,5 +27,16 @@ public interface RocksDbStateMachine {
 
         /** Handles and removes the deadlines up to {@code timer.timeMs()}. It is possible that none is due. */
         void onTimer(Command timer, WriteView store) throws Exception;
+
+        /**
+         * How long timers wait after an election, a restart or a stall; see
+         * {@link io.flotilla.statemachine.TimedStateMachine#timerGraceMs}. A value out of range fails the start.
+         *
+         * @return milliseconds, from 0 (no grace period) to 3,600,000
+         * @since 0.7
+         */
+        default long timerGraceMs() {
+            return 0;
+        }
     }
 }

@@ -2,6 +2,7 @@ package io.flotilla.rocksdb;
 
 import io.flotilla.statemachine.StateMachineFactory;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.rocksdb.BlockBasedTableConfig;
@@ -9,11 +10,13 @@ import org.rocksdb.BloomFilter;
 import org.rocksdb.Cache;
 import org.rocksdb.CompressionType;
 import org.rocksdb.Filter;
+import org.rocksdb.HistogramType;
+import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
-import org.rocksdb.RocksDB;
-import org.rocksdb.WALRecoveryMode;
+import org.rocksdb.Statistics;
+import org.rocksdb.TickerType;
 import org.rocksdb.WriteBufferManager;
 
 /**
@@ -30,7 +33,15 @@ public final class RocksDbStores implements AutoCloseable {
     private static final long MIN_MEMORY_BYTES = 8 << 20;
     private static final long MAX_MEMTABLE_BYTES = 64 << 20;
     /** A memtable takes this much as soon as it is written, so RocksDB's 1 MiB would add up over many groups. */
-    private static final long ARENA_BLOCK_BYTES = 128 << 10;
+    private static final long ARENA_BLOCK_BYTES = 32 << 10;
+    /** A cache shard must hold the whole filter of a table that has no partitions, as release 0.6 wrote them. */
+    private static final long MIN_SHARD_BYTES = 32 << 20;
+
+    private static final int MAX_SHARDS = 64;
+    /** The part of the cache in which indexes and filters are safe from the data blocks of a long scan. */
+    private static final double INDEX_SHARE = 0.5;
+    /** Each database buffers this much of its WAL, outside the memory limit. */
+    private static final long FILE_BUFFER_BYTES = 64 << 10;
 
     private static final int MAX_OPEN_FILES = 256;
     private static final int BLOOM_BITS_PER_KEY = 10;
@@ -43,6 +54,7 @@ public final class RocksDbStores implements AutoCloseable {
     private final WriteBufferManager memtables;
     private final MemtableLimit memtableLimit;
     private final Filter filter;
+    private final Statistics statistics;
     private boolean closed;
 
     /**
@@ -50,8 +62,7 @@ public final class RocksDbStores implements AutoCloseable {
      *
      * @param root see {@link StateMachineFactory#inDirectory}
      * @param memoryBytes the native memory for cached blocks, indexes and memtables of all groups, at least 8 MiB.
-     *     Memtables are flushed once they take half of it. If they take all of it, updates wait until the largest are
-     *     flushed
+     *     When memtables take half of it, the largest is flushed. If they take nearly all of it, updates wait
      * @throws IllegalArgumentException if {@code memoryBytes} is too small
      */
     public RocksDbStores(Path root, long memoryBytes) {
@@ -60,9 +71,11 @@ public final class RocksDbStores implements AutoCloseable {
 
     /**
      * As the other constructor, with a function that adjusts the options of each database before it is opened, on the
-     * thread that opens it. It must not keep or close the options. RocksDB sees each key with a prefix of one byte. The
-     * comparator and the WAL's directory and recovery mode must stay, and no compaction filter may drop keys, or
-     * replicas would differ. A new table configuration replaces the shared block cache.
+     * thread that opens it. It must not keep or close the options. RocksDB sees each key with a prefix of one byte. A new table configuration replaces the shared block cache.
+     *
+     * <p>Options that could make replicas differ are reset or refused, as the manual's page on RocksDB lists. A refused
+     * option fails the start of a new replica with an {@link IllegalArgumentException} that names it. An existing replica
+     * opens, and its host's health names the option.
      */
     public RocksDbStores(Path root, long memoryBytes, Consumer<Options> adjust) {
         if (memoryBytes < MIN_MEMORY_BYTES) {
@@ -72,11 +85,15 @@ public final class RocksDbStores implements AutoCloseable {
         this.root = Objects.requireNonNull(root, "root");
         this.adjust = Objects.requireNonNull(adjust, "adjust");
         this.memoryBytes = memoryBytes;
-        RocksDB.loadLibrary();
-        this.cache = new LRUCache(memoryBytes);
-        this.memtables = new WriteBufferManager(memoryBytes / 2, cache);
-        this.memtableLimit = new MemtableLimit(memoryBytes, this::pinnedBytes);
+        NativeLibrary.load();
+        long shards = Math.max(1, Math.min(MAX_SHARDS, memoryBytes / MIN_SHARD_BYTES));
+        this.cache =
+                new LRUCache(memoryBytes, Long.numberOfTrailingZeros(Long.highestOneBit(shards)), false, INDEX_SHARE);
+        this.memtables = new WriteBufferManager(0, cache); // has no limit, and only charges memtables to the cache
+        this.memtableLimit = new MemtableLimit(memoryBytes);
         this.filter = new BloomFilter(BLOOM_BITS_PER_KEY);
+        this.statistics =
+                new Statistics(EnumSet.complementOf(EnumSet.of(HistogramType.FLUSH_TIME))); // times only flushes
     }
 
     /** Returns the factory for state machines that {@code maker} makes, each with a database of its own. */
@@ -97,26 +114,44 @@ public final class RocksDbStores implements AutoCloseable {
         return cache.getUsage();
     }
 
+    /**
+     * Returns the current value of a metric, in the unit that it names. Reads no file. Once this is closed, it returns
+     * NaN, so that a late scrape does not fail.
+     *
+     * @since 0.7
+     */
+    public synchronized double metric(RocksDbMetric metric) {
+        Objects.requireNonNull(metric, "metric");
+        if (closed) {
+            return Double.NaN;
+        }
+        return switch (metric) {
+            case STALL_SECONDS ->
+                statistics.getTickerCount(TickerType.STALL_MICROS) / 1e6 + memtableLimit.waitedNs() / 1e9;
+            case FLUSHES ->
+                statistics.getHistogramData(HistogramType.FLUSH_TIME).getCount();
+            case COMPACTION_BYTES -> statistics.getTickerCount(TickerType.COMPACT_WRITE_BYTES);
+            case CACHE_HITS -> statistics.getTickerCount(TickerType.BLOCK_CACHE_HIT);
+            case CACHE_MISSES -> statistics.getTickerCount(TickerType.BLOCK_CACHE_MISS);
+            case MEMORY_BYTES -> cache.getUsage();
+            case MEMTABLE_BYTES ->
+                memtableLimit.sum(database -> database.memtables().allBytes());
+            case DISK_BYTES -> memtableLimit.sum(Database::diskBytes);
+        };
+    }
+
     MemtableLimit memtableLimit() {
         return memtableLimit;
     }
 
-    /**
-     * The memtables are charged to the cache as pinned entries. Beside them, only blocks that are being read are
-     * pinned.
-     */
-    private synchronized long pinnedBytes() {
-        return closed ? 0 : cache.getPinnedUsage();
-    }
-
     /** The caller closes the options after its database. */
-    Options newOptions() {
-        Options options = sharedOptions();
+    CheckedOptions newOptions() {
+        CheckedOptions options = sharedOptions();
         try {
             adjust.accept(options);
-            if (!options.walDir().isEmpty() || options.walRecoveryMode() == WALRecoveryMode.SkipAnyCorruptedRecords) {
+            if (!options.isOwningHandle()) {
                 throw new IllegalArgumentException(
-                        "the WAL must stay in the replica's directory, and must not skip records; leave walDir and walRecoveryMode unchanged");
+                        "the function that adjusts RocksDB's options has closed them; leave them open");
             }
             return options;
         } catch (RuntimeException | Error e) {
@@ -125,13 +160,17 @@ public final class RocksDbStores implements AutoCloseable {
         }
     }
 
-    private synchronized Options sharedOptions() {
+    private synchronized CheckedOptions sharedOptions() {
         requireOpen();
-        return new Options()
-                .setCreateIfMissing(true)
+        CheckedOptions options = new CheckedOptions();
+        options.setStatistics(statistics)
                 .setTableFormatConfig(new BlockBasedTableConfig()
                         .setBlockCache(cache)
                         .setFilterPolicy(filter)
+                        // A get loads 4 KiB of a table's filter and index, and not megabytes.
+                        .setPartitionFilters(true)
+                        .setIndexType(IndexType.kTwoLevelIndexSearch)
+                        .setPinTopLevelIndexAndFilter(false) // pinned blocks would grow with the number of tables
                         .setCacheIndexAndFilterBlocks(true))
                 .setWriteBufferManager(memtables)
                 .setWriteBufferSize(Math.min(MAX_MEMTABLE_BYTES, memoryBytes / 4))
@@ -141,11 +180,14 @@ public final class RocksDbStores implements AutoCloseable {
                 .setAllowFAllocate(false) // each WAL would reserve the size of a memtable
                 .setBytesPerSync(1 << 20) // a large sync would delay the Raft log's
                 .setWalBytesPerSync(1 << 20)
+                .setManualWalFlush(true) // saves a system call for each batch; the Raft log has what a crash loses
+                .setWritableFileMaxBufferSize(FILE_BUFFER_BYTES)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
                 .setMaxLogFileSize(INFO_LOG_BYTES)
                 .setKeepLogFileNum(2)
                 .setStatsDumpPeriodSec(0)
                 .setStatsPersistPeriodSec(0);
+        return options;
     }
 
     private void requireOpen() {
@@ -160,6 +202,7 @@ public final class RocksDbStores implements AutoCloseable {
         closed = true;
         memtables.close();
         filter.close();
+        statistics.close();
         cache.close();
     }
 }

@@ -3,9 +3,11 @@ package io.flotilla.rocksdb;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StoppedException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
@@ -16,9 +18,11 @@ final class SnapshotView extends View {
     private final RocksDB db;
     private final Snapshot snapshot;
 
-    SnapshotView(RocksDB db) {
+    /** Takes over {@code snapshot}. */
+    SnapshotView(RocksDB db, Snapshot snapshot, Path directory, EmptyStarts emptyStarts) {
+        super(directory, emptyStarts, snapshot.getSequenceNumber());
         this.db = db;
-        this.snapshot = db.getSnapshot();
+        this.snapshot = snapshot;
         reads.setSnapshot(snapshot);
     }
 
@@ -28,19 +32,24 @@ final class SnapshotView extends View {
     }
 
     @Override
-    RocksIterator newIterator() {
-        return db.newIterator(reads);
+    RocksIterator newIterator(ReadOptions options) {
+        return db.newIterator(options);
+    }
+
+    @Override
+    long writeCount() {
+        return 0;
     }
 
     /**
      * Hashes the user's keys and values, and not the files, which differ among replicas. Any one thread may call it.
      */
-    byte[] hash(StopSignal stop) throws RocksDBException, StoppedException, NoSuchAlgorithmException {
+    byte[] hash(StopSignal stop) throws StoppedException, NoSuchAlgorithmException {
         MessageDigest digest = MessageDigest.getInstance("SHA-256");
         ByteBuffer lengths = ByteBuffer.allocate(2 * Integer.BYTES);
-        reads.setFillCache(false);
-        try (RocksIterator cursor = newIterator()) {
-            for (cursor.seek(new byte[] {USER_PREFIX}); cursor.isValid(); cursor.next()) {
+        reads.setFillCache(false).setTotalOrderSeek(true);
+        try (RocksIterator cursor = newIterator(reads)) {
+            for (cursor.seek(Keys.stored(new byte[0])); cursor.isValid(); cursor.next()) {
                 stop.throwIfStopped();
                 byte[] key = cursor.key();
                 byte[] value = cursor.value();
@@ -50,13 +59,15 @@ final class SnapshotView extends View {
                 digest.update(value);
             }
             cursor.status();
+        } catch (RocksDBException e) {
+            throw fail(e);
         }
         return digest.digest();
     }
 
     @Override
-    public void close() {
-        super.close();
+    void release() {
+        super.release();
         db.releaseSnapshot(snapshot);
     }
 }

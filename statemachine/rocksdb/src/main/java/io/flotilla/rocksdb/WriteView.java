@@ -1,5 +1,8 @@
 package io.flotilla.rocksdb;
 
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The view of an update. Its reads see all earlier writes, also those of the same command. The writes of a batch of
  * commands become visible to lookups together, with the applied index. The arrays are copied.
@@ -10,4 +13,19 @@ public interface WriteView extends ReadView {
 
     /** Removes a key, if it exists. */
     void delete(byte[] key);
+
+    /**
+     * Removes the first keys in {@code [from, to)}. Each takes time and memory, so spread a large range over several commands.
+     *
+     * @param to null for no upper bound
+     * @param limit the most keys to remove, at least 0
+     * @return the number of removed keys; if it is below {@code limit}, the range is now empty
+     * @throws IllegalArgumentException if {@code limit} is negative
+     * @since 0.7
+     */
+    default int deleteRange(byte[] from, byte @Nullable [] to, int limit) {
+        List<Entry> entries = scan(from, to, limit);
+        entries.forEach(entry -> delete(entry.key()));
+        return entries.size();
+    }
 }

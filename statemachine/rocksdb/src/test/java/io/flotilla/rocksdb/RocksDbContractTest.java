@@ -105,6 +105,11 @@ class RocksDbContractTest extends DirectoryStateMachineContract {
         }
         assertThatThrownBy(() -> leaked.get(0).get(bytes("k"))).isInstanceOf(IllegalStateException.class);
         assertThatThrownBy(() -> leaked.get(0).scan(bytes("k"), null, 1)).isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> leaked.get(0).scanPrefix(bytes("k"), (key, value) -> true))
+                .isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> leaked.get(0).scanBackward(bytes("k"), null, (key, value) -> true))
+                .isInstanceOf(IllegalStateException.class);
+        assertThat(leaked.get(0)).isNotInstanceOf(AutoCloseable.class);
     }
 
     @Test
@@ -159,10 +164,10 @@ class RocksDbContractTest extends DirectoryStateMachineContract {
         List<ManagedStateMachine> machines = new ArrayList<>();
         try (var stores = new RocksDbStores(directory, 8 << 20)) {
             StateMachineFactory factory = stores.factory((group, replica) -> new Notes());
-            // Each takes an arena block of 128 KiB, and is never written again.
+            // Each takes 100 KB, and is never written again.
             for (int group = 0; group < 100; group++) {
                 machines.add(open(factory, group));
-                machines.get(group).update(commands(1, "key=" + "x".repeat(4_000)));
+                machines.get(group).update(commands(1, "key=" + "x".repeat(100_000)));
 
                 assertThat(stores.usedMemoryBytes()).isLessThanOrEqualTo(8 << 20);
             }

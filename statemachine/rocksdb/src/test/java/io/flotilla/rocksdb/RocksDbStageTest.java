@@ -32,6 +32,7 @@ class RocksDbStageTest {
     private final Stage stage = new Stage(3, 1, EngineConfig.DEFAULT);
     private final Map<String, RocksDbStores> stores = new TreeMap<>();
     private final List<Long> leaderTerms = new ArrayList<>();
+    private long graceMs;
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit
@@ -66,6 +67,11 @@ class RocksDbStageTest {
                 store.delete(DEADLINE);
                 store.put(bytes("rang"), bytes("yes"));
             }
+        }
+
+        @Override
+        public long timerGraceMs() {
+            return graceMs;
         }
 
         @Override
@@ -117,5 +123,19 @@ class RocksDbStageTest {
         assertThat(await(second.groups().checkConsistency(1, TIMEOUT)).isConsistent())
                 .isTrue();
         assertThat(leaderTerms).hasSizeGreaterThan(1).isSorted();
+    }
+
+    @Test
+    void timerWaitsForTheGracePeriodAfterARestart() {
+        graceMs = 40_000;
+        stage.start("h1").startReplica(GroupConfig.founding(1, 1, Map.of(1L, "h1")), factory("h1"));
+        await(stage.host("h1").sessions().propose(1, bytes("alarm"), TIMEOUT));
+        stage.crash("h1");
+        stage.start("h1").startReplica(1, factory("h1"));
+
+        stage.runFor(35_000);
+        assertThat(await(stage.host("h1").read(1, "all", TIMEOUT))).asString().startsWith("deadline=");
+        stage.runFor(15_000);
+        assertThat(await(stage.host("h1").read(1, "all", TIMEOUT))).isEqualTo("rang=yes");
     }
 }

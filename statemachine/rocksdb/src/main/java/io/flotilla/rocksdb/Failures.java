@@ -1,0 +1,41 @@
+package io.flotilla.rocksdb;
+
+import io.flotilla.statemachine.DamagedStateException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.Status;
+
+/** Translates RocksDB's errors, and tells damage from other failures, such as a full disk. */
+final class Failures {
+    /** Java's status has no subcode for a file that is missing or that the disk cannot read. */
+    private static final Pattern LOST_FILE =
+            Pattern.compile("\\.(sst|blob): No such file|While (pread|reading).*: Input/output error");
+
+    private Failures() {}
+
+    static UncheckedIOException of(Path directory, RocksDBException cause) {
+        String message = String.valueOf(cause.getMessage());
+        if (hasCode(cause, Status.Code.Corruption) || LOST_FILE.matcher(message).find()) {
+            return damage(directory, message, cause);
+        }
+        return new UncheckedIOException(new IOException("RocksDB failed in " + directory + ": " + message, cause));
+    }
+
+    static boolean hasCode(RocksDBException failure, Status.Code code) {
+        return failure.getStatus() != null && failure.getStatus().getCode() == code;
+    }
+
+    static DamagedStateException damage(Path directory, String finding) {
+        return damage(directory, finding, null);
+    }
+
+    static DamagedStateException damage(Path directory, String finding, @Nullable Throwable cause) {
+        return new DamagedStateException(
+                "the RocksDB database in " + directory + " is damaged: " + finding + "; rebuild or replace the replica",
+                cause);
+    }
+}

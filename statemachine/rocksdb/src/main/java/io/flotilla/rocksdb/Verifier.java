@@ -1,0 +1,125 @@
+package io.flotilla.rocksdb;
+
+import io.flotilla.statemachine.StopSignal;
+import io.flotilla.statemachine.StoppedException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.BloomFilter;
+import org.rocksdb.Cache;
+import org.rocksdb.Filter;
+import org.rocksdb.LRUCache;
+import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.Options;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.SstFileReader;
+import org.rocksdb.WALRecoveryMode;
+import org.rocksdb.WriteBufferManager;
+
+/**
+ * One check of a database for damage, which it throws as {@link DamagedStateException} or as RocksDB's corruption. It
+ * changes no file. It has its own small cache, so it neither evicts shared blocks nor trusts them.
+ */
+final class Verifier implements AutoCloseable {
+    private static final long CACHE_BYTES = 1 << 20;
+
+    private final Cache cache = new LRUCache(CACHE_BYTES, 0);
+    private final Filter filter = new BloomFilter();
+    private final WriteBufferManager memtables = new WriteBufferManager(0, cache);
+    private final Options options;
+    private final Path directory;
+
+    Verifier(Options databaseOptions, Path directory) {
+        this.directory = directory;
+        this.options = new Options(databaseOptions).setCreateIfMissing(false).setWriteBufferManager(memtables);
+        if (CheckedOptions.hasBlockTables(options)) {
+            // The partitions of a filter are checked only when a table is opened with a filter policy and a cache.
+            options.setTableFormatConfig(
+                    new BlockBasedTableConfig().setBlockCache(cache).setFilterPolicy(filter));
+        }
+    }
+
+    /**
+     * Checks that the manifest is complete. RocksDB would open one that has lost its last records, and delete the table
+     * files that they name.
+     *
+     * @return the last sequence number in the manifest
+     */
+    long checkBeforeOpen(DatabaseFiles files) throws IOException, RocksDBException {
+        files.check();
+        try (WalSequence wal = WalSequence.replayNothing();
+                RocksDB tables = RocksDB.openReadOnly(options.setWalFilter(wal), directory.toString())) {
+            long recorded = tables.getLatestSequenceNumber();
+            if (wal.first() > recorded + 1 && !files.startWithEmptyWal()) {
+                throw Failures.damage(
+                        directory,
+                        "the MANIFEST ends at write " + recorded + ", but the WAL starts at write " + wal.first());
+            }
+            if (recorded == 0
+                    && wal.first() == 0
+                    && !files.hasUnfinishedFlush()
+                    && !files.endingWith(".sst").isEmpty()) {
+                throw Failures.damage(directory, "the MANIFEST names none of the table files");
+            }
+            return recorded;
+        }
+    }
+
+    /** Checks that a checkpoint opens with all its tables and at {@code index}, and that all its data can be read. */
+    void checkCheckpoint(long index, StopSignal stop) throws IOException, RocksDBException, StoppedException {
+        stop.throwIfStopped();
+        DatabaseFiles files = new DatabaseFiles(directory);
+        long recorded = checkBeforeOpen(files);
+        options.setWalRecoveryMode(WALRecoveryMode.AbsoluteConsistency);
+        try (WalSequence wal = WalSequence.replayAfter(recorded);
+                RocksDB copy = RocksDB.openReadOnly(options.setWalFilter(wal), directory.toString())) {
+            long found = Progress.readFrom(copy).index();
+            if (found != index) {
+                throw Failures.damage(directory, "the WAL ends at index " + found + " instead of " + index);
+            }
+            int named = copy.getLiveFilesMetaData().size();
+            int linked = files.endingWith(".sst").size();
+            if (named != linked) {
+                throw Failures.damage(directory, "the MANIFEST names " + named + " table files instead of " + linked);
+            }
+            checkData(copy, stop);
+        }
+    }
+
+    /** Tests the checksums of all table and blob files. {@code db} must not delete files meanwhile. */
+    void checkData(RocksDB db, StopSignal stop) throws RocksDBException, StoppedException {
+        boolean blockTables = CheckedOptions.hasBlockTables(options); // other tables have no checksums
+        for (LiveFileMetaData table : blockTables ? db.getLiveFilesMetaData() : List.<LiveFileMetaData>of()) {
+            stop.throwIfStopped();
+            try (SstFileReader reader = new SstFileReader(options)) {
+                reader.open(table.path() + table.fileName());
+                reader.verifyChecksum();
+            }
+        }
+        if (db.getLongProperty("rocksdb.num-blob-files") > 0) {
+            readAllValues(db, stop); // RocksDB has no other way to verify a blob file
+        }
+    }
+
+    private static void readAllValues(RocksDB db, StopSignal stop) throws RocksDBException, StoppedException {
+        try (ReadOptions reads = new ReadOptions().setTotalOrderSeek(true).setFillCache(false);
+                RocksIterator cursor = db.newIterator(reads)) {
+            for (cursor.seekToFirst(); cursor.isValid(); cursor.next()) {
+                stop.throwIfStopped();
+            }
+            cursor.status();
+        }
+    }
+
+    @Override
+    public void close() {
+        options.close();
+        memtables.close();
+        filter.close();
+        cache.close();
+    }
+}
