@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The code of the manual's page on directories is this module's, and passes the contract. */
+/** The code of the manual's pages on directories and RocksDB is this module's, and passes the contract. */
 class ManualTest extends DirectoryStateMachineContract {
     @Override
     protected StateMachineFactory factory(Path directory) {
@@ -36,7 +36,7 @@ class ManualTest extends DirectoryStateMachineContract {
                 sources.append(withoutSpace(Files.readString(file)));
             }
         }
-        String page = Files.readString(Path.of("../../raft-core/docs/directories.md"));
+        String page = Files.readString(Path.of("../../raft-core/docs/directories.md")) + Files.readString(Path.of("../../raft-core/docs/rocksdb.md"));
 
         assertThat(Pattern.compile("(?s)```java\n(.*?)```").matcher(page).results())
                 .isNotEmpty()

@@ -57,17 +57,27 @@ public final class DocumentsBenchmark {
             }
         }
         first.call("load", groups, keys, OUTSTANDING, WARM_UP_SECONDS);
+        long cpuBeforeNs = cpuNs(hosts);
         String[] counts = first.call("load", groups, keys, OUTSTANDING, SECONDS).split(" ", -1);
         Usage usage = new Usage(Long.parseLong(first.call("pid")));
         return String.format(
                 Locale.ROOT,
-                "\"groups\":%d,\"puts_per_s\":%d,\"failed\":%s,\"rocksdb_mb\":%d,\"resident_mb\":%d,\"threads\":%d,\"descriptors\":%d",
+                "\"groups\":%d,\"puts_per_s\":%d,\"cpu_us_per_put\":%.1f,\"failed\":%s,\"rocksdb_mb\":%d,\"resident_mb\":%d,\"threads\":%d,\"descriptors\":%d",
                 groups,
                 Long.parseLong(counts[0]) / SECONDS,
+                (cpuNs(hosts) - cpuBeforeNs) / 1e3 / Long.parseLong(counts[0]),
                 counts[1],
                 Long.parseLong(first.call("memory")) / 1_000_000,
                 usage.residentBytes() / 1_000_000,
                 usage.threads(),
                 usage.descriptors());
+    }
+
+    /** The CPU time that all hosts have used. */
+    private static long cpuNs(Hosts hosts) {
+        return THREE.stream()
+                .flatMap(id -> ProcessHandle.of(Long.parseLong(hosts.get(id).call("pid"))).stream())
+                .mapToLong(process -> process.info().totalCpuDuration().orElseThrow().toNanos())
+                .sum();
     }
 }
