@@ -3,7 +3,7 @@
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <parent><groupId>io.flotilla</groupId><artifactId>flotilla-parent</artifactId><version>0.6.0</version></parent>
+  <parent><groupId>io.flotilla</groupId><artifactId>flotilla-parent</artifactId><version>0.7.0</version></parent>
   <artifactId>flotilla-statemachine</artifactId>
   <name>Flotilla: state machines</name>
 
@@ -13,6 +13,10 @@
     <dependency><groupId>org.agrona</groupId><artifactId>agrona</artifactId></dependency>
   </dependencies>
   <build>
+    <testResources>
+      <testResource><directory>src/test/resources</directory></testResource>
+      <testResource><directory>testkit/src/main/resources</directory></testResource>
+    </testResources>
     <plugins>
       <plugin>
         <!-- The tests compile the test kit's sources, because a dependency on it would form a cycle. -->

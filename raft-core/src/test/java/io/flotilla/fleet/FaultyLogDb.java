@@ -5,15 +5,17 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
 import io.flotilla.spi.LogDbFactory;
-import io.flotilla.spi.RecoveredLog;
-import io.flotilla.spi.StoreInfo;
+import io.flotilla.spi.LogSize;
+import io.flotilla.spi.StoreCapacity;
+import io.flotilla.spi.StoredReplica;
 import io.flotilla.spi.WriteBatch;
+import io.flotilla.testkit.ForwardingLogDb;
 import java.util.List;
-import java.util.SortedMap;
 import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
 
-/** A store in which something goes wrong that no store may do. */
-public final class FaultyLogDb implements LogDb {
+/** A store in which something goes wrong that no store may do. Like an older store, it has no optional calls. */
+public final class FaultyLogDb extends ForwardingLogDb {
     /** The fault to inject. */
     public enum Fault {
         NONE,
@@ -27,7 +29,6 @@ public final class FaultyLogDb implements LogDb {
         SAVE_HANGS
     }
 
-    private final LogDb store;
     private final CountDownLatch gate = new CountDownLatch(1);
     private volatile Fault fault;
     private volatile boolean hanging;
@@ -35,7 +36,7 @@ public final class FaultyLogDb implements LogDb {
     private volatile int mostBytesAsked;
 
     private FaultyLogDb(LogDb store, Fault fault) {
-        this.store = store;
+        super(store);
         this.fault = fault;
     }
 
@@ -75,21 +76,6 @@ public final class FaultyLogDb implements LogDb {
     }
 
     @Override
-    public String layout() {
-        return store.layout();
-    }
-
-    @Override
-    public List<RecoveredLog> recovered() {
-        return store.recovered();
-    }
-
-    @Override
-    public SortedMap<String, byte[]> records() {
-        return store.records();
-    }
-
-    @Override
     public void save(WriteBatch batch) throws LogDbException {
         if (fault == Fault.SAVE_ERROR) {
             throw new LinkageError("half a release");
@@ -102,7 +88,7 @@ public final class FaultyLogDb implements LogDb {
                 Thread.currentThread().interrupt();
             }
         }
-        store.save(batch);
+        super.save(batch);
     }
 
     @Override
@@ -114,17 +100,27 @@ public final class FaultyLogDb implements LogDb {
             throw new LinkageError("half a release");
         }
         mostBytesAsked = Math.max(mostBytesAsked, maxBytes);
-        return store.read(key, low, high, maxBytes);
+        return super.read(key, low, high, maxBytes);
     }
 
     @Override
-    public StoreInfo info() {
-        return store.info();
+    public @Nullable StoredReplica recover(ReplicaKey key, List<String> recordKeys) {
+        return null;
+    }
+
+    @Override
+    public @Nullable LogSize sizeOf(ReplicaKey key, long lastIndex) {
+        return null;
+    }
+
+    @Override
+    public StoreCapacity capacity() {
+        return StoreCapacity.UNKNOWN;
     }
 
     @Override
     public void close() throws LogDbException {
         closed = true;
-        store.close();
+        super.close();
     }
 }
