@@ -11,10 +11,12 @@ record Progress(long index, long timeMs) {
 
     static Progress readFrom(RocksDB db) throws RocksDBException {
         byte[] stored = db.get(KEY);
-        if (stored == null) {
-            return new Progress(0, 0);
-        }
-        ByteBuffer fields = ByteBuffer.wrap(stored);
+        return stored == null ? new Progress(0, 0) : atEndOf(stored);
+    }
+
+    /** Decodes the stored value, or the end of a serialized batch, whose last write is always its progress. */
+    static Progress atEndOf(byte[] bytes) {
+        ByteBuffer fields = ByteBuffer.wrap(bytes).position(bytes.length - 2 * Long.BYTES);
         return new Progress(fields.getLong(), fields.getLong());
     }
 

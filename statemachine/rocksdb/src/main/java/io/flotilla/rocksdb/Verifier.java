@@ -5,6 +5,7 @@ import io.flotilla.statemachine.StoppedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.Cache;
@@ -75,9 +76,10 @@ final class Verifier implements AutoCloseable {
         DatabaseFiles files = new DatabaseFiles(directory);
         long recorded = checkBeforeOpen(files);
         options.setWalRecoveryMode(WALRecoveryMode.AbsoluteConsistency);
-        try (WalSequence wal = WalSequence.replayAfter(recorded);
+        try (WalSequence wal = WalSequence.readAfter(recorded);
                 RocksDB copy = RocksDB.openReadOnly(options.setWalFilter(wal), directory.toString())) {
-            long found = Progress.readFrom(copy).index();
+            long found = Objects.requireNonNullElse(wal.lastProgress(), Progress.readFrom(copy))
+                    .index();
             if (found != index) {
                 throw Failures.damage(directory, "the WAL ends at index " + found + " instead of " + index);
             }

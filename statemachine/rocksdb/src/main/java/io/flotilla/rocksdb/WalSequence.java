@@ -3,6 +3,7 @@ package io.flotilla.rocksdb;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractWalFilter;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WalProcessingOption;
@@ -16,21 +17,32 @@ import org.rocksdb.WriteBatch;
 final class WalSequence extends AbstractWalFilter {
     private static final LogRecordFoundResult STOP = new LogRecordFoundResult(WalProcessingOption.STOP_REPLAY, false);
 
+    private static final LogRecordFoundResult SKIP =
+            new LogRecordFoundResult(WalProcessingOption.IGNORE_CURRENT_RECORD, false);
+
     private final long latestStart;
+    private final LogRecordFoundResult inSequence;
+    private byte @Nullable [] lastBatch;
     private long first;
     private long next;
 
-    private WalSequence(long latestStart) {
+    private WalSequence(long latestStart, LogRecordFoundResult inSequence) {
         this.latestStart = latestStart;
+        this.inSequence = inSequence;
     }
 
     /** @param recorded the last sequence number in the manifest */
     static WalSequence replayAfter(long recorded) {
-        return new WalSequence(recorded + 1);
+        return new WalSequence(recorded + 1, LogRecordFoundResult.CONTINUE_UNCHANGED);
+    }
+
+    /** Reads the batches that {@link #replayAfter} would apply, without the time and memory for a memtable. */
+    static WalSequence readAfter(long recorded) {
+        return new WalSequence(recorded + 1, SKIP);
     }
 
     static WalSequence replayNothing() {
-        return new WalSequence(0);
+        return new WalSequence(0, STOP);
     }
 
     /** The sequence number of the first write that the manifest does not record as flushed; 0 if there is none. */
@@ -38,25 +50,36 @@ final class WalSequence extends AbstractWalFilter {
         return first;
     }
 
+    /** The progress of the last batch that {@link #readAfter} has read; null if there was none. */
+    @Nullable
+    Progress lastProgress() {
+        return lastBatch == null ? null : Progress.atEndOf(lastBatch);
+    }
+
     @Override
     public LogRecordFoundResult logRecordFound(long number, String file, WriteBatch batch, WriteBatch replacement) {
         if (batch.count() == 0) {
             return LogRecordFoundResult.CONTINUE_UNCHANGED; // RocksDB's marker of an earlier recovery
         }
-        long sequence;
+        byte[] data;
         try {
-            sequence =
-                    ByteBuffer.wrap(batch.data()).order(ByteOrder.LITTLE_ENDIAN).getLong();
+            data = batch.data();
         } catch (RocksDBException e) {
             return STOP; // the batches so far are a valid state
         }
+        long sequence = ByteBuffer.wrap(data).order(ByteOrder.LITTLE_ENDIAN).getLong();
         if (first == 0) {
             first = sequence;
-        } else if (sequence != next) {
+            next = sequence;
+        }
+        if (first > latestStart || sequence != next) {
             return STOP;
         }
-        next = sequence + batch.count();
-        return first <= latestStart ? LogRecordFoundResult.CONTINUE_UNCHANGED : STOP;
+        next += batch.count();
+        if (inSequence.equals(SKIP)) {
+            lastBatch = data;
+        }
+        return inSequence;
     }
 
     @Override

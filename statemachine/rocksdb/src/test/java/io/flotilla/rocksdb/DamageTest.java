@@ -20,6 +20,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
+@Tag("slow")
 class DamageTest extends Replicas {
     private static final int KEYS = 100;
 
@@ -97,6 +99,20 @@ class DamageTest extends Replicas {
 
         assertDamaged(() -> replica.adapter.verify(() -> false));
         assertDamaged(() -> replica.checkpoint(root.resolve("damaged")));
+    }
+
+    @Test
+    void checkpointFailsIfTheWalHasLostItsLastBatch() throws Exception {
+        Replica replica = filled();
+        Path wal = FileKind.WAL.newestIn(replica.directory);
+        long size = Files.size(wal);
+        replica.fill(0, 1, 10);
+        replica.adapter.sync();
+        FileKind.truncate(wal, size);
+
+        assertThatThrownBy(() -> replica.checkpoint(root.resolve("copy")))
+                .isInstanceOf(DamagedStateException.class)
+                .hasMessageContaining("ends at index 3 instead of 4");
     }
 
     @Test

@@ -4,10 +4,13 @@ import static io.flotilla.rocksdb.Replica.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Arrays;
+import java.util.SplittableRandom;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 /** The interleavings and limits that {@link ViewProperties} does not reach. */
-class EmptyStartsTest {
+class EmptyStartsTest extends Replicas {
     private final EmptyStarts starts = new EmptyStarts();
 
     private void claim(byte[] from, byte[] end) {
@@ -42,5 +45,37 @@ class EmptyStartsTest {
             assertThat(starts.skip(key(0), 1)).isEqualTo(key(5));
         }
         assertThat(starts.isKnown(key(10))).isFalse();
+    }
+
+    @Test
+    void concurrentLookupsSeeTheHeadOfTheirOwnSnapshot() throws Exception {
+        Replica replica = open("a");
+        byte[] pointer = key(0);
+        replica.update(store -> moveHead(store, pointer, 1));
+        AtomicBoolean done = new AtomicBoolean();
+        var reader = new FutureTask<>(() -> {
+            while (!done.get()) {
+                replica.read(store ->
+                        assertThat(store.scan(key(1), null, 1).get(0).key()).isEqualTo(store.get(pointer)));
+            }
+            return true;
+        });
+        new Thread(reader).start();
+        try {
+            SplittableRandom random = new SplittableRandom(1);
+            for (int number = 1; number < 3_000; number++) {
+                long head = number + random.nextLong(50); // often before the last head
+                replica.update(store -> moveHead(store, pointer, head));
+            }
+        } finally {
+            done.set(true);
+            reader.get();
+        }
+    }
+
+    private static void moveHead(WriteView store, byte[] pointer, long head) {
+        store.deleteRange(key(1), null, 2);
+        store.put(key(head), key(head));
+        store.put(pointer, key(head));
     }
 }

@@ -36,7 +36,8 @@ class ManualTest extends DirectoryStateMachineContract {
                 sources.append(withoutSpace(Files.readString(file)));
             }
         }
-        String page = Files.readString(Path.of("../../raft-core/docs/directories.md")) + Files.readString(Path.of("../../raft-core/docs/rocksdb.md"));
+        String page = Files.readString(Path.of("../../raft-core/docs/directories.md"))
+                + Files.readString(Path.of("../../raft-core/docs/rocksdb.md"));
 
         assertThat(Pattern.compile("(?s)```java\n(.*?)```").matcher(page).results())
                 .isNotEmpty()

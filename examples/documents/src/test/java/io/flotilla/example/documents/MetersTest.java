@@ -27,8 +27,12 @@ class MetersTest {
             }
 
             assertThat(registry.getMeters()).hasSameSizeAs(RocksDbMetric.values());
-            assertThat(registry.get("flotilla.rocksdb.cache.hits").functionCounter().count()).isZero();
-            assertThat(registry.get("flotilla.rocksdb.disk.bytes").gauge().value()).isZero();
+            assertThat(registry.get("flotilla.rocksdb.cache.hits")
+                            .functionCounter()
+                            .count())
+                    .isZero();
+            assertThat(registry.get("flotilla.rocksdb.disk.bytes").gauge().value())
+                    .isZero();
         }
     }
 }

@@ -77,7 +77,8 @@ public final class DocumentsBenchmark {
     private static long cpuNs(Hosts hosts) {
         return THREE.stream()
                 .flatMap(id -> ProcessHandle.of(Long.parseLong(hosts.get(id).call("pid"))).stream())
-                .mapToLong(process -> process.info().totalCpuDuration().orElseThrow().toNanos())
+                .mapToLong(process ->
+                        process.info().totalCpuDuration().orElseThrow().toNanos())
                 .sum();
     }
 }
