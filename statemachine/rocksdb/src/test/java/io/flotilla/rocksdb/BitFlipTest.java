@@ -40,7 +40,7 @@ import org.rocksdb.Options;
  */
 @Tag("slow")
 class BitFlipTest extends Replicas {
-    private static final Duration TIMEOUT = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Map<Long, String> MEMBERS = Map.of(1L, "h1", 2L, "h2", 3L, "h3");
     private static final int KEYS = 40;
     private static final int BLOB_BYTES = 1_000;
