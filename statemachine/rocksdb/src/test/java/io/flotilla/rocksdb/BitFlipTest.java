@@ -38,7 +38,7 @@ import org.rocksdb.Options;
  * Flips one bit in a file of a running replica, on simulated hosts. RocksDB writes random ids, so a seed fixes the bit
  * only roughly; the checks hold for every bit. {@code -Dflip.seeds=N} runs the seeds from 1 to N.
  */
-@Tag("slow")
+@Tag("long")
 class BitFlipTest extends Replicas {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Map<Long, String> MEMBERS = Map.of(1L, "h1", 2L, "h2", 3L, "h3");

@@ -20,12 +20,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.CompressionType;
 import org.rocksdb.RateLimiter;
 import org.rocksdb.RocksDB;
 
+@Tag("long")
 class RocksDbContractTest extends DirectoryStateMachineContract {
     private static final long MEMORY_BYTES = 16 << 20;
 
