@@ -1,0 +1,31 @@
+package io.flotilla.rocksdb;
+
+import java.nio.ByteBuffer;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteBatchWithIndex;
+
+/** The last entry that was applied, and its group time. The key {@code 0x00} holds both, as big-endian i64. */
+record Progress(long index, long timeMs) {
+    private static final byte[] KEY = {0};
+
+    static Progress readFrom(RocksDB db) throws RocksDBException {
+        byte[] stored = db.get(KEY);
+        return stored == null ? new Progress(0, 0) : atEndOf(stored);
+    }
+
+    /** Decodes the stored value, or the end of a serialized batch, whose last write is always its progress. */
+    static Progress atEndOf(byte[] bytes) {
+        ByteBuffer fields = ByteBuffer.wrap(bytes).position(bytes.length - 2 * Long.BYTES);
+        return new Progress(fields.getLong(), fields.getLong());
+    }
+
+    void addTo(WriteBatchWithIndex batch) throws RocksDBException {
+        batch.put(
+                KEY,
+                ByteBuffer.allocate(2 * Long.BYTES)
+                        .putLong(index)
+                        .putLong(timeMs)
+                        .array());
+    }
+}
