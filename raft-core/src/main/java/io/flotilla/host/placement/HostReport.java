@@ -20,7 +20,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +35,8 @@ import java.util.TreeSet;
  * {@link #slow} and {@link #lowSpace} and the {@link #damagedGroups} follow, as far as one of them is set.
  */
 final class HostReport {
-    private static final int PAGE_BYTES = 512 << 10;
+    /** All hosts answer at once, and pulses cannot overtake a page. */
+    private static final int PAGE_BYTES = 16 << 10;
     /** These two limits keep the problem list of a page below 400 KiB. */
     private static final int MAX_PROBLEMS = 256;
 
@@ -89,22 +89,22 @@ final class HostReport {
     /** Encodes the replicas from {@code firstGroup} on, as many as fit a page. */
     static byte[] encodePage(PlacementContext host, long firstGroup) {
         Engine engine = host.engine();
-        Collection<ReplicaHandle> replicas = host.replicas().all();
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         KnownStores stores = engine.incarnations().stores();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
             out.writeBoolean(engine.acceptsLeaders());
-            Iterator<ReplicaHandle> rest = replicas.iterator();
-            while (rest.hasNext() && out.size() < PAGE_BYTES) {
-                ReplicaHandle handle = rest.next();
-                if (handle.config().groupId() >= firstGroup && !handle.isRemoved()) {
+            ReplicaHandle handle = host.replicas().next(firstGroup, true);
+            while (handle != null && out.size() < PAGE_BYTES) {
+                if (!handle.isRemoved()) {
                     out.writeBoolean(true);
                     writeRow(out, handle.info(), engine.incarnations(), stores);
                 }
+                handle = host.replicas().next(handle.config().groupId(), false);
             }
             out.writeBoolean(false);
-            out.writeBoolean(rest.hasNext());
-            if (!rest.hasNext()) {
+            out.writeBoolean(handle != null);
+            if (handle == null) {
+                Collection<ReplicaHandle> replicas = host.replicas().all();
                 writeProblems(out, host, replicas);
                 writeTrailer(out, engine, replicas);
             }

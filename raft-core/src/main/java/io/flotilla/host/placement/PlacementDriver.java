@@ -12,6 +12,7 @@ import io.flotilla.placement.Planner;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.spi.EngineAgent;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,9 @@ import org.slf4j.LoggerFactory;
  * later driver changed the group before the observation, this driver reads a configuration at least as new as the one
  * that the later driver used. So a deposed driver cannot undo its successor's work. A move that has begun is recorded
  * in the group's own membership, and continues without any driver.
+ *
+ * <p>A poll visits every replica, so the driver works through a plan's leadership transfers before it polls again. An
+ * outdated transfer changes no membership, and its leader refuses it unless the target can serve.
  */
 final class PlacementDriver implements EngineAgent {
     private static final Logger LOG = LoggerFactory.getLogger(PlacementDriver.class);
@@ -41,6 +45,8 @@ final class PlacementDriver implements EngineAgent {
     private static final long IDLE_NS = 1_000_000_000L;
     /** The pause between idle rounds grows by this much per group, because a round visits every replica. */
     private static final long IDLE_NS_PER_GROUP = 200_000L;
+    /** A plan's transfers postpone the next round by at most this many idle pauses, because repairs wait for it. */
+    private static final int PAUSES_PER_PLAN = 10;
 
     private record Round(
             RegistryState registry,
@@ -50,6 +56,9 @@ final class PlacementDriver implements EngineAgent {
     /** Membership changes, and the groups whose changes are in progress. */
     private record Plan(
             long version, List<Move> moves, List<ClusterView.Group> moving, ClusterView view, MoveBudget budget) {}
+
+    /** The leadership transfers of a plan that have not started. */
+    private record Backlog(ArrayDeque<Move> moves, int maxTransfers, long expiresNs) {}
 
     private record Transfer(String toHost, CompletableFuture<?> result) {}
 
@@ -65,6 +74,8 @@ final class PlacementDriver implements EngineAgent {
     private @Nullable CompletableFuture<Round> round;
     /** The moves of the last round, which wait for the sizes of their groups. */
     private @Nullable CompletableFuture<Plan> plan;
+
+    private @Nullable Backlog backlog;
 
     private long tickAtNs;
     private long roundAtNs;
@@ -112,6 +123,10 @@ final class PlacementDriver implements EngineAgent {
         round = null;
         Plan sized = plan == null ? null : plan.join();
         plan = null;
+        // A failed transfer shows that the plan is outdated.
+        Backlog rest =
+                transfers.stream().anyMatch(transfer -> transfer.result.isCompletedExceptionally()) ? null : backlog;
+        backlog = null;
         transfers.stream()
                 .filter(transfer -> transfer.result.isCompletedExceptionally())
                 .forEach(transfer -> obstacles.onTransferFailed(transfer.toHost, nowNs));
@@ -130,7 +145,9 @@ final class PlacementDriver implements EngineAgent {
             scheduleRound(sized.view, nowNs);
         } else if (finished != null) {
             planAndStartMoves(finished.join(), nowNs);
-        } else if (reconciler.takeChanged() || nowNs - roundAtNs >= 0 || plannedVersion != placement.version()) {
+        } else if (reconciler.takeChanged()
+                || nowNs - (rest == null ? roundAtNs : rest.expiresNs) >= 0
+                || plannedVersion != placement.version()) {
             roundAtNs = nowNs + IDLE_NS;
             plannedVersion = placement.version();
             long version = plannedVersion;
@@ -141,6 +158,8 @@ final class PlacementDriver implements EngineAgent {
                             .thenCompose(view ->
                                     placement.read(timeout()).thenApply(config -> new Round(registry, view, config))));
             inFlight.add(round);
+        } else if (rest != null) {
+            startTransfers(rest);
         }
     }
 
@@ -179,11 +198,9 @@ final class PlacementDriver implements EngineAgent {
                         && Obstacles.moveProblem(group, view) == null)
                 .toList();
         if (planned.isEmpty()) {
-            for (Move move : moves) {
-                if (moving.isEmpty() && inFlight.size() < limits.maxTransfers()) {
-                    String target = move.to().get(0);
-                    trackTransfer(target, host.calls().transferIfResponsive(move.groupId(), target, timeout()));
-                }
+            if (moving.isEmpty()) {
+                long expiresNs = host.engine().clock().nanoTime() + PAUSES_PER_PLAN * idlePauseNs(view);
+                startTransfers(new Backlog(new ArrayDeque<>(moves), limits.maxTransfers(), expiresNs));
             }
         } else if (moving.size() < limits.maxMoves()) {
             Map<Long, ClusterView.Group> groups = new TreeMap<>();
@@ -194,6 +211,15 @@ final class PlacementDriver implements EngineAgent {
                     .thenApply(sizes -> new Plan(config.version(), moves, moving, view, new MoveBudget(limits, sizes)));
             inFlight.add(plan);
         }
+    }
+
+    private void startTransfers(Backlog rest) {
+        while (!rest.moves.isEmpty() && inFlight.size() < rest.maxTransfers) {
+            Move move = rest.moves.remove();
+            String target = move.to().get(0);
+            trackTransfer(target, host.calls().transferIfResponsive(move.groupId(), target, timeout()));
+        }
+        backlog = rest.moves.isEmpty() ? null : rest;
     }
 
     private void startMovesWithinBudget(Plan sized) {
@@ -220,9 +246,11 @@ final class PlacementDriver implements EngineAgent {
     }
 
     private void scheduleRound(ClusterView view, long nowNs) {
-        roundAtNs = inFlight.isEmpty()
-                ? nowNs + IDLE_NS + IDLE_NS_PER_GROUP * view.groups().size()
-                : nowNs;
+        roundAtNs = inFlight.isEmpty() ? nowNs + idlePauseNs(view) : nowNs;
+    }
+
+    private static long idlePauseNs(ClusterView view) {
+        return IDLE_NS + IDLE_NS_PER_GROUP * view.groups().size();
     }
 
     /** Transfers leadership away from leaders that block a move, for example because they cannot take a snapshot. */

@@ -78,6 +78,16 @@ public final class LocalReplicas {
         }
     }
 
+    /**
+     * The replica with the lowest group id above {@code groupId}, or equal to it if {@code inclusive}; null for none.
+     */
+    public @Nullable ReplicaHandle next(long groupId, boolean inclusive) {
+        synchronized (inOrder) {
+            var entry = inclusive ? inOrder.ceilingEntry(groupId) : inOrder.higherEntry(groupId);
+            return entry == null ? null : entry.getValue();
+        }
+    }
+
     /** Up to {@code count} replicas. The choice changes only when replicas are added or removed. */
     public List<ReplicaHandle> sample(int count) {
         synchronized (inOrder) {
