@@ -29,6 +29,7 @@ import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Admission;
 import io.flotilla.engine.worker.Counters;
 import io.flotilla.engine.worker.Inbox;
+import io.flotilla.engine.worker.LinkTurns;
 import io.flotilla.engine.worker.Outbound;
 import io.flotilla.engine.worker.RefusedAppends;
 import io.flotilla.engine.worker.StartingReplicas;
@@ -80,7 +81,8 @@ final class WorkerParts {
         timerEntries = new TimerEntryScheduler(inbox);
         admission =
                 new Admission(inbox, timers, context.links(), context.limits().groupsInProgress());
-        groups = new ActiveReplicas(timers, admission, config, context.limits());
+        groups =
+                new ActiveReplicas(timers, admission, new LinkTurns(context.links(), timers), config, context.limits());
         outbound = new Outbound(context.links(), timers::nowNs, inbox::wake);
         appends = new AppendFlow(groups, outbound, context.logReader(), inbox);
         refusedAppends = new RefusedAppends(groups, timers);

@@ -8,6 +8,7 @@ import io.flotilla.codec.StoredRecord;
 import io.flotilla.codec.StoredRecord.ClockRecord;
 import io.flotilla.codec.StoredRecord.RetainedLogRecord;
 import io.flotilla.engine.flow.Priority;
+import io.flotilla.engine.flow.Turn;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.lifecycle.ReplicaDeletion;
 import io.flotilla.engine.log.AppendFlow;
@@ -123,6 +124,16 @@ final class WorkerServices implements ReplicaServices {
     @Override
     public boolean tryAcquireCredit(Replica leader, long member, int bytes, boolean lags) {
         return appends.tryAcquire(leader, member, bytes, lags ? Priority.BULK : Priority.FRESH);
+    }
+
+    @Override
+    public boolean tryTakeReadTurn(Replica replica, boolean isRepeat) {
+        return groups.turns().tryRead(isRepeat ? Turn.REPEAT : Turn.READ, replica);
+    }
+
+    @Override
+    public boolean tryTakeRepeatTurn(String hostId) {
+        return groups.turns().tryTake(Turn.REPEAT, hostId);
     }
 
     @Override

@@ -26,6 +26,8 @@ final class LagMonitor {
 
     /** A lag of this duration is {@link ServingState#BEHIND}. */
     private static final long LASTING_NS = 10_000_000_000L;
+    /** How many periodic reports in a row a member may omit on a congested link. */
+    private static final int MAX_SKIPPED_REPORTS = 7;
 
     private final Replica replica;
     private final RaftNode raft;
@@ -48,6 +50,7 @@ final class LagMonitor {
 
     private long leaderLagNs;
     private long askAtNs;
+    private int skippedReports;
 
     /** A copy of {@link ReplicaHandle#isStuck}, refreshed in maintenance and while the replica lags. */
     private boolean stuck;
@@ -151,7 +154,7 @@ final class LagMonitor {
             if (replica.isInstalling()) {
                 replica.successors(protocolNowNs).forEach(member -> handOverIfDue(member, protocolNowNs));
             }
-        } else if (raft.leaderId() != 0 && (reportedNs() == 0 ? reportedLag : tryAsk())) {
+        } else if (raft.leaderId() != 0 && (reportedNs() == 0 ? reportedLag : tryAskLeader())) {
             send(raft.leaderId(), lagNs > 0);
         }
     }
@@ -222,10 +225,26 @@ final class LagMonitor {
             reportedLag |= raft.serving().hasReportedLag(member);
             // A new member gets no message until its id is committed.
             if (raft.support().hasAnswered(member)
-                    && (lagNs > 0 || raft.serving().isLagging(member, protocolNowNs))) {
+                    && (lagNs > 0 || raft.serving().isLagging(member, protocolNowNs))
+                    && services.tryTakeRepeatTurn(replica.hostOf(member))) {
                 send(member, true);
             }
         }
+    }
+
+    /**
+     * The reports never stop, because their answers tell a member that applies nothing that a quorum needs it. That
+     * notice expires, so a needed member omits none.
+     */
+    private boolean tryAskLeader() {
+        if (!tryAsk()) {
+            return false;
+        }
+        boolean sends = services.tryTakeRepeatTurn(replica.leaderHost())
+                || skippedReports == MAX_SKIPPED_REPORTS
+                || (replica.isInstalling() && replica.offers().isNeeded());
+        skippedReports = sends ? 0 : skippedReports + 1;
+        return sends;
     }
 
     private boolean tryAsk() {

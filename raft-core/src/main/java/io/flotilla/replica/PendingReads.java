@@ -31,6 +31,10 @@ final class PendingReads {
             this.reads = reads;
             this.askedAtNs = askedAtNs;
         }
+
+        boolean isOverdue(long askedBeforeNs) {
+            return index < 0 && askedAtNs - askedBeforeNs < 0;
+        }
     }
 
     private ArrayList<ReadRequest> unissued = new ArrayList<>(0);
@@ -118,6 +122,16 @@ final class PendingReads {
         return taken;
     }
 
+    /** Whether {@link #retry} would find a batch. */
+    boolean isOverdue(long askedBeforeNs) {
+        for (Batch batch : issued) {
+            if (batch.isOverdue(askedBeforeNs)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /**
      * Finds the batches that were sent before {@code askedBeforeNs} and still have no index.
      *
@@ -126,7 +140,7 @@ final class PendingReads {
     long retry(long askedBeforeNs, long nowNs) {
         long readId = 0;
         for (Batch batch : issued) {
-            if (batch.index < 0 && batch.askedAtNs - askedBeforeNs < 0) {
+            if (batch.isOverdue(askedBeforeNs)) {
                 readId = readId == 0 ? ++lastReadId : readId;
                 batch.lastId = readId;
                 batch.askedAtNs = nowNs;

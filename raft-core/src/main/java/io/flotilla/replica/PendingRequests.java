@@ -54,6 +54,8 @@ final class PendingRequests {
     private boolean mayHaveLargeCommands;
 
     private boolean hasMoreToAppend;
+    /** Whether the last {@link #submit} left reads queued, because of a congested link. */
+    private boolean readsAwaitTurn;
     /**
      * The term that all waiting {@link FencedProposal}s expect; 0 if there are none, and -1 if their terms may differ.
      */
@@ -104,7 +106,7 @@ final class PendingRequests {
         if (proposals.isLingering() && !proposals.waiting().isEmpty()) {
             return nowNs + 1; // the next tick of the timer wheel
         }
-        if (!changes.isEmpty() || transfer != null) {
+        if (!changes.isEmpty() || transfer != null || (readsAwaitTurn && reads.hasUnissued())) {
             return nowNs + POLL_NS;
         }
         if (!proposals.waiting().isEmpty()) {
@@ -245,10 +247,12 @@ final class PendingRequests {
     /** Submits the queued reads under one read id, and the proposals in blocks. Returns false if there were none. */
     boolean submit(long nowNs) {
         boolean any = reads.hasUnissued() || !proposals.waiting().isEmpty();
-        if (reads.hasUnissued()) {
+        // Reads without a turn stay queued, and later ones join their batch.
+        if (reads.hasUnissued() && services.tryTakeReadTurn(replica, false)) {
             int callers = reads.unissuedCount();
             raft.step(new LocalInput.Read(reads.issueBatch(nowNs), callers), nowNs);
         }
+        readsAwaitTurn = reads.hasUnissued();
         if (!proposals.waiting().isEmpty()) {
             appendOrForwardProposals(nowNs);
         }
@@ -445,9 +449,9 @@ final class PendingRequests {
             failReads(lateReads, timeoutError(Outcome.NOT_APPLIED));
         }
         changes.checkDeadlines(nowNs);
-        long again = reads.retry(protocolNowNs - READ_RETRY_NS, protocolNowNs);
-        if (again != 0) {
-            raft.step(new LocalInput.Read(again), protocolNowNs);
+        long askedBeforeNs = protocolNowNs - READ_RETRY_NS;
+        if (reads.isOverdue(askedBeforeNs) && services.tryTakeReadTurn(replica, true)) {
+            raft.step(new LocalInput.Read(reads.retry(askedBeforeNs, protocolNowNs)), protocolNowNs);
         }
         awaitingReady.removeIf(request -> {
             boolean over = request.deadlineNs() - nowNs <= 0;

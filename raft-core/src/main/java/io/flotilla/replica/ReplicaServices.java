@@ -128,4 +128,10 @@ public interface ReplicaServices extends PeerStatus, Responder, SnapshotServices
     long clockNs();
 
     Measurements metrics();
+
+    /** Takes a turn for a ReadIndex request or quorum confirmation; false if it must wait for a congested link. */
+    boolean tryTakeReadTurn(Replica replica, boolean isRepeat);
+
+    /** Takes a turn for a periodic message; false if the link to that host is congested. */
+    boolean tryTakeRepeatTurn(String hostId);
 }

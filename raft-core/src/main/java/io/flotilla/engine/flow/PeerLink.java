@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Receipts are cumulative, so a lost frame or receipt leaks nothing. Any credit permits a message of any size.
+ * The same receipts drive the {@link ControlWindow}.
  */
 public final class PeerLink {
     /** Each priority may use the window divided by this, even if the other has filled it. */
@@ -47,6 +48,8 @@ public final class PeerLink {
     /** Holds negated values, and so the minimum. */
     private final RecentMaximum roundTrips = new RecentMaximum();
 
+    private final ControlWindow control;
+
     private SendWindow window = new SendWindow();
     private long connection;
     /** The position and the time of the last request for a receipt. */
@@ -59,6 +62,9 @@ public final class PeerLink {
     private long drainToBytes = -1;
 
     private long resentBytes;
+    /** Whether {@link #measureControl} may have work. It spares a quiet link the lock. */
+    private volatile boolean watchesControl;
+
     private volatile boolean sendsReceipts;
     private volatile long roundTripNs;
     private volatile long lastRoundTripNs;
@@ -67,6 +73,7 @@ public final class PeerLink {
         this.hostId = hostId;
         this.host = host;
         this.connection = firstConnection;
+        this.control = new ControlWindow(host.timings(), host.nowNs());
         this.requestedNs = host.nowNs() - REPEAT_NS;
     }
 
@@ -158,6 +165,39 @@ public final class PeerLink {
         return priority == Priority.FRESH ? fresh : bulk;
     }
 
+    // ---- control traffic --------------------------------------------------------------------------------------------
+
+    /** Whether such work must wait, because control traffic congests the link. */
+    public synchronized boolean refuses(Turn turn, long nowNs) {
+        return sendsReceipts && control.refuses(turn, nowNs);
+    }
+
+    /** Counts work that starts now, even if the link {@link #refuses} it. */
+    public synchronized void take(Turn turn, long nowNs) {
+        control.take(turn, nowNs);
+    }
+
+    /** Counts a frame that was sent to the peer, or has arrived from it. */
+    public synchronized void countFrame(boolean isControl, int bytes) {
+        control.onFrame(isControl, bytes);
+        watchesControl = sendsReceipts && (watchesControl || control.isBusy());
+    }
+
+    /** Watches for congestion. Call after an iteration's frames. If it returns true, flush the transport. */
+    public boolean measureControl(long nowNs) {
+        if (!watchesControl) {
+            return false;
+        }
+        synchronized (this) {
+            control.checkRound(nowNs);
+            if (control.isActive(nowNs)) {
+                host.onCongested(control.activeUntilNs());
+            }
+            watchesControl = sendsReceipts && (control.isActive(nowNs) || control.isBusy());
+            return watchesControl && (control.needsRoundNow() ? requestReceipt(inFlightBytes()) : probe(nowNs));
+        }
+    }
+
     // ---- frames and receipts ----------------------------------------------------------------------------------------
 
     /**
@@ -197,6 +237,9 @@ public final class PeerLink {
         Receipt.Request request =
                 new Receipt.Request(connection, requestedBytes, bulk.sent, inFlightBytes, requestedNs);
         boolean sent = host.transport().send(hostId, request.encode());
+        if (sent) {
+            control.onReceiptRequested(requestedNs);
+        }
         if (sent && !awaitsReceipt) {
             awaitsReceipt = true;
             awaitedSinceNs = requestedNs;
@@ -230,6 +273,7 @@ public final class PeerLink {
         lastRoundTripNs = Math.max(1, nowNs - request.sentNs());
         roundTrips.add(-lastRoundTripNs, ROUND_TRIP_PERIOD_NS, nowNs);
         roundTripNs = -roundTrips.get(nowNs);
+        control.onReceipt(request.sentNs(), roundTripNs, nowNs);
         window.onReceipt(receipt, host.maxWindowBytes(hostId), host.timings().maxQueueingDelayNs(), nowNs);
         window.onWaitStarted(nowNs);
         boolean requested = advanceDrain(request.sentBytes(), nowNs);
@@ -251,6 +295,7 @@ public final class PeerLink {
     /** Forgets the data in flight, because the connection has broken or is new. */
     synchronized void reset() {
         connection++;
+        control.onConnectionChanged();
         window = new SendWindow();
         for (Account account : List.of(fresh, bulk)) {
             account.sent = 0;

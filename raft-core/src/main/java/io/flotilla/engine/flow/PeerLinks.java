@@ -65,6 +65,7 @@ public final class PeerLinks {
     private final long firstConnection;
     private final Map<String, Peer> peers = new ConcurrentSkipListMap<>();
     private final Timings timings = new Timings();
+    private final AtomicLong congestedUntilNs;
     private volatile long medianRoundTripNs;
     private volatile long summarizedNs;
 
@@ -79,6 +80,7 @@ public final class PeerLinks {
         this.clock = clock;
         this.windowBytes = windowBytes;
         this.firstConnection = random;
+        this.congestedUntilNs = new AtomicLong(clock.nanoTime());
         this.summarizedNs = clock.nanoTime() - SUMMARY_NS;
     }
 
@@ -135,6 +137,21 @@ public final class PeerLinks {
 
     public Timings timings() {
         return timings;
+    }
+
+    /** Whether some link may refuse a {@link Turn}. If not, callers need not look at their links. */
+    public boolean isAnyCongested(long nowNs) {
+        return nowNs - congestedUntilNs.get() < 0;
+    }
+
+    void onCongested(long untilNs) {
+        congestedUntilNs.accumulateAndGet(untilNs, (old, next) -> next - old > 0 ? next : old);
+    }
+
+    /** The link to a host that was heard within an election timeout; otherwise null. */
+    public @Nullable PeerLink liveLink(String hostId, long nowNs) {
+        Peer peer = peers.get(hostId);
+        return peer != null && peer.wasHeard && nowNs - peer.heardNs < timings.electionTimeoutNs() ? peer.link : null;
     }
 
     // ---- events of the transport ------------------------------------------------------------------------------------
@@ -206,6 +223,7 @@ public final class PeerLinks {
         if (!peer.link.sendsReceipts()) {
             return;
         }
+        peer.link.countFrame(type.isControl(), length);
         try {
             if (type == FrameType.RECEIPT_REQUEST) {
                 peer.unconfirmedBytes.set(0);

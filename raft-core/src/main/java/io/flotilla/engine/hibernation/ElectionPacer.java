@@ -21,10 +21,16 @@ import org.jspecify.annotations.Nullable;
  * elections that have failed before. Liveness: a replica takes a regular slot once per lost leader or returning host,
  * so the regular queues drain. The two retry queues are first in, first out, and each slot is freed within an election
  * timeout.
+ *
+ * <p>The slots protect the worker. The links belong to the host, so a replica also needs a turn on those that are
+ * congested ({@link io.flotilla.engine.worker.LinkTurns}). Without one it goes to the end of its queue, so that groups
+ * on other links pass it.
  */
 final class ElectionPacer {
     /** The longest that replicas in {@link #later} wait while peers are winning elections, in election timeouts. */
     private static final int MAX_DEFERRAL = 60;
+    /** Limits the replicas of each queue that one call passes over for lack of a turn. */
+    private static final int MAX_SKIPPED = 256;
 
     private record Admitted(Replica replica, boolean election, long untilNs) {
         boolean isOver(long nowNs) {
@@ -44,6 +50,7 @@ final class ElectionPacer {
 
     private final int maxAdmitted;
     private final Predicate<Replica> canReachQuorum;
+    private final Predicate<Replica> tryTakeTurn;
     private final List<Admitted> admitted = new ArrayList<>();
     private final int maxUrgent;
     /**
@@ -64,7 +71,8 @@ final class ElectionPacer {
     /** When {@link #later} was last empty. */
     private long laterSinceNs;
 
-    ElectionPacer(int maxAdmitted, int maxUrgent, Predicate<Replica> canReachQuorum) {
+    ElectionPacer(int maxAdmitted, int maxUrgent, Predicate<Replica> canReachQuorum, Predicate<Replica> tryTakeTurn) {
+        this.tryTakeTurn = tryTakeTurn;
         this.maxUrgent = maxUrgent;
         this.maxAdmitted = maxAdmitted;
         this.canReachQuorum = canReachQuorum;
@@ -79,7 +87,7 @@ final class ElectionPacer {
         RetryQueue retry = retryQueueOf(replica);
         List<Admitted> slots = retry == null ? admitted : retry.slots;
         boolean othersWait = retry == null ? !first.isEmpty() || !later.isEmpty() : !retry.waiting.isEmpty();
-        if (othersWait || slots.size() >= maxAdmitted) {
+        if (othersWait || slots.size() >= maxAdmitted || !tryTakeTurn.test(replica)) {
             return false;
         }
         occupySlot(slots, replica, true, nowNs);
@@ -91,7 +99,7 @@ final class ElectionPacer {
      * progress.
      */
     boolean tryAcquireUrgentSlot(Replica replica, long nowNs) {
-        if (urgent.size() >= maxUrgent) {
+        if (urgent.size() >= maxUrgent || !tryTakeTurn.test(replica)) {
             return false;
         }
         urgent.add(new Admitted(replica, true, nowNs + replica.electionTimeoutNs()));
@@ -134,40 +142,59 @@ final class ElectionPacer {
     void wakeQueued(long nowNs, long backlogNs, Consumer<Replica> wake) {
         urgent.removeIf(each -> each.isOver(nowNs - backlogNs));
         admitted.removeIf(each -> each.isOver(nowNs - backlogNs));
-        while (admitted.size() < maxAdmitted
-                && (!first.isEmpty() || (!later.isEmpty() && isDue(later.element(), nowNs)))) {
-            boolean goesFirst = !first.isEmpty();
-            Replica replica = goesFirst ? first.remove() : later.remove();
-            // A member's host may have been lost while the replica was queued.
-            RetryQueue retry = retryQueueOf(replica);
-            if (retry != null) {
-                retry.waiting.add(replica);
-            } else {
-                start(admitted, replica, goesFirst, nowNs, wake);
-            }
-        }
+        wakeRegular(true, nowNs, wake);
+        wakeRegular(false, nowNs, wake);
         wakeRetries(failed, nowNs, backlogNs, wake);
         wakeRetries(unreachable, nowNs, backlogNs, wake);
     }
 
-    private void wakeRetries(RetryQueue retry, long nowNs, long backlogNs, Consumer<Replica> wake) {
-        retry.slots.removeIf(each -> each.isOver(nowNs - backlogNs));
-        while (retry.slots.size() < maxAdmitted && !retry.waiting.isEmpty()) {
-            Replica replica = retry.waiting.iterator().next();
-            retry.waiting.remove(replica);
-            start(retry.slots, replica, false, nowNs, wake);
+    private void wakeRegular(boolean goesFirst, long nowNs, Consumer<Replica> wake) {
+        ArrayDeque<Replica> queue = goesFirst ? first : later;
+        int skipped = 0;
+        while (admitted.size() < maxAdmitted
+                && skipped < Math.min(MAX_SKIPPED, queue.size())
+                && (goesFirst || isDue(queue.element(), nowNs))) {
+            Replica replica = queue.remove();
+            // A member's host may have been lost while the replica was queued.
+            RetryQueue retry = retryQueueOf(replica);
+            if (retry != null) {
+                retry.waiting.add(replica);
+            } else if (!tryStart(admitted, replica, goesFirst, nowNs, wake)) {
+                queue.add(replica);
+                skipped++;
+            }
         }
     }
 
-    private void start(List<Admitted> slots, Replica replica, boolean goesFirst, long nowNs, Consumer<Replica> wake) {
+    private void wakeRetries(RetryQueue retry, long nowNs, long backlogNs, Consumer<Replica> wake) {
+        retry.slots.removeIf(each -> each.isOver(nowNs - backlogNs));
+        int skipped = 0;
+        while (retry.slots.size() < maxAdmitted && skipped < Math.min(MAX_SKIPPED, retry.waiting.size())) {
+            Replica replica = retry.waiting.iterator().next();
+            retry.waiting.remove(replica);
+            if (!tryStart(retry.slots, replica, false, nowNs, wake)) {
+                retry.waiting.add(replica);
+                skipped++;
+            }
+        }
+    }
+
+    /** Returns false if the replica must stay queued, because it has no turn on its links. */
+    private boolean tryStart(
+            List<Admitted> slots, Replica replica, boolean goesFirst, long nowNs, Consumer<Replica> wake) {
         SleepState state = replica.sleep();
-        state.dequeue();
-        if (state.phase() == SleepState.Phase.PARKED
+        boolean needed = state.phase() == SleepState.Phase.PARKED
                 || state.phase() == SleepState.Phase.UNSURE
-                || (goesFirst && isAwakeWithoutElection(replica))) {
+                || (goesFirst && isAwakeWithoutElection(replica));
+        if (needed && !tryTakeTurn.test(replica)) {
+            return false;
+        }
+        state.dequeue();
+        if (needed) {
             wake.accept(replica);
             occupySlot(slots, replica, replica.raft().leaderId() == 0, nowNs);
         }
+        return true;
     }
 
     /**

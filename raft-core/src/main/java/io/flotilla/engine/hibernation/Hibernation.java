@@ -67,7 +67,8 @@ public final class Hibernation implements ReplicaHooks {
             Outbound outbound,
             PeerIncarnations peers,
             LossDetector losses) {
-        this.pacer = new ElectionPacer(config.maxElections(), limits.pacedRounds(), this::canReachQuorum);
+        this.pacer = new ElectionPacer(
+                config.maxElections(), limits.pacedRounds(), this::canReachQuorum, groups.turns()::tryElectOrCheck);
         this.groups = groups;
         this.timers = timers;
         this.peers = peers;

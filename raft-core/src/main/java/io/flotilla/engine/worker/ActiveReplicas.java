@@ -43,6 +43,7 @@ public final class ActiveReplicas {
 
     private final Timers timers;
     private final Admission admission;
+    private final LinkTurns turns;
     private final ReplicaTimers replicaTimers;
     private final Leaders leaders;
     private final LogMemory memory;
@@ -57,18 +58,24 @@ public final class ActiveReplicas {
     private @Nullable Replica lastFound;
     private int sampleStart;
 
-    public ActiveReplicas(Timers timers, Admission admission, EngineConfig config, InternalLimits limits) {
+    public ActiveReplicas(
+            Timers timers, Admission admission, LinkTurns turns, EngineConfig config, InternalLimits limits) {
         this.memory = new LogMemory(MemoryShares.logEntries(config, limits), timers.nowNs());
         this.manyAwake = limits.manyAwake();
         this.cachedReplicas = Math.max(1, manyAwake / 32);
         this.timers = timers;
         this.admission = admission;
+        this.turns = turns;
         this.replicaTimers = new ReplicaTimers(timers, this, admission);
         this.leaders = new Leaders(this, timers, limits.pacedRounds());
     }
 
     public Admission admission() {
         return admission;
+    }
+
+    public LinkTurns turns() {
+        return turns;
     }
 
     public LogMemory memory() {

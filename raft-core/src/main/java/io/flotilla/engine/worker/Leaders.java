@@ -104,7 +104,9 @@ public final class Leaders {
         for (int left = regular.size(); left > 0; left--) {
             Replica leader = regular.remove();
             leader.setListed(WorkList.REGULAR_HEARTBEATS, false);
-            if (isDue(leader, Heartbeats.REGULAR) && !(isRepeating(leader) && repeats++ >= limit)) {
+            if (isDue(leader, Heartbeats.REGULAR)
+                    && !(isRepeating(leader) && repeats++ >= limit)
+                    && tryTakeTurn(leader)) {
                 served.add(leader);
             } else {
                 onChanged(leader);
@@ -120,12 +122,20 @@ public final class Leaders {
                 && groups.hooks().mayDelayRound(leader);
     }
 
+    /** On congested links, a round needs a turn while the previous round may still be queued. */
+    private boolean tryTakeTurn(Replica leader) {
+        return !groups.turns().areLimited()
+                || leader.raft().support().unansweredRounds() == 0
+                || groups.turns().tryRepeatRound(leader)
+                || !groups.hooks().mayDelayRound(leader);
+    }
+
     private void sendPacedRounds(int limit) {
         int rounds = 0;
         for (int left = paced.size(); left > 0 && rounds < limit; left--) {
             Replica leader = paced.remove();
             leader.setListed(WorkList.PACED_HEARTBEATS, false);
-            if (isDue(leader, Heartbeats.PACED)) {
+            if (isDue(leader, Heartbeats.PACED) && tryTakeTurn(leader)) {
                 rounds++;
                 sendRound(leader);
             } else {

@@ -199,6 +199,7 @@ public final class Outbound {
             sendFrame(lane, lane.host);
             lane.sender.endIteration();
             flushWanted |= lane.sender.hasWaiters() && lane.sender.probe();
+            flushWanted |= lane.sender.link().measureControl(clock.getAsLong());
         }
         if (cleanupDue) {
             cleanupDue = false;
@@ -251,6 +252,7 @@ public final class Outbound {
         writer.begin(writer.type());
         if (sent) {
             flushWanted = true;
+            lane.sender.link().countFrame(writer.type().isControl(), length);
         } else if (!lane.isDropping && !dropped.contains(lane.hostId)) {
             dropped.add(lane.hostId);
         }

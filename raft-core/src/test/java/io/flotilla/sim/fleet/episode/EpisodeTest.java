@@ -57,6 +57,11 @@ class EpisodeTest {
     }
 
     @Test
+    void loadRecoversOnThinLinks() {
+        forEachSeed(ThinLinkOutage::run);
+    }
+
+    @Test
     void largeMessagesStayWhole() {
         forEachSeed(LargeMessages::run);
     }

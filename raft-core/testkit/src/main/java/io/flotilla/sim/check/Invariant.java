@@ -92,6 +92,7 @@ public enum Invariant {
     SAFE_RESTARTS(
             "the manual's rolling restart costs no group its quorum, also during rebuilds, moves and disk losses"),
     GROUPS_ISOLATED("a dead, slow or hung group leaves the others their memory and threads, and no cleanup is dropped"),
+    LOAD_RECOVERS("a cluster that carried its load before an outage carries it again afterwards, also on thin links"),
     FAILED_STATE("a state machine that has thrown gets no further command and no read, and its replica recovers"),
     APPLICATION_VERSIONS(
             "each command has one version, at least the required one, and no host applies or restores a newer one than its own"),
