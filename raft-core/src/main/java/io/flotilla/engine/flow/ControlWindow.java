@@ -16,7 +16,7 @@ import java.util.Map;
  * A read still gets its index after it has arrived. No vote, response or pulse waits here.
  *
  * <p>Liveness argument. Receipts need neither credit nor a turn, and their requests are repeated, so every round with a
- * live peer ends. The window has a floor, and each kind of work has a share that the others cannot take.
+ * peer that receives them ends. The window has a floor, and each kind of work has a share that the others cannot take.
  */
 final class ControlWindow {
     static final int MIN_MESSAGES = 64;

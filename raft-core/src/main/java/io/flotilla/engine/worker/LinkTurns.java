@@ -41,12 +41,9 @@ public record LinkTurns(PeerLinks links, Timers timers) {
                         : tryTake(turn, replica.leaderHost()));
     }
 
-    /** An election needs a quorum. A sleeping leader's check is for all members, and no request waits for it. */
+    /** An election needs a quorum, and so does a sleeping replica that checks its peers. */
     public boolean tryElectOrCheck(Replica replica) {
-        return !areLimited()
-                || (replica.raft().role() == RoleKind.LEADER
-                        ? tryWithMembers(Turn.ELECTION, replica, member -> true, free -> false)
-                        : tryWithQuorum(Turn.ELECTION, replica));
+        return !areLimited() || tryWithQuorum(Turn.ELECTION, replica);
     }
 
     /** A heartbeat round is repeated if the link to any member that owes an answer has room. */
