@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Control traffic that exceeds a link. All times are virtual. */
-@Tag("long")
+@Tag("slow")
 class ThinLinkTest {
     private static final int GROUPS = 200;
 
