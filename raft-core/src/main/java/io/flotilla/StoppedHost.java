@@ -84,6 +84,19 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
+     * Lets a host run again that a peer has disabled, so that its data can be read or exported. Does nothing if the
+     * host is not disabled. The peer's knowledge stays, so keep the host away from the former cluster, or it is
+     * disabled again.
+     *
+     * @throws FlotillaException.InvalidRequest if the host was rolled back and still shares a group with other hosts.
+     *     Its votes cannot be trusted, so {@link #repair} or {@link #discard} each group first
+     * @since 0.7
+     */
+    public void reenable() {
+        repairs.reenable();
+    }
+
+    /**
      * Bootstraps a new group from a file written by {@link NodeHost#exportSnapshot}. Call this on every initial
      * member's host with the same file and members, then start the replicas with {@code founding}, as for any new
      * group. The old group's logs and membership do not carry over.

@@ -84,6 +84,9 @@ public record Handshake(
     /** Feature: tells a member that cannot apply when a quorum needs it, and accepts progress notices from members. */
     public static final long MEMBER_NOTICES = 1L << 24;
 
+    /** Flag: the sender's store has never had a replica, so it is no part of any cluster's quorum. */
+    public static final long NEVER_A_MEMBER = 1L << 25;
+
     /** Feature: reports on each accepted connection that bytes arrive, and expects that on each dialled one. */
     public static final long PROGRESS_REPORTS = 1L << 28;
 
@@ -132,6 +135,10 @@ public record Handshake(
     /** The group features of this release, together with an application version. */
     public static long groupFeatures(int applicationVersion) {
         return GroupFeatures.known() | (long) applicationVersion << VERSION_SHIFT;
+    }
+
+    public boolean wasNeverAMember() {
+        return (features & NEVER_A_MEMBER) != 0;
     }
 
     /** Whether any of the optional trailing fields is set. */

@@ -30,7 +30,8 @@ import org.agrona.DirectBuffer;
  * {@link HostMessage.Support} {@code u8 step (0 offer, 1 accept, 2 withdraw), i64 groupId, i64 groupUid, i64 replicaId,
  * i64 term, u8 worker, i64 epoch}, kind 18 {@link HostMessage.Condition} {@code i64 flushNs, i64 commitNs, u8 slow, u8
  * lagging, u8 blocked}, kind 19 {@link HostMessage.Leaving} {@code i64 processIncarnation}, kind 20
- * {@link HostMessage.BadLinks} three lists, each {@code u8 count, name hostId × count}. Written by {@link FrameWriter}.
+ * {@link HostMessage.BadLinks} three lists, each {@code u8 count, name hostId × count}, kind 21 {@link
+ * HostMessage.Referral} {@code name hostId, string address}. Written by {@link FrameWriter}.
  */
 public final class HostCodec {
     private static final int PINNED = 1;
@@ -52,6 +53,7 @@ public final class HostCodec {
     private static final int CONDITION = 18;
     private static final int LEAVING = 19;
     private static final int BAD_LINKS = 20;
+    private static final int REFERRAL = 21;
     private static final int CONDITION_LENGTH = 2 * Long.BYTES + 3 * Byte.BYTES;
     private static final List<Support.Step> SUPPORT_STEPS =
             List.of(Support.Step.OFFER, Support.Step.ACCEPT, Support.Step.WITHDRAW);
@@ -120,6 +122,7 @@ public final class HostCodec {
                     sink.accept(
                             new HostMessage.Leaving(readAll(body, Long.BYTES).readLong()));
                 case BAD_LINKS -> sink.accept(readBadLinks(body));
+                case REFERRAL -> sink.accept(readReferral(body));
                 default -> skipped++;
             }
         }
@@ -135,6 +138,13 @@ public final class HostCodec {
         HostMessage links = new HostMessage.BadLinks(readHostIds(body), readHostIds(body), readHostIds(body));
         body.requireEnd();
         return links;
+    }
+
+    private static HostMessage readReferral(PayloadReader body) throws BadFrameException {
+        HostMessage referral =
+                new HostMessage.Referral(body.readName(Limits.MAX_NAME_BYTES), body.readString(Limits.MAX_NAME_BYTES));
+        body.requireEnd();
+        return referral;
     }
 
     private static List<String> readHostIds(PayloadReader body) throws BadFrameException {
@@ -232,6 +242,11 @@ public final class HostCodec {
                             .flatMap(List::stream)
                             .mapToInt(id -> Short.BYTES + id.getBytes(StandardCharsets.UTF_8).length)
                             .sum();
+        }
+        if (message instanceof HostMessage.Referral referral) {
+            return RecordWalker.HEADER_LENGTH
+                    + 2 * Short.BYTES
+                    + (referral.hostId() + referral.address()).getBytes(StandardCharsets.UTF_8).length;
         }
         if (message instanceof Support) {
             return RecordWalker.HEADER_LENGTH + SUPPORT_LENGTH;
@@ -345,6 +360,10 @@ public final class HostCodec {
                 hostIds.forEach(id -> frame.appendString(id, Limits.MAX_NAME_BYTES));
             }
             return BAD_LINKS;
+        } else if (message instanceof HostMessage.Referral referral) {
+            frame.appendString(referral.hostId(), Limits.MAX_NAME_BYTES);
+            frame.appendString(referral.address(), Limits.MAX_NAME_BYTES);
+            return REFERRAL;
         }
         throw new AssertionError("no encoding for message type " + message.getClass());
     }

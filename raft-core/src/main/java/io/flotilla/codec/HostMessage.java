@@ -51,6 +51,9 @@ public sealed interface HostMessage {
      */
     record LeaderLookupResponse(long groupId, long groupUid, String leaderHost) implements HostMessage {}
 
+    /** A server that the sender is connected to, which the receiver of a {@link LeaderLookupResponse} may not know. */
+    record Referral(String hostId, String address) implements HostMessage {}
+
     /** The destruction of this group is committed, in its own log or in the registry. */
     record Destroyed(long groupId, long groupUid) implements HostMessage {
         /** Stands for every group with this id, including one that was restored from a backup. */

@@ -12,6 +12,7 @@ import io.flotilla.engine.identity.AddressBook;
 import io.flotilla.engine.identity.DestroyedGroups;
 import io.flotilla.engine.identity.HostIdentity;
 import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.identity.RefusedHosts;
 import io.flotilla.engine.log.LogBudget;
 import io.flotilla.engine.log.LogReader;
@@ -111,6 +112,7 @@ public final class Engine {
 
     private final JoinRecord joinRecord;
     private final ThreadWatch watch;
+    private volatile boolean hasHadReplica;
 
     /**
      * Creates and starts all parts. Blocks for the first commit of a new store, and to bind the address.
@@ -131,6 +133,8 @@ public final class Engine {
         this.clock = clock;
         this.metrics = new Measurements(config.metrics(), clock);
         this.destroyed = new DestroyedGroups(store.records());
+        this.hasHadReplica = store.records().keySet().stream()
+                .anyMatch(key -> RecordKeys.isGroupKey(key) || RecordKeys.isRemovedKey(key));
         this.joinsUntilBootstrap = config.resolver() != null && config.joining() == null;
         this.workers = new StepWorkers(transport);
         boolean hasJoined = HostIdentity.hasJoined(store.records());
@@ -268,6 +272,15 @@ public final class Engine {
                 .map(dead -> "the " + dead.getKey() + " thread died ("
                         + dead.getValue().get() + "); restart this host")
                 .toList();
+    }
+
+    /** Call before a replica starts. */
+    public void onReplicaStarting() {
+        hasHadReplica = true;
+    }
+
+    boolean hasHadReplica() {
+        return hasHadReplica;
     }
 
     /** Records that this host waits for an invitation to the group. */

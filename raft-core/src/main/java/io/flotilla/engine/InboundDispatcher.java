@@ -76,6 +76,7 @@ final class InboundDispatcher implements TransportListener {
                         | engine.livenessFeatures()
                         | engine.recentFeatures()
                         | engine.incarnations().ownFeatures()
+                        | (engine.hasHadReplica() ? 0 : Handshake.NEVER_A_MEMBER)
                         | (engine.mayReplacePinnedStore() ? Handshake.JOINS : 0),
                 hostId,
                 engine.addresses().ownAddress(),
@@ -115,6 +116,7 @@ final class InboundDispatcher implements TransportListener {
                             + ": its store was wiped or replaced, so its votes and acknowledged entries are lost; its "
                             + "replicas must rejoin under new replica ids");
         }
+        refuseClientOfEarlierStore(remote);
         records.makeRoomFor(hostId);
         engine.rollbackDetector().validateHandshake(remote, expectedHostId != null);
         engine.refusedHosts().onAccepted(hostId, remote.storeIncarnation());
@@ -126,6 +128,25 @@ final class InboundDispatcher implements TransportListener {
         }
         // Every message compares this id with the members' host ids, which are interned too.
         return hostId.intern();
+    }
+
+    /**
+     * Such a client would refuse this store in turn. Its knowledge disables nobody, because restores look like this.
+     */
+    private void refuseClientOfEarlierStore(Handshake remote) throws HandshakeRefusedException {
+        if (remote.wasNeverAMember()
+                && remote.seen().isKnown()
+                && remote.seen().store() != identity.storeIncarnation()
+                && !engine.mayReplacePinnedStore()) {
+            String message = "host " + remote.hostId() + ", which has no replicas, is refused: it knows host "
+                    + identity.hostId() + " with the store "
+                    + Long.toHexString(remote.seen().store())
+                    + ", which was wiped or replaced. If the cluster was restored, give " + remote.hostId()
+                    + " an empty directory";
+            engine.refusedHosts()
+                    .onRefused(remote.hostId(), message, engine.clock().nanoTime());
+            throw new HandshakeRefusedException(Reason.STORE_INCARNATION, message);
+        }
     }
 
     private void validatePeer(Handshake remote, @Nullable String expectedHostId, @Nullable String certifiedHostId)
@@ -258,6 +279,8 @@ final class InboundDispatcher implements TransportListener {
             records.onPinnedBy(from, pinned.storeIncarnation());
         } else if (message instanceof HostMessage.Leaving leaving) {
             records.onLeaving(from, leaving.processIncarnation());
+        } else if (message instanceof HostMessage.Referral referral) {
+            engine.addresses().onReferral(referral.hostId(), referral.address());
         } else if (message instanceof HostMessage.StoreAt at) {
             engine.rollbackDetector().onStoreAt(from, at.point());
         } else if (message instanceof HostMessage.BootstrapConflict other) {

@@ -31,6 +31,7 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
             parts.removalProbe.onQuery(orphaned.query(), orphaned.fromHost());
         } else if (event instanceof WorkerEvent.LeaderRequested wanted) {
             parts.deletion.answerIfDestroyed(wanted.groupId(), wanted.fromHost());
+            parts.referrals.beforeResponse(wanted.fromHost(), parts.timers.nowNs());
             parts.server.serveLookup(wanted.groupId(), wanted.fromHost());
             wakeIfQueued(wanted.groupId());
         } else if (event instanceof WorkerEvent.LeaderReported located) {
@@ -103,6 +104,7 @@ record PeerEvents(WorkerParts parts, PeerIncarnations peers) {
     private void onConnected(String host) {
         parts.groups.leaders().recordStores(peers);
         parts.hibernation.onReachable(host);
+        parts.referrals.onConnected();
         parts.outbound.probe(host);
         Long pin = peers.durablePin(host);
         if (pin != null && parts.number == 0) {

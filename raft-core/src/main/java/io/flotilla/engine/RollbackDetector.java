@@ -6,6 +6,7 @@ import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord.SeenRecord;
 import io.flotilla.engine.identity.HostIdentity;
 import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.engine.identity.SeenStores;
 import io.flotilla.engine.identity.StoreHistory;
 import io.flotilla.engine.log.LogWriter;
@@ -47,8 +48,6 @@ import org.slf4j.LoggerFactory;
 final class RollbackDetector implements LogWriter.Companion {
     private static final Logger LOG = LoggerFactory.getLogger(RollbackDetector.class);
     private static final long PERIOD_NS = 1_000_000_000L;
-    /** The key of the rollback record, which names the peer that revealed the rollback. */
-    private static final String ROLLBACK_KEY = "went-back";
 
     private final StepWorkers workers;
     private final PeerIncarnations incarnations;
@@ -92,9 +91,9 @@ final class RollbackDetector implements LogWriter.Companion {
         this.seen = new SeenStores(records);
         this.commits = history.firstPosition().commits();
         this.notedNs = nowNs;
-        byte[] record = records.get(ROLLBACK_KEY);
+        byte[] record = records.get(RecordKeys.rollbackKey());
         if (record != null) {
-            SeenRecord contradiction = HostIdentity.decode(ROLLBACK_KEY, record, SeenRecord.class);
+            SeenRecord contradiction = HostIdentity.decode(RecordKeys.rollbackKey(), record, SeenRecord.class);
             rollbackReason = ownRollbackReason(contradiction.hostId(), contradiction.point());
         }
     }
@@ -169,7 +168,8 @@ final class RollbackDetector implements LogWriter.Companion {
         if (rollbackReason == null && !history.contains(remote.seen())) {
             onRollback(remote.hostId(), remote.seen());
         }
-        if (remote.seen().isKnown()
+        if (!remote.wasNeverAMember()
+                && remote.seen().isKnown()
                 && remote.seen().store() != history.firstPosition().store()) {
             onFormerStore(new SeenRecord(remote.hostId(), remote.seen()));
         }
@@ -227,7 +227,7 @@ final class RollbackDetector implements LogWriter.Companion {
         rollbackReason = why;
         disableHost(why);
         byte[] record = RecordCodec.encode(new SeenRecord(witness, point));
-        workers.saveRecord(new RecordWrite(ROLLBACK_KEY, record), () -> {});
+        workers.saveRecord(new RecordWrite(RecordKeys.rollbackKey(), record), () -> {});
     }
 
     /**

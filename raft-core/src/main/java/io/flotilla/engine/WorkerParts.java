@@ -18,6 +18,7 @@ import io.flotilla.engine.log.PendingWrites;
 import io.flotilla.engine.log.ReadStall;
 import io.flotilla.engine.log.RecordWrites;
 import io.flotilla.engine.routing.PeerRequestServer;
+import io.flotilla.engine.routing.Referrals;
 import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.engine.routing.RoutingContext;
 import io.flotilla.engine.runtime.CallbackExecutor;
@@ -52,6 +53,7 @@ final class WorkerParts {
     final Outbound outbound;
     final AppendFlow appends;
     final RefusedAppends refusedAppends;
+    final Referrals referrals;
     final CallbackExecutor userCode;
     final RequestRouter router;
     final PeerRequestServer server;
@@ -84,6 +86,7 @@ final class WorkerParts {
         outbound = new Outbound(context.links(), timers::nowNs, inbox::wake);
         appends = new AppendFlow(groups, outbound, context.logReader(), inbox);
         refusedAppends = new RefusedAppends(groups, timers);
+        referrals = new Referrals(context.peers(), outbound);
         userCode = new CallbackExecutor(
                 context.completions(), context.applyPool(), context.callbackPool(), config.applyWithStep());
         RoutingContext routing = context.routing();

@@ -106,6 +106,7 @@ class FeatureFormatsTest {
                 host("Condition", new HostMessage.Condition(1, 2, true, false, true)),
                 host("Leaving", new HostMessage.Leaving(UID)),
                 host("BadLinks", new HostMessage.BadLinks(List.of("a", "bc"), List.of(), List.of("d"))),
+                host("Referral", new HostMessage.Referral("b", "b:7")),
                 host("Pulse", new HostMessage.Pulse(2, 5, true, GROUP, 1000)),
                 host("PeerFeatures", new HostMessage.PeerFeatures("b", UID, 3, 0xf35)),
                 host("InitialMemberQuery", new HostMessage.InitialMemberQuery(GROUP, UID, 2, 3, true)),

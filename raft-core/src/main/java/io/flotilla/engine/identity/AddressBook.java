@@ -3,6 +3,7 @@ package io.flotilla.engine.identity;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.StoredRecord.AddressRecord;
 import io.flotilla.model.AdvertisedAddress;
+import io.flotilla.model.HostIds;
 import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
 import io.flotilla.spi.Transport;
@@ -27,12 +28,13 @@ import org.slf4j.LoggerFactory;
  *   members     from the latest committed membership that has an address for it
  *   configured  through NodeHostConfig.addresses or NodeHost.setAddresses
  *   placed      from the placement configuration
+ *   referred    from a peer, during a leader lookup; only for a host that has no other address
  * </pre>
  *
  * <p>A new address passed to {@link #setConfiguredAddresses} replaces the first three. A host is dialled only if it is
- * configured or placed, was a member of a local group, or has connected since this host was opened; in the last two
- * cases, until it is forgotten. Other stored addresses are unused until then. The transport is notified only of
- * changes. Thread safe.
+ * configured or placed, was a member of a local group, was referred to, or has connected since this host was opened; in
+ * the last three cases, until it is forgotten. Other stored addresses are unused until then. The transport is notified
+ * only of changes. Thread safe.
  */
 public final class AddressBook {
     private static final Logger LOG = LoggerFactory.getLogger(AddressBook.class);
@@ -55,6 +57,7 @@ public final class AddressBook {
 
     private SortedMap<String, String> configured;
     private final TreeMap<String, String> placed = new TreeMap<>();
+    private final TreeMap<String, String> referred = new TreeMap<>();
     private TreeMap<String, String> members = new TreeMap<>();
     private TreeMap<String, Advertised> advertised = new TreeMap<>();
     /** The process incarnation in the latest handshake of each host that has connected and was not forgotten. */
@@ -205,6 +208,23 @@ public final class AddressBook {
         publishLearned();
     }
 
+    /** Learns of a server from a peer. A host that has an address from another source keeps only that. */
+    public synchronized void onReferral(String hostId, String address) {
+        boolean wanted =
+                referred.containsKey(hostId) || (!published.containsKey(hostId) && referred.size() < MAX_UNKNOWN_HOSTS);
+        if (wanted
+                && !hostId.equals(ownHostId)
+                && HostIds.problem(hostId) == null
+                && !usableOrEmpty(hostId, address).isEmpty()
+                && !address.equals(referred.put(hostId, address))) {
+            publishLearned();
+        }
+    }
+
+    public synchronized List<String> referredHosts() {
+        return List.copyOf(referred.keySet());
+    }
+
     /** Learns the address from an accepted handshake. Returns whether it has changed, and so must be persisted. */
     public synchronized boolean onHandshake(Handshake remote) {
         String host = remote.hostId();
@@ -246,6 +266,7 @@ public final class AddressBook {
         TreeSet<String> hosts = new TreeSet<>(members.keySet());
         hosts.addAll(connected.keySet());
         hosts.addAll(advertised.keySet());
+        hosts.addAll(referred.keySet());
         return hosts;
     }
 
@@ -272,6 +293,7 @@ public final class AddressBook {
     /** Drops the learned addresses of a host, and stops dialling it unless it is configured. */
     public synchronized void forget(String hostId) {
         members.remove(hostId);
+        referred.remove(hostId);
         connected.remove(hostId);
         advertised.remove(hostId);
         ignoredHosts.remove(hostId);
@@ -367,6 +389,7 @@ public final class AddressBook {
         hosts.addAll(members.keySet());
         hosts.addAll(connected.keySet());
         hosts.addAll(placed.keySet());
+        hosts.addAll(referred.keySet());
         SortedMap<String, List<String>> all = new TreeMap<>();
         for (String host : hosts) {
             LinkedHashSet<String> addresses = new LinkedHashSet<>();
@@ -375,6 +398,7 @@ public final class AddressBook {
             addresses.add(members.getOrDefault(host, ""));
             addresses.add(configured.getOrDefault(host, ""));
             addresses.add(placed.getOrDefault(host, ""));
+            addresses.add(referred.getOrDefault(host, ""));
             addresses.remove("");
             if (!addresses.isEmpty()) {
                 all.put(host, List.copyOf(addresses));

@@ -173,6 +173,11 @@ public final class RecordKeys {
         return "lost-replicas";
     }
 
+    /** Key of the record that disables a host. It names the peer that revealed the rollback or the earlier store. */
+    public static String rollbackKey() {
+        return "went-back";
+    }
+
     public static boolean isRebuildKey(String key) {
         return key.startsWith(REBUILD_PREFIX);
     }

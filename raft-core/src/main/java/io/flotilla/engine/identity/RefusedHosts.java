@@ -7,7 +7,10 @@ import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The hosts that are refused because they connect with a different store incarnation than before. Thread safe. */
+/**
+ * The hosts that are refused because their store incarnation, or the one that they know of this host, has changed.
+ * Thread safe.
+ */
 public final class RefusedHosts {
     private static final Logger LOG = LoggerFactory.getLogger(RefusedHosts.class);
     /**
@@ -23,6 +26,10 @@ public final class RefusedHosts {
     public synchronized void onRefused(String hostId, long knownStore, long newStore, long nowNs) {
         String message = "host " + hostId + " is refused: its store is " + Long.toHexString(newStore) + ", but was "
                 + Long.toHexString(knownStore) + " before; its replicas must rejoin under new replica ids";
+        onRefused(hostId, message, nowNs);
+    }
+
+    public synchronized void onRefused(String hostId, String message, long nowNs) {
         Refusal before = refusals.getOrDefault(hostId, new Refusal(message, nowNs, nowNs, false));
         boolean lasts = nowNs - before.sinceNs > LOG_AFTER_NS;
         if (lasts && !before.logged) {

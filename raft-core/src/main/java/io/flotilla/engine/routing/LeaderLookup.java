@@ -42,6 +42,11 @@ final class LeaderLookup {
         /** The peers that were asked and have not answered. */
         final TreeSet<String> unanswered = new TreeSet<>();
 
+        /** The peers that were asked in the current round. */
+        final TreeSet<String> asked = new TreeSet<>();
+        /** Whether a referral has named a peer that is not connected yet, so that the round must be repeated. */
+        boolean awaitsReferred;
+
         final long startedNs;
         long sentNs;
         /** Whether any peer has answered. */
@@ -165,7 +170,7 @@ final class LeaderLookup {
 
     private Result send(long groupId, Lookup lookup) {
         lookup.sentNs = timers.nowNs();
-        if (lookup.groupExists || !lookup.joined.isEmpty() || lookup.unanswered.isEmpty()) {
+        if (lookup.awaitsReferred || lookup.groupExists || !lookup.joined.isEmpty() || lookup.unanswered.isEmpty()) {
             lookup.joined.clear();
             lookup.unanswered.clear();
             Map<String, Transport.ConnectionInfo> connections =
@@ -178,6 +183,9 @@ final class LeaderLookup {
                     lookup.unanswered.add(host);
                 }
             }
+            lookup.asked.clear();
+            lookup.asked.addAll(lookup.unanswered);
+            lookup.awaitsReferred = false;
         }
         lookup.unanswered.forEach(host -> outbound.send(host, new HostMessage.LeaderLookup(groupId)));
         return resultOf(lookup);
@@ -189,8 +197,16 @@ final class LeaderLookup {
             return Result.PENDING;
         }
         lookup.answered = true;
+        for (String referred : peers.addresses().referredHosts()) {
+            if (!lookup.asked.contains(referred)) {
+                lookup.unreachable.add(referred);
+                lookup.awaitsReferred = true;
+            }
+        }
         lookup.groupExists |= response.groupUid() != 0;
-        if (response.groupUid() == 0 || !acceptsRequests(response.leaderHost())) {
+        if (response.groupUid() == 0
+                || !acceptsRequests(response.leaderHost())
+                || (lookup.awaitsReferred && lookup.unreachable.contains(response.leaderHost()))) {
             return resultOf(lookup);
         }
         if (cache.size() >= MAX_CACHED) {
@@ -236,7 +252,7 @@ final class LeaderLookup {
                         || !isConnected(peers.transport().connections().get(leaderHost)));
     }
 
-    private static boolean isConnected(Transport.@Nullable ConnectionInfo connection) {
+    static boolean isConnected(Transport.@Nullable ConnectionInfo connection) {
         return connection != null && connection.connected();
     }
 }

@@ -7,6 +7,7 @@ import io.flotilla.codec.StoredRecord.GroupRecord;
 import io.flotilla.codec.StoredRecord.MembershipsRecord;
 import io.flotilla.codec.StoredRecord.QuarantineRecord;
 import io.flotilla.codec.StoredRecord.RemovedRecord;
+import io.flotilla.codec.StoredRecord.SeenRecord;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.host.replicas.DirectoryOwner;
 import io.flotilla.host.replicas.ReplicaCatalog;
@@ -30,6 +31,7 @@ import io.flotilla.statemachine.directory.ReplicaDirectory;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -159,6 +161,28 @@ public final class OfflineRepair {
         TermRuns terms = log.terms().copy();
         terms.append(index, index, term);
         host.logs.put(log.key(), new RecoveredLog(log.key(), log.groupUid(), hardState, terms, writeId));
+    }
+
+    public void reenable() {
+        host.requireOpen();
+        String key = RecordKeys.rollbackKey();
+        if (!host.records.containsKey(key)) {
+            return;
+        }
+        boolean rolledBack = host.record(key, SeenRecord.class).point().store()
+                == host.identity().storeIncarnation();
+        List<Long> shared = plans().stream()
+                .filter(plan -> !plan.before().members().keySet().equals(Set.of(plan.replicaId())))
+                .map(RepairPlan::groupId)
+                .toList();
+        if (rolledBack && !shared.isEmpty()) {
+            throw new FlotillaException.InvalidRequest(
+                    "this host was rolled back, so its replicas may have lost votes and entries; first repair or discard its "
+                            + shared.size() + " groups that have other members, such as group " + shared.get(0));
+        }
+        WriteBatch batch = new WriteBatch();
+        batch.records().add(new RecordWrite(key, null));
+        host.save(batch);
     }
 
     public void discard(long groupId) {

@@ -211,6 +211,7 @@ public final class ReplicaSlots {
             if (!isCancelled(slot)) {
                 prepared.entry().settings = handle.config();
                 prepared.entry().failedFactory = null;
+                engine.onReplicaStarting();
                 catalog.put(prepared.entry());
                 replicas.put(handle);
                 engine.workers().get(handle.worker()).submit(prepared.command());

@@ -57,6 +57,11 @@ class EpisodeTest {
     }
 
     @Test
+    void restoreIsFinal(@TempDir Path directory) {
+        forEachSeed(seed -> RestoredCluster.run(seed, directory));
+    }
+
+    @Test
     void largeMessagesStayWhole() {
         forEachSeed(LargeMessages::run);
     }

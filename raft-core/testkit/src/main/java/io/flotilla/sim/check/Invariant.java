@@ -91,6 +91,7 @@ public enum Invariant {
     RESTORES_CONTAINED("a replica that cannot apply keeps its vote, bounds its log, and replaces a damaged snapshot"),
     SAFE_RESTARTS(
             "the manual's rolling restart costs no group its quorum, also during rebuilds, moves and disk losses"),
+    RESTORE_IS_FINAL("no peer of the old cluster disables a restored one, and a client with one seed finds its leader"),
     GROUPS_ISOLATED("a dead, slow or hung group leaves the others their memory and threads, and no cleanup is dropped"),
     FAILED_STATE("a state machine that has thrown gets no further command and no read, and its replica recovers"),
     APPLICATION_VERSIONS(
