@@ -63,12 +63,15 @@
     <flotilla.jvm.flags>--add-opens java.base/jdk.internal.misc=ALL-UNNAMED --add-opens java.base/java.nio=ALL-UNNAMED --add-opens java.base/sun.nio.ch=ALL-UNNAMED --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow</flotilla.jvm.flags>
     <!-- True where the command line names the tests: then the other executions of Surefire, which would run the same ones, do not. -->
     <flotilla.named.tests>false</flotilla.named.tests>
-    <!-- JUnit and jqwik tags that a run leaves out. The profile "long" runs those tests. -->
-    <excludedGroups>long</excludedGroups>
-    <!-- The profiles "skip-tests" and "quick" override the next four properties to turn the static checks off. -->
-    <flotilla.unchecked>false</flotilla.unchecked>
-    <flotilla.unchecked.marker.phase>none</flotilla.unchecked.marker.phase>
-    <flotilla.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:DoNotCallSuggester:OFF -Xep:InlineMeSuggester:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.flotilla -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepExcludedPaths:.*/generated(-sources)?/.*</flotilla.errorprone>
+    <!-- JUnit and jqwik tags that a run leaves out. The profiles "checks" and "long" run those tests. -->
+    <excludedGroups>slow,long</excludedGroups>
+    <!-- Test JVMs per module. Two modules are built at once, so a second JVM repays its start only in longer runs. -->
+    <flotilla.forks>1</flotilla.forks>
+    <!-- The seed of the property tests and of the log store's crash tests. .ci/run draws a new one for a release. -->
+    <property.seed>1</property.seed>
+    <!-- The profile "checks" overrides the next two properties. -->
+    <flotilla.javadoc.phase>install</flotilla.javadoc.phase>
+    <flotilla.errorprone/>
     <!-- Set by the profiles of later JDKs. -->
     <flotilla.lint.later/>
     <!-- Test runs are too short to repay the optimizing compiler. A fixed heap on huge pages (Linux only) saves GC time.
@@ -162,10 +165,10 @@
             </includes>
             <!-- Jazzer and Lincheck instrument what their process loads, so their tests have processes of their own. -->
             <excludes><exclude>**/*FuzzTest.java</exclude><exclude>**/*LincheckTest.java</exclude></excludes>
-            <!-- Most test classes use one core at most. -->
-            <forkCount>2</forkCount>
+            <forkCount>${flotilla.forks}</forkCount>
             <systemPropertyVariables>
               <jqwik.database>target/jqwik-database-${surefire.forkNumber}</jqwik.database>
+              <property.seed>${property.seed}</property.seed>
               <fork.number>0${surefire.forkNumber}</fork.number>
               <project.basedir>${project.basedir}</project.basedir>
               <io.netty.leakDetection.level>paranoid</io.netty.leakDetection.level>
@@ -194,22 +197,6 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-resources-plugin</artifactId>
-        <executions>
-          <execution>
-            <!-- Writes target/.unchecked before anything is compiled without checks: see the profile "after-unchecked-build". -->
-            <id>unchecked-marker</id>
-            <phase>${flotilla.unchecked.marker.phase}</phase>
-            <goals><goal>copy-resources</goal></goals>
-            <configuration>
-              <outputDirectory>${project.build.directory}</outputDirectory>
-              <resources><resource><directory>${maven.multiModuleProjectDirectory}/.mvn/marker</directory></resource></resources>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <!-- Runs in Maven's process, so that the compiler is warm for all modules. .mvn/jvm.config opens it to Error Prone. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
@@ -224,35 +211,7 @@
             <arg>--should-stop=ifError=FLOW</arg>
             <arg>${flotilla.errorprone}</arg>
           </compilerArgs>
-          <annotationProcessorPaths>
-            <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
-            <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
-          </annotationProcessorPaths>
         </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>stored-fuzz-inputs</id>
-            <goals><goal>test</goal></goals>
-            <configuration>
-              <includes><include>**/*FuzzTest.java</include></includes>
-              <excludes><exclude>none</exclude></excludes>
-              <skip>${flotilla.named.tests}</skip>
-            </configuration>
-          </execution>
-          <execution>
-            <id>schedules</id>
-            <goals><goal>test</goal></goals>
-            <configuration>
-              <includes><include>**/*LincheckTest.java</include></includes>
-              <excludes><exclude>none</exclude></excludes>
-              <skip>${flotilla.named.tests}</skip>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -286,11 +245,20 @@
         <executions>
           <execution>
             <id>javadoc</id>
-            <phase>verify</phase>
+            <phase>${flotilla.javadoc.phase}</phase>
             <goals><goal>jar</goal></goals>
             <!-- The overview links to raft-core, which not every module can see. A module's jar has only its own overview, if any. -->
             <configuration><overview>${project.basedir}/src/main/javadoc/overview.html</overview></configuration>
           </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- The default execution would run first in its phase, before the Javadoc jar exists. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-install-plugin</artifactId>
+        <executions>
+          <execution><id>default-install</id><phase>none</phase></execution>
+          <execution><id>install-with-javadoc</id><goals><goal>install</goal></goals></execution>
         </executions>
       </plugin>
       <plugin>
@@ -305,14 +273,6 @@
             <removeUnusedImports/>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <id>format</id>
-            <phase>process-sources</phase>
-            <goals><goal>check</goal></goals>
-            <configuration><skip>${flotilla.unchecked}</skip></configuration>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
@@ -351,8 +311,6 @@
             <artifactId>maven-surefire-plugin</artifactId>
             <executions>
               <execution><id>default-test</id><phase>none</phase></execution>
-              <execution><id>stored-fuzz-inputs</id><phase>none</phase></execution>
-              <execution><id>schedules</id><phase>none</phase></execution>
             </executions>
           </plugin>
           <plugin>
@@ -361,75 +319,48 @@
               <execution><id>sources</id><phase>none</phase></execution>
             </executions>
           </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- mvn -B clean verify -Pchecks runs the formatter check, Error Prone, NullAway, Javadoc and only the tests tagged "slow".
+           Without "clean", Error Prone may miss the files that an earlier build has compiled. -->
+      <id>checks</id>
+      <properties>
+        <flotilla.forks>2</flotilla.forks>
+        <groups>slow</groups>
+        <excludedGroups>long</excludedGroups>
+        <flotilla.javadoc.phase>verify</flotilla.javadoc.phase>
+        <flotilla.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:DoNotCallSuggester:OFF -Xep:InlineMeSuggester:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.flotilla -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepExcludedPaths:.*/generated(-sources)?/.*</flotilla.errorprone>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <annotationProcessorPaths>
+                <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
+                <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
+              </annotationProcessorPaths>
+            </configuration>
+          </plugin>
           <plugin>
             <groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId>
             <executions>
-              <execution><id>format</id><phase>none</phase></execution>
+              <execution><id>format</id><phase>process-sources</phase><goals><goal>check</goal></goals></execution>
             </executions>
           </plugin>
         </plugins>
       </build>
     </profile>
     <profile>
-      <!-- -DskipTests builds every artifact, without the formatter, Error Prone and NullAway. -->
-      <id>skip-tests</id>
-      <activation><property><name>skipTests</name><value>true</value></property></activation>
-      <properties>
-        <flotilla.unchecked>true</flotilla.unchecked>
-        <flotilla.unchecked.marker.phase>initialize</flotilla.unchecked.marker.phase>
-        <flotilla.errorprone/>
-      </properties>
-    </profile>
-    <profile>
-      <!-- mvn -B test -Pquick -pl MODULE -am -Dtest=CLASS runs one test class, without the formatter, Error Prone and NullAway. -->
+      <!-- mvn -B test -Pquick -pl MODULE -am -Dtest=CLASS runs one test class. -->
       <id>quick</id>
       <properties>
-        <flotilla.unchecked>true</flotilla.unchecked>
-        <flotilla.unchecked.marker.phase>initialize</flotilla.unchecked.marker.phase>
-        <flotilla.errorprone/>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
         <maven.source.skip>true</maven.source.skip>
         <maven.javadoc.skip>true</maven.javadoc.skip>
       </properties>
-    </profile>
-    <profile>
-      <!-- A build with static checks first deletes the classes of a build without them, so that Error Prone sees every source file. -->
-      <id>after-unchecked-build</id>
-      <activation>
-        <property><name>!flotilla.launch</name></property>
-        <file><exists>${basedir}/target/.unchecked</exists></file>
-      </activation>
-      <build>
-        <plugins>
-          <plugin>
-            <artifactId>maven-clean-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>unchecked-classes</id>
-                <phase>initialize</phase>
-                <goals><goal>clean</goal></goals>
-                <configuration>
-                  <skip>${flotilla.unchecked}</skip>
-                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
-                  <filesets>
-                    <fileset>
-                      <directory>${project.build.directory}</directory>
-                      <includes>
-                        <include>classes/**</include>
-                        <include>test-classes/**</include>
-                        <include>generated-sources/**</include>
-                        <include>maven-status/**</include>
-                        <include>.built</include>
-                        <include>.unchecked</include>
-                      </includes>
-                    </fileset>
-                  </filesets>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
     <!-- Warnings of later compilers about what Thrift generates; JDK 17 refuses their names. -->
     <profile>
@@ -448,6 +379,8 @@
       <activation><property><name>test</name></property></activation>
       <properties>
         <flotilla.named.tests>true</flotilla.named.tests>
+        <flotilla.forks>2</flotilla.forks>
+        <groups/>
         <excludedGroups/>
       </properties>
     </profile>
@@ -457,17 +390,46 @@
            The slowest are also tagged "release": .ci/run leaves them out unless it checks a release. -->
       <id>long</id>
       <properties>
+        <flotilla.forks>2</flotilla.forks>
         <groups>long</groups>
         <excludedGroups/>
-        <maven.javadoc.skip>true</maven.javadoc.skip>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <!-- No other build runs the fuzz and Lincheck tests, so these executions also take those without a tag. -->
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>stored-fuzz-inputs</id>
+                <goals><goal>test</goal></goals>
+                <configuration>
+                  <includes><include>**/*FuzzTest.java</include></includes>
+                  <excludes><exclude>none</exclude></excludes>
+                  <groups>any() | none()</groups>
+                  <skip>${flotilla.named.tests}</skip>
+                </configuration>
+              </execution>
+              <execution>
+                <id>schedules</id>
+                <goals><goal>test</goal></goals>
+                <configuration>
+                  <includes><include>**/*LincheckTest.java</include></includes>
+                  <excludes><exclude>none</exclude></excludes>
+                  <groups>any() | none()</groups>
+                  <skip>${flotilla.named.tests}</skip>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- The simulation's long form alone; raft-core says what it takes. -->
       <id>sim</id>
       <properties>
         <test>SimulationCampaign</test>
-        <maven.javadoc.skip>true</maven.javadoc.skip>
         <excludedGroups/>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
         <flotilla.named.tests>true</flotilla.named.tests>

@@ -42,16 +42,11 @@ use_example() {
       \( -path '*/src/main/*' -o -name pom.xml \) -newer "$stamp" -print -quit)" ]; then
     return 0
   fi
-  echo "building $description (without tests and checks; mvn -B verify runs them)" >&2
+  echo "building $description (without tests; mvn -B verify runs them)" >&2
   rm -rf "$module/target/lib" # keeps outdated jars off the class path
   mkdir -p "$module/target"
   touch "$stamp.new" # files that change during the build trigger the next one
   local log=$module/target/build.log started=$SECONDS
-  # The marker makes the next normal build recompile the module with all checks (profile after-unchecked-build).
-  for each in "${sources[@]}" raft-core/micrometer examples/kv/client; do
-    mkdir -p "$root/$each/target"
-    touch "$root/$each/target/.unchecked"
-  done
   rm -f "$stamp"
   if ! (cd "$root" && mvn -B package "-Dflotilla.launch=$name" -pl "examples/$name" -am) | tee "$log" | show_progress >&2; then
     echo "the build failed; it needs JDK 17 or later and Maven 3.8.7 or later. Full output: $log" >&2

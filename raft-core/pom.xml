@@ -7,7 +7,11 @@
   <artifactId>flotilla-raft-core</artifactId>
   <name>Flotilla: core</name>
 
-  <properties><flotilla.module>io.flotilla.core</flotilla.module></properties>
+  <properties>
+    <flotilla.module>io.flotilla.core</flotilla.module>
+    <!-- Nearly all other modules wait for this one. -->
+    <flotilla.forks>2</flotilla.forks>
+  </properties>
 
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-statemachine</artifactId></dependency>

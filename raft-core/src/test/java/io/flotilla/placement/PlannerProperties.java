@@ -24,6 +24,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Tag;
 
 /** Carries out random subsets of the planner's moves on a model cluster. */
+@Tag("slow")
 class PlannerProperties {
     @Property(tries = 300)
     void convergesAndKeepsItsConstraints(@ForAll long seed) {

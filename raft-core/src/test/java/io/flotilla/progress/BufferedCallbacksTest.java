@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** More futures complete at once than the queue of the callback threads holds. */
+@Tag("slow")
 class BufferedCallbacksTest {
     @ParameterizedTest(name = "quorum: {0}")
     @ValueSource(booleans = {true, false})

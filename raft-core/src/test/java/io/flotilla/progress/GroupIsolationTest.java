@@ -10,11 +10,13 @@ import io.flotilla.statemachine.StateMachineKind;
 import java.time.Duration;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Group 1 is healthy, and must keep working next to dead, slow or hung groups. */
+@Tag("slow")
 class GroupIsolationTest {
     private static final Duration SHORT = Duration.ofSeconds(8);
 

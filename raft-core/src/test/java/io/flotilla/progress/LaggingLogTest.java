@@ -10,11 +10,13 @@ import io.flotilla.sim.Setting;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A member is sent a snapshot only if its log is expensive to keep, and then only one. */
+@Tag("slow")
 class LaggingLogTest {
     private static final int BUDGET = 4 << 20;
     private static final EngineConfig SMALL = EngineConfig.DEFAULT.withLogBudgetBytes(BUDGET);

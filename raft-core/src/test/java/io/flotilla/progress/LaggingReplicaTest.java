@@ -13,9 +13,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One group whose commands take 25 ms each, and whose log takes 10 s to replay. */
+@Tag("slow")
 class LaggingReplicaTest {
     private final Deployment hosts =
             new Deployment(Deployment.FAST.with(Setting.ROUND_TRIP_US, 80_000).with(Setting.UPDATE_US, 25_000), 1);

@@ -13,11 +13,13 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Readiness and leadership of one group whose state machines are slow, hung or replaying. */
+@Tag("slow")
 class ServingRuleTest {
     private final CostlyHosts hosts = new CostlyHosts();
 

@@ -8,14 +8,12 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
-import net.jqwik.api.Tag;
 import net.jqwik.api.statistics.Statistics;
 
 /**
  * Runs the protocol under random faults. Each seed runs one group for thousands of steps, five million in all (14 s on
  * one core). A failure prints the command that repeats its seed.
  */
-@Tag("long")
 class ProtocolProperties {
     private static final int STEPS = 5_000;
 

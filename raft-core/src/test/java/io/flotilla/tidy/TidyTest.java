@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Reads the sources of every module. Known violations are listed in {@code tidy-exceptions.txt}, which only shrinks: a
  * line that is no longer needed also fails the test.
  */
+@Tag("slow")
 final class TidyTest {
     private static final String EXCEPTIONS = "/io/flotilla/tidy/tidy-exceptions.txt";
 

@@ -37,6 +37,7 @@ import org.lmdbjava.EnvFlags;
 import org.lmdbjava.Txn;
 
 /** Each unsuitable directory is refused with a typed error and a message, and is left unchanged. */
+@Tag("slow")
 class BadDirectoryTest {
     private static final int DISK_MB = 24;
 

@@ -12,6 +12,7 @@ import io.flotilla.spi.WriteBatch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Data that has left the page cache is read in large requests, not with one major page fault per page. */
 @EnabledOnOs(OS.LINUX)
+@Tag("slow")
 class ColdReadTest {
     private static final ReplicaKey BUSY = new ReplicaKey(1, 1);
     private static final int PAGE_BYTES = 4096;

@@ -22,7 +22,7 @@ class CrashTest {
 
     @Test
     void batchesAreDurableAndAtomicAcrossKills(@TempDir Path directory) throws Exception {
-        long seed = Long.getLong("flotilla.logdb.seed", System.nanoTime());
+        long seed = Long.getLong("flotilla.logdb.seed", Long.getLong("property.seed", System.nanoTime()));
         System.out.println("again: " + Replay.command("raft-logdb", "CrashTest") + " -Dflotilla.logdb.seed=" + seed);
         Random random = new Random(seed);
         Path store = directory.resolve("store");

@@ -19,6 +19,7 @@ import io.flotilla.statemachine.testkit.SmallDisk;
 import java.lang.reflect.Constructor;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.lmdbjava.LmdbNativeException;
 
 /** The map or the disk is full, and then it is not. */
+@Tag("slow")
 class FullStoreTest {
     private static final int DISK_MB = 24;
 

@@ -11,12 +11,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A caller's interrupt neither fences the store nor leaves its directory locked. */
 @Timeout(120)
+@Tag("slow")
 class InterruptTest {
     private static final int BATCHES = 200;
 

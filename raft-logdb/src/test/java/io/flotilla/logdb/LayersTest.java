@@ -5,9 +5,11 @@ import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The architecture of the log store: each package uses only those below it. */
+@Tag("slow")
 class LayersTest {
     private static final String ROOT = "io.flotilla.logdb";
     private static final JavaClasses CLASSES = new ClassFileImporter()

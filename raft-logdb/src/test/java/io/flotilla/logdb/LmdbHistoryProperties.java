@@ -11,8 +11,10 @@ import java.nio.file.Path;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 
 /** Random lifetimes of replicas on the disk, against the dumb twin. */
+@Tag("slow")
 class LmdbHistoryProperties {
     @Property(tries = 10, shrinking = ShrinkingMode.OFF)
     void theStoreOnTheDiskIsLikeItsTwin(@ForAll long seed) throws LogDbException, IOException {

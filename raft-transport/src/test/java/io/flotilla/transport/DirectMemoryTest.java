@@ -18,9 +18,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A connection that holds much direct memory leaves at least as much for the others. */
+@Tag("slow")
 class DirectMemoryTest {
     private static final int MIB = 1 << 20;
     private static final String DEPLOYMENT = "memory";

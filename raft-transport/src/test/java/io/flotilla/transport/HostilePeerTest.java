@@ -20,11 +20,13 @@ import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Invalid input closes only its own connection, while a healthy pair of hosts keeps working. */
+@Tag("slow")
 class HostilePeerTest {
     private static final String DEPLOYMENT = "hostile";
     private static final int PENDING_LIMIT = 16;

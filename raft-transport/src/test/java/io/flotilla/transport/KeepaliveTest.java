@@ -13,9 +13,11 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** With a peer that sends no progress reports, keepalives detect a path that silently drops everything. */
+@Tag("slow")
 class KeepaliveTest {
     private static final String DEPLOYMENT = "silence";
     private static final int TIMEOUT_MS = 400;

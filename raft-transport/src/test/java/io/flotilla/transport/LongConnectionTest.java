@@ -13,9 +13,11 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests long-lived connections: disconnects, paused readers, and frames that never end at a read boundary. */
+@Tag("slow")
 class LongConnectionTest {
     private static final String DEPLOYMENT = "long";
     private static final int QUEUED_BYTES = 4 << 20;

@@ -14,10 +14,12 @@ import java.util.Map;
 import java.util.Objects;
 import javax.net.ssl.SSLEngine;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Unauthenticated clients start TLS handshakes, each of which costs work, and never finish them. */
+@Tag("slow")
 class TlsFloodTest {
     private static final String DEPLOYMENT = "tls";
     private static final int PER_ADDRESS = 16;

@@ -21,11 +21,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Tests certificate renewal on a running host, and the expiry warnings. */
+@Tag("slow")
 class TlsRenewalTest {
     private static final String DEPLOYMENT = "tls";
 

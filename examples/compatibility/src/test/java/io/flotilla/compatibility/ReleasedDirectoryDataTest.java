@@ -50,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
  * and RocksDB state, exports, an interrupted transfer, two unfinished rebuilds, and records of failed updates. The
  * hosts ran application version 3. Host d is new. The data records the hosts' loopback ports.
  */
+@Tag("slow")
 class ReleasedDirectoryDataTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final List<String> STORED_HOSTS = List.of("a", "b", "c");

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * files, exports, a clock record, a superseded tombstone, and the largest commands only in the log. Host b has its own
  * log store, transport and snapshot directory. Host d is new. The data records the hosts' loopback ports.
  */
+@Tag("slow")
 class ReleasedSnapshotDataTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final List<String> STORED_HOSTS = HOSTS.subList(0, 3);

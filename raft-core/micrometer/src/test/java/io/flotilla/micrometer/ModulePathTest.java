@@ -17,10 +17,12 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.spi.ToolProvider;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the manual's recipe for modular applications. It is here because this module sees all the library's jars. */
+@Tag("slow")
 class ModulePathTest {
     private static final String FLAGS =
             "--add-modules ALL-MODULE-PATH --add-opens java.base/jdk.internal.misc=org.agrona";

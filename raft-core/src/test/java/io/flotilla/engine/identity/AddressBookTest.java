@@ -20,11 +20,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which address of a host counts, and when the transport hears of it. */
+@Tag("slow")
 class AddressBookTest {
     /** Keeps every book that it was given. */
     private static final class Books extends CapturedTransport {

@@ -16,9 +16,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Threads that hang are replaced, a bounded number of times, and end when they come back. */
+@Tag("slow")
 class TaskPoolTest {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
     private final FlotillaException cause = ActiveReplicas.stoppedError("this test");

@@ -15,12 +15,14 @@ import io.flotilla.statemachine.StateMachineKind;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Initial members on h1 to h3 whose host was wiped, or that the creator never started. Group 1 runs, and 2 is new. */
+@Tag("slow")
 class InitialMemberTest {
     private static final Map<Long, String> MEMBERS = Map.of(1L, "h1", 2L, "h2", 3L, "h3");
 

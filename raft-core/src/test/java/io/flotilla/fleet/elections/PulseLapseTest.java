@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.Fleet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The step worker of h3 pauses for longer than an election timeout. Limits are a 64th of those in production. */
+@Tag("slow")
 class PulseLapseTest {
     private static final int COUNT = 600;
     private static final int SLOTS = 4;

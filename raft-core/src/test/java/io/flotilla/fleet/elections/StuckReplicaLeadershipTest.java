@@ -16,11 +16,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One stuck state machine must not block its group. Group 1 runs on h1 to h3, and starts with its leader on h1. */
+@Tag("slow")
 class StuckReplicaLeadershipTest {
     private Set<String> preferred = Set.of();
 

@@ -15,11 +15,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Group 1 on h1 to h3, led by h1. It is awake, and relies on pulses in place of heartbeats. */
+@Tag("slow")
 class SupportTest {
     private final Fleet fleet = new Fleet(IN_MEMORY).create(1, 3);
 

@@ -16,9 +16,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An update fails after {@code close} has stopped the step workers. The host has real threads. */
+@Tag("slow")
 class FailureDuringCloseTest {
     private final Set<Thread> earlierThreads = Thread.getAllStackTraces().keySet();
     private final InMemoryDisk disk = new InMemoryDisk();

@@ -21,12 +21,14 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code rebuild} replaces a local replica by a fresh copy, and never endangers the group's data. */
+@Tag("slow")
 class RebuildTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(25);
 

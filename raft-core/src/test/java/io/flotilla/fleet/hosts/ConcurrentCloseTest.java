@@ -20,11 +20,13 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** {@code close} with real threads that call the host at the same time. */
 @Timeout(120)
+@Tag("slow")
 class ConcurrentCloseTest {
     private final AtomicInteger locks = new AtomicInteger();
     private final HostCounter counter = new HostCounter(StateMachineKind.IN_MEMORY, 0);

@@ -12,9 +12,11 @@ import io.flotilla.fleet.Fleet;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Long queues between hosts must not cause the traffic or the elections that would keep them long. */
+@Tag("slow")
 class CongestionTest {
     private static final int PACED_ROUNDS = 4;
 

@@ -17,9 +17,11 @@ import io.flotilla.testkit.InMemoryDisk;
 import io.flotilla.testkit.NoSnapshots;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** An error of user code is no less its own than an exception: it costs no thread of the host. */
+@Tag("slow")
 class MachineErrorTest {
     private static final byte[] ERROR = {'e'};
     private static final byte[] PLAIN = {'p'};

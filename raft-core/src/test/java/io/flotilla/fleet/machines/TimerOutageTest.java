@@ -10,12 +10,14 @@ import io.flotilla.fleet.Fleet;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Timers across clean restarts, and their grace period after a time without a leader. */
+@Tag("slow")
 class TimerOutageTest {
     private static final long GRACE_MS = 8_000;
 

@@ -12,12 +12,14 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A membership change completes even if a member on a slow link never has the newest entry. */
+@Tag("slow")
 class SlowMemberTest {
     private final Fleet fleet = new Fleet(ON_DISK).create(1, 3);
     private final NodeHost leader = fleet.host(1);

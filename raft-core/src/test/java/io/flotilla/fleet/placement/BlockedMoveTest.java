@@ -23,9 +23,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Moves that cannot proceed. Groups 1 to 6 are managed, and start on h1 to h3. */
+@Tag("slow")
 class BlockedMoveTest {
     private static final int GROUPS = 6;
     private static final long UNMANAGED = 100;

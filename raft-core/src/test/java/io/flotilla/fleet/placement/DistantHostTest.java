@@ -11,11 +11,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Six groups on h1 to h3 under a light load, with the balancer or with placement. */
+@Tag("slow")
 class DistantHostTest {
     private static final int GROUPS = 6;
     private Set<String> preferredForFirstGroup = Set.of();

@@ -25,12 +25,14 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The metadata group is on h1 to h3. */
+@Tag("slow")
 class GroupRegistryTest {
     private boolean joining;
     private final Fleet fleet = new Fleet(IN_MEMORY, (host, config) -> {

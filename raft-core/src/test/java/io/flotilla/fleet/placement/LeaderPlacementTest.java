@@ -23,9 +23,11 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Drain and leader balancing, with twelve groups on h1 to h3 that start with their leaders on h1. */
+@Tag("slow")
 class LeaderPlacementTest {
     private static final int GROUPS = 12;
 

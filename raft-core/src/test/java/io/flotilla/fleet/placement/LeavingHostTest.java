@@ -12,9 +12,11 @@ import io.flotilla.statemachine.StateMachineKind;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** When a leaving host is dropped from the configuration. Group 1 is managed, and starts on h1 to h3. */
+@Tag("slow")
 class LeavingHostTest {
     private static final PlacementConfig.Host HOST = new PlacementConfig.Host("", "", false);
 

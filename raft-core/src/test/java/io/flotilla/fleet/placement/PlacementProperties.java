@@ -23,8 +23,10 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 
 /** Placement on simulated hosts: configuration changes and crashes in the middle of moves, under writes. */
+@Tag("slow")
 class PlacementProperties {
     private static final int GROUPS = 5;
     private static final int HOSTS = 5;

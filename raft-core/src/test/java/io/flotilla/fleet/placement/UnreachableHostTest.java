@@ -8,9 +8,11 @@ import io.flotilla.statemachine.StateMachineKind;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Which outages move leaders, and for how long. Six idle groups run on h1 to h3 with a balancer. */
+@Tag("slow")
 class UnreachableHostTest {
     private static final int GROUPS = 6;
 

@@ -9,10 +9,12 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.fleet.Fleet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** After the loss of a host, groups with a waiting request hold their elections before the sleeping ones. */
+@Tag("slow")
 class WaitingRequestsTest {
     /** One survivor notices the loss first. Until the other does, it refuses pre-votes. */
     @ParameterizedTest

@@ -8,11 +8,13 @@ import io.flotilla.fleet.CatchUpScenario;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.statemachine.StateMachineKind;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A member that needs compacted entries installs another host's snapshot, and continues from there. */
+@Tag("slow")
 class CatchUpTest {
     @ParameterizedTest
     @EnumSource

@@ -19,10 +19,12 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A restore that hangs in {@code startAllAsync} delays only its own group. The host has real threads. */
+@Tag("slow")
 class SlowStartTest {
     private static final long GROUPS = 6;
 

@@ -13,11 +13,13 @@ import io.flotilla.fleet.Fleet;
 import io.flotilla.fleet.HostCounter;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A member gets its snapshot from any healthy replica, and first if its group needs it. */
+@Tag("slow")
 class SnapshotSupplyTest {
     private static final Duration LONG = Duration.ofMinutes(10);
     private static final byte[] LARGE = new byte[100_000];

@@ -11,9 +11,11 @@ import io.flotilla.fleet.HostCounter;
 import io.flotilla.statemachine.StateMachineKind;
 import io.flotilla.testkit.SnapshotDisk;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** How snapshots travel: they go on where they stopped, leave nothing behind, and keep to the limits of their hosts. */
+@Tag("slow")
 class SnapshotTransferTest {
     private static final List<String> FOUNDERS = List.of("h1", "h2");
 

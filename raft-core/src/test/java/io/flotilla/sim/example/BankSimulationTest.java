@@ -13,12 +13,14 @@ import io.flotilla.sim.Violation;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.sim.work.MachineMaker;
 import io.flotilla.statemachine.StateMachineFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * An example to copy: {@link #BANKS} creates the state machine, and {@link #theBankLosesNoMoney} runs the seeds. The
  * other tests check that the example detects a bug, and that the README links to it.
  */
+@Tag("slow")
 class BankSimulationTest {
     private static final long EVENTS = 5_000;
 

@@ -13,9 +13,11 @@ import io.flotilla.sim.Violation;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The report of a failing seed, and the selection of a run on the command line. */
+@Tag("slow")
 class SeedsTest {
     private static final long EVENTS = 5_000;
     private static final List<String> PROPERTIES = List.of("sim.seed", "sim.version", "sim.scenario");

@@ -19,6 +19,7 @@ import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 import net.jqwik.api.statistics.Statistics;
 import org.agrona.concurrent.UnsafeBuffer;
 
@@ -27,6 +28,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  * corruption or return exactly the saved data: never other entries, and never a shorter log. Missing data is detected
  * on open, before a replica can vote.
  */
+@Tag("slow")
 class DamageProperties {
     private static final int MAX_BATCHES = 60;
 

@@ -13,11 +13,13 @@ import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 
 /**
  * A store on a disk of limited size accepts batches that fit, frees space where it can, and continues after its logs
  * are compacted.
  */
+@Tag("slow")
 class FullStoreProperties {
     private static final int MEGABYTE = 1 << 20;
     private static final int BATCHES = 100;

@@ -13,11 +13,13 @@ import java.util.concurrent.FutureTask;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 
 /**
  * A reader pauses between looking up its blocks and opening its view of the store. Meanwhile the writer tries to
  * compact, move and free those blocks.
  */
+@Tag("slow")
 class ReadersProperties {
     private static final int READS = 20;
     private static final int ENTRY_BYTES = 2_000;

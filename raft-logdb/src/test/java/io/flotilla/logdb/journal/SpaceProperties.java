@@ -15,9 +15,11 @@ import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.Tag;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /** After random histories, the journal frees space incrementally, and eventually all of it. */
+@Tag("slow")
 class SpaceProperties {
     private static final int BATCHES = 100;
 

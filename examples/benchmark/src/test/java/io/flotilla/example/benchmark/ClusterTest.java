@@ -10,10 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Whole hosts over TCP, with stores in memory: the figures mean nothing here, but all of them must be there. */
+@Tag("slow")
 final class ClusterTest {
     private static final int GROUPS = 3;
     private static final long PATIENCE_MS = 60_000;

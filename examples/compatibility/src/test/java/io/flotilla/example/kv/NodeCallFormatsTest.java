@@ -22,6 +22,7 @@ import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Pins the names and bytes that release 0.4 uses for calls between key-value nodes, by sending its requests to a
  * running node. A rolling upgrade depends on them, so never change an expected value. A JSON object may gain fields.
  */
+@Tag("slow")
 class NodeCallFormatsTest {
     private static final HexFormat HEX = HexFormat.of();
     private static final String KEY_B = "0001" + "62";

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The pages show the compiled code, and the tutorial shows what its programs print. */
+@Tag("slow")
 class TutorialTest {
     private static final Path TUTORIAL = Path.of("../../raft-core/docs/tutorial.md");
     private static final Pattern SNIPPET = Pattern.compile("(?s)```java\n(.*?)```");

@@ -8,11 +8,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The build, the scripts and child JVMs use the serial collector unless the user's options select another. */
+@Tag("slow")
 class CollectorChoiceTest {
     private static final Path ROOT = Path.of("../..");
     private static final String JAVA =

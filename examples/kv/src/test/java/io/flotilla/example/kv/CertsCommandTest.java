@@ -11,9 +11,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The names and lifetimes of the certificates that {@code certs} writes. */
+@Tag("slow")
 class CertsCommandTest extends NodesTestBase {
     @Test
     void certificatesHaveAllTheirNames() throws Exception {

@@ -3,9 +3,11 @@ package io.flotilla.example.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** How text from clients appears in the audit log, in output and in errors. */
+@Tag("slow")
 class ClientTextTest extends NodesTestBase {
     private static final String CSI = Character.toString(0x9b);
 

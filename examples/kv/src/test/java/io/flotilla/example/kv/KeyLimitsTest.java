@@ -9,9 +9,11 @@ import io.flotilla.example.kv.thrift.KeyValueException;
 import io.flotilla.example.kv.thrift.Outcome;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Keys and values at and beyond their limits. */
+@Tag("slow")
 class KeyLimitsTest extends NodesTestBase {
     @Test
     void theClientRefusesUnpairedSurrogates() {

@@ -7,9 +7,11 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Keeps the packages of the key-value store layered, and therefore free of cycles. */
+@Tag("slow")
 class KvArchitectureTest {
     private static final String ROOT = KvNode.class.getPackageName();
 

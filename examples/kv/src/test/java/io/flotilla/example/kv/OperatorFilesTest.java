@@ -13,11 +13,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The files that an operator gives to a node or a command, and those that commands leave behind. */
+@Tag("slow")
 class OperatorFilesTest extends NodesTestBase {
     private static final int SERVICE_ID = 10_001;
 

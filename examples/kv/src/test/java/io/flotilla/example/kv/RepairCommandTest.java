@@ -20,10 +20,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the repair procedure when one of three nodes is left, with in-process nodes and real stores. */
+@Tag("slow")
 class RepairCommandTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 

@@ -14,9 +14,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The commands that examine or create the data directory of a stopped node. */
+@Tag("slow")
 class StoppedNodeTest extends NodesTestBase {
     private String dataDir(int node) {
         return "--data.dir=" + nodes.dataDir(node);

@@ -10,11 +10,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which token a command uses, and that no error quotes it. */
+@Tag("slow")
 class TokenOptionsTest extends NodesTestBase {
     private static final String READ = "read-secret-0123456789";
     private static final String ADMIN = "admin-secret-0123456789";

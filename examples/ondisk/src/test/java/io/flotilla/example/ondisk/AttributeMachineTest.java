@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The attribute machine keeps the contract of on-disk machines, and refuses a command that makes no sense without an
  * end to its part in the group.
  */
+@Tag("slow")
 class AttributeMachineTest extends StateMachineContract {
     private static final int KEYS = 13;
 

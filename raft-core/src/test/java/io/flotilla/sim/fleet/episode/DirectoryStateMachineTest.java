@@ -24,6 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Directory state machines in whole hosts, on file systems that lose unsynced data. */
+@Tag("slow")
 class DirectoryStateMachineTest {
     private static final int LARGE_SEGMENT_BYTES = 8 << 20;
 

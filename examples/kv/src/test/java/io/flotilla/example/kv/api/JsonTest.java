@@ -10,9 +10,11 @@ import java.util.Map;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import org.jspecify.annotations.Nullable;
 
 /** The output is one line, includes null values, and parses back to the input. */
+@Tag("slow")
 class JsonTest {
     @Property
     void textIsReadBackAsItWasWritten(@ForAll String text) {

@@ -34,12 +34,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Misbehaving clients get an error message and are disconnected, without affecting other clients. */
 @SuppressWarnings("StringConcatToTextBlock") // lines of HTTP end with CR LF
+@Tag("slow")
 class HttpAbuseTest {
     private static final HttpLimits LIMITS = HttpLimits.DEFAULT.withBodyBytes(1000);
 

@@ -38,9 +38,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The limits on watches and waits, with a fake group. */
+@Tag("slow")
 class WatchLimitsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 

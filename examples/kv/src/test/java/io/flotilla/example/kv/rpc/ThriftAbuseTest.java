@@ -33,12 +33,14 @@ import org.apache.thrift.transport.TMemoryBuffer;
 import org.apache.thrift.transport.TSocket;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Misbehaving clients get a typed error with a message, without affecting other clients. */
+@Tag("slow")
 class ThriftAbuseTest {
     private static final ThriftLimits LIMITS = ThriftLimits.DEFAULT;
     private static final byte[] KEY = "k".getBytes(UTF_8);

@@ -20,11 +20,13 @@ import org.apache.thrift.transport.TTransportException;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Thrift over TLS as between nodes: a client is served if the nodes' authority has certified it. */
 @SuppressWarnings("NullAway.Init") // set before each test
+@Tag("slow")
 class ThriftTlsTest {
     private static final ByteBuffer KEY = ByteBuffer.wrap("k".getBytes(UTF_8));
 

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.agrona.DirectBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.lmdbjava.DirectBufferProxy;
@@ -17,6 +18,7 @@ import org.lmdbjava.EnvFlags;
 import org.lmdbjava.Txn;
 
 /** LMDB does not reuse the pages that a reader may see. That must end when the reader's process dies. */
+@Tag("slow")
 class KilledReaderTest {
     private static final int VALUE_BYTES = 1 << 20;
 

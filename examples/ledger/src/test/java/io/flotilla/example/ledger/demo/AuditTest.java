@@ -11,10 +11,12 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Causes each kind of error in a real ledger, and checks that the audit reports it. */
+@Tag("slow")
 class AuditTest {
     private static final Transfer TRANSFER = new Transfer(7, 0, 1, 25);
 

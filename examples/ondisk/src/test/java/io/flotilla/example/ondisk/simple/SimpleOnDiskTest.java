@@ -6,10 +6,12 @@ import io.flotilla.example.ondisk.node.ThreeNodes;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three whole nodes and the test client. */
+@Tag("slow")
 class SimpleOnDiskTest {
     @Test
     void everyRunOfTheClientAddsFortyFive(@TempDir Path directory) throws Exception {

@@ -17,10 +17,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three whole nodes, written and read over TCP. */
+@Tag("slow")
 class RaftServerTest {
     @Test
     void clientWritesAreReadableAtEveryNode(@TempDir Path directory) throws Exception {
