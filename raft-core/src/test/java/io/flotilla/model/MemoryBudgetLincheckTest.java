@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Test;
  */
 @Param(name = "bytes", gen = IntGen.class, conf = "1:6")
 @Tag("long")
-@Tag("release")
 public class MemoryBudgetLincheckTest {
     private final MemoryBudget budget = new MemoryBudget(8);
 

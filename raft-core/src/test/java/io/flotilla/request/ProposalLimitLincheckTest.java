@@ -16,7 +16,6 @@ import org.junit.jupiter.api.Test;
 @Param(name = "bytes", gen = IntGen.class, conf = "1:6")
 @Param(name = "thread", gen = ThreadIdGen.class)
 @Tag("long")
-@Tag("release")
 public class ProposalLimitLincheckTest {
     private static final int MOST_THREADS = 16;
 

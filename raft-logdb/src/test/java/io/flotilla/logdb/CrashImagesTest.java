@@ -24,14 +24,13 @@ import org.junit.jupiter.api.io.TempDir;
  * write of a meta page.
  */
 @Tag("long")
-@Tag("release")
 class CrashImagesTest {
     private static final int LIVES = Integer.getInteger("flotilla.logdb.crashLives", 4);
     private static final int BATCHES = 100;
     private static final List<TracedProcess.End> ENDS = List.of(TracedProcess.End.values());
     private static final int LIED_ABOUT = 40;
 
-    private final long seed = Long.getLong("flotilla.logdb.seed", System.nanoTime());
+    private final long seed = Long.getLong("flotilla.logdb.seed", Long.getLong("property.seed", System.nanoTime()));
     private final Random random = new Random(seed);
 
     @TempDir(factory = MemoryDirectory.class)

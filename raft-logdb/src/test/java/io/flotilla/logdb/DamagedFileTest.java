@@ -27,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
  * words, or not at all: never as something else.
  */
 @Tag("long")
-@Tag("release")
 class DamagedFileTest {
     private static final int PAGE_BYTES = 4096;
     private static final int PAGES = 10;

@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Test;
 @Param(name = "letter", gen = IntGen.class, conf = "0:25")
 @Param(name = "control", gen = BooleanGen.class)
 @Tag("long")
-@Tag("release")
 public class OutboxLincheckTest {
     private static final int FRAME_BYTES = 4;
     /** Room for two frames of data; control has its reserve. */

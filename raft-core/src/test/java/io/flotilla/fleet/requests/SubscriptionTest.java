@@ -41,7 +41,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Group 1 runs on h1 to h3, and is led by h1. Host h4 has no replica. */
 @Tag("long")
-@Tag("release")
 class SubscriptionTest {
     /** The indexes of the commands that the group has executed. */
     private final List<Long> executed = new ArrayList<>();

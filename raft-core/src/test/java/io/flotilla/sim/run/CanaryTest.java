@@ -47,7 +47,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * checkers must detect that.
  */
 @Tag("long")
-@Tag("release")
 class CanaryTest {
     private static final long EVENTS = 20_000;
     /** The search ends at the first seed that notices. Some faults need a contested election, which few seeds have. */

@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Test;
 
 /** {@code DETERMINISM}: the same scenario is the same run: in one process, in another, and on another JDK. */
 @Tag("long")
-@Tag("release")
 class DeterminismTest {
     private static final long EVENTS = 5_000;
     private static final long SEEDS = 10;

@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Test;
 
 /** TTLs on whole nodes. */
 @Tag("long")
-@Tag("release")
 class TtlTest extends NodesTestBase {
     private static final byte[] VALUE = {'v'};
     private static final Duration HOUR = Duration.ofHours(1);

@@ -29,7 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
  * its response. With two nodes, each commit needs the follower's acknowledgement too.
  */
 @Tag("long")
-@Tag("release")
 class FsyncTraceTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final int WRITES = 40;
