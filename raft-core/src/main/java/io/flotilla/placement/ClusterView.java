@@ -127,7 +127,7 @@ public record ClusterView(SortedMap<String, Host> hosts, List<Group> groups) {
         NONE,
         /** The state machine has reported damage. */
         REPORTED,
-        /** The damage has lasted for {@code replaceAfter}, and the leader has verified its own state. */
+        /** The damage has lasted for {@code replaceAfter}, and another voter has verified its own state. */
         REPLACEABLE
     }
 

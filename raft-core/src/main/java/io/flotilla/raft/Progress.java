@@ -238,6 +238,11 @@ final class Progress {
         }
     }
 
+    /** Whether the member has the whole log, or has stored more of it since {@code sinceNs}. */
+    boolean isStoringSince(long sinceNs, long lastIndex) {
+        return match >= lastIndex || progressAtNs - sinceNs >= 0;
+    }
+
     void onProgress(long nowNs) {
         progressAtNs = nowNs;
     }

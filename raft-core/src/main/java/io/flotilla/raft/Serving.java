@@ -151,14 +151,20 @@ public final class Serving {
         return isNeeded(member, voter -> true, nowNs);
     }
 
-    /** As {@link #isNeededForQuorum}, but without the voters that apply nothing, because they may refuse entries. */
+    /**
+     * As {@link #isNeededForQuorum}, but without the voters that store nothing, or apply nothing and so may refuse
+     * entries.
+     */
     public boolean mustTakeEntries(long member, long nowNs) {
-        return isNeeded(member, this::applies, nowNs);
+        return isNeeded(member, voter -> storesAndApplies(voter, nowNs), nowNs);
     }
 
-    private boolean applies(long member) {
+    private boolean storesAndApplies(long member, long nowNs) {
         Progress progress = progress(member);
-        return progress != null && progress.applyLagNs() != Message.LagReport.UNKNOWN;
+        return progress != null
+                && progress.applyLagNs() != Message.LagReport.UNKNOWN
+                && progress.isStoringSince(
+                        nowNs - raft.config().electionTimeoutNs(), raft.log().lastIndex());
     }
 
     private boolean isNeeded(long member, LongPredicate counts, long nowNs) {

@@ -48,6 +48,7 @@ public final class FailedRestore {
         damaged = false;
         retrying = true;
         silentSuppliers = 0;
+        answeredNs -= ANSWER_NS; // if this one is damaged too, the next member is asked
     }
 
     boolean isDamaged() {

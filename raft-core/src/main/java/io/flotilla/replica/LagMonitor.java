@@ -121,7 +121,9 @@ final class LagMonitor {
     boolean cannotServe() {
         return stuck
                 || replica.isInstalling()
-                || lag.roundAgeNs(services.nowNs()) >= Math.max(MIN_HAND_OVER_NS, 2 * replica.electionTimeoutNs());
+                || (!witness
+                        && lag.roundAgeNs(services.nowNs())
+                                >= Math.max(MIN_HAND_OVER_NS, 2 * replica.electionTimeoutNs()));
     }
 
     /** The lag as a member reports it; 0 if there is nothing to report. */

@@ -92,6 +92,7 @@ public final class ReplicaHandle {
     private volatile boolean openable;
 
     private volatile boolean invited;
+    private volatile boolean replacement;
     private volatile boolean destroyed;
     /** A copy of {@code status.isRemoved()}, because every request reads it. */
     private volatile boolean removed;
@@ -401,6 +402,15 @@ public final class ReplicaHandle {
         return invited;
     }
 
+    /** Whether a rebuild has deleted a replica of the group to make way for this one. */
+    public boolean isReplacement() {
+        return replacement;
+    }
+
+    public void markReplacement() {
+        replacement = true;
+    }
+
     /** Call before the replica starts. */
     public void markInvited() {
         invited = true;
@@ -471,7 +481,9 @@ public final class ReplicaHandle {
     /** @param routine see {@link ReplicaStatus#isRoutine} */
     void publishRole(String role, String text, boolean routine) {
         ReplicaStatus now = status;
-        if (!now.text().equals(text) || !now.role().equals(role) || now.isRoutine() != routine) {
+        if (!now.text().equals(text)
+                || !now.role().equals(role)
+                || (now.isRoutine() != routine && !text.equals("ok"))) {
             removed = role.equals(ReplicaStatus.REMOVED);
             status = now.withRole(role, text, routine);
             notifyWatcher();

@@ -23,6 +23,10 @@ public record ReplicaStatus(
 
     private static final List<String> INACTIVE_ROLES = List.of("waiting", "installing", FAILED, QUARANTINED, REMOVED);
 
+    public ReplicaStatus {
+        isRoutine |= text.equals("ok");
+    }
+
     /** Whether the replica is active and knows a leader. */
     public boolean isReady() {
         return leader.isKnown() && isActive();

@@ -45,6 +45,11 @@ public final class RetainedLog {
 
         boolean isOnDisk();
 
+        /** Whether the state is damaged, so that no snapshot of it can replace the log. */
+        default boolean hasDamagedState() {
+            return false;
+        }
+
         /** The index after which snapshot transfers pin the log; {@link SnapshotTransfer#NO_PIN} for none. */
         long pinnedIndex();
 
@@ -86,6 +91,8 @@ public final class RetainedLog {
     private long wantedIndex;
 
     private long wantedNs;
+    /** Whether the log store has no space for the log that a damaged replica would keep. */
+    private boolean storeAtLimit;
 
     RetainedLog(Owner owner, RaftNode raft, PeerStatus peers, SnapshotServices services) {
         this.owner = owner;
@@ -137,7 +144,7 @@ public final class RetainedLog {
      */
     long compactionIndex(long covered) {
         long unneeded = raft.matchedByAll();
-        if (unneeded < covered && membersAcceptSnapshots()) {
+        if (unneeded < covered && canSendSnapshots()) {
             // An offer pins nothing, but only the budget takes the log after it. Otherwise the snapshot would be saved
             // again and again.
             long cheaper = Math.min(snapshotIsCheaperBefore(), owner.offeredIndex());
@@ -216,7 +223,7 @@ public final class RetainedLog {
         long compacted = raft.firstIndex() - 1;
         applied.compactTo(compacted);
         long last = beforeWindow(owner.lastBudgetedIndex());
-        if (!membersAcceptSnapshots()) {
+        if (!canSendSnapshots()) {
             last = Math.min(last, raft.matchedByAll());
         }
         return last <= compacted ? null : new Parts(last, nowNs);
@@ -235,8 +242,27 @@ public final class RetainedLog {
         return leads || isAnyHostDown() ? lowest : raft.matchedByAll();
     }
 
-    /** If a member's release cannot receive snapshots, the log is kept until all members have it. */
-    private boolean membersAcceptSnapshots() {
+    /** Whether the log stays whatever the budget says, because a member that lacks it may be the only sound copy. */
+    public boolean isKeptForSoundCopies() {
+        return owner.hasDamagedState() && !storeAtLimit;
+    }
+
+    public void setStoreAtLimit(boolean value) {
+        storeAtLimit = value;
+    }
+
+    /** The applied log that some member lacks. */
+    public LogSize unmatchedSize() {
+        return new LogSize(
+                applied.size(raft.matchedByAll(), raft.lastIndex(), Unit.BYTES),
+                applied.size(raft.matchedByAll(), raft.lastIndex(), Unit.BLOCKS));
+    }
+
+    /** If this replica cannot send snapshots, or a member cannot receive them, the log is kept until all have it. */
+    private boolean canSendSnapshots() {
+        if (isKeptForSoundCopies()) {
+            return false;
+        }
         for (Member member : raft.membership().members().values()) {
             if (peers.lacksFeature(member.hostId(), Handshake.MEMBERSHIP_CHANGES)) {
                 return false;

@@ -90,7 +90,7 @@ public final class SnapshotOffers {
         }
         if (!supplier.isLeader()) {
             askSupplier(transfer, member);
-        } else if (own == null) {
+        } else if (own == null && !leavesItToASoundCopy(protocolNowNs)) {
             snapshots.requestForMember(host);
         }
         SnapshotHeld held = supplier.held();
@@ -128,7 +128,7 @@ public final class SnapshotOffers {
             }
         } else if (own != null) {
             supplier.onAvailable(SnapshotSupplier.LEADER, nowNs);
-        } else if (snapshots.cannotSupply()) {
+        } else if (snapshots.isBackingOff() || leavesItToASoundCopy(protocolNowNs)) {
             return true;
         } else if (snapshots.waitsForQuota()) {
             supplier.onAvailable(SnapshotSupplier.LEADER, nowNs); // the member is busy with this host's other groups
@@ -141,12 +141,21 @@ public final class SnapshotOffers {
 
     /** The ids of the followers that have a state and need no snapshot themselves, ascending. */
     private List<Long> possibleSuppliers(long protocolNowNs) {
-        return raft.matched().entrySet().stream()
+        List<Long> all = raft.matched().entrySet().stream()
                 .filter(member -> isFollowedByLog(member.getValue()))
                 .map(Map.Entry::getKey)
-                .filter(id -> !raft.serving().isDamaged(id))
                 .filter(id -> !raft.membership().isWitness(id) && raft.serving().isReplicating(id, protocolNowNs))
                 .toList();
+        List<Long> sound =
+                all.stream().filter(id -> !raft.serving().isDamaged(id)).toList();
+        return sound.isEmpty() && replica.handle().isDamaged() ? all : sound;
+    }
+
+    /** A damaged replica tries a snapshot only as the last resort. That succeeds if the damage was transient. */
+    private boolean leavesItToASoundCopy(long protocolNowNs) {
+        return replica.handle().isDamaged()
+                && possibleSuppliers(protocolNowNs).stream()
+                        .anyMatch(id -> !raft.serving().isDamaged(id));
     }
 
     private void askSupplier(SnapshotTransfer transfer, long member) {
@@ -246,7 +255,7 @@ public final class SnapshotOffers {
                             held.checksum()));
         } else if (replica.appliedIndex() >= wanted.index()) {
             snapshots.requestForMember(fromHost);
-            if (snapshots.cannotSupply()) {
+            if (snapshots.isBackingOff()) {
                 notifyLeader(Kind.FAILED, key.replicaId(), 0);
             }
         }
@@ -349,11 +358,7 @@ public final class SnapshotOffers {
         return switch (log == null ? WaitingLog.Limit.NONE : log.limit()) {
             case NONE -> false;
             case BUDGET ->
-                (failedRestore != null
-                                || replica.handle().awaitsUpgrade()
-                                || replica.handle().isStuck())
-                        && !isNeeded()
-                        && leaderHasMemberNotices();
+                (failedRestore != null || replica.handle().awaitsUpgrade()) && !isNeeded() && leaderHasMemberNotices();
             case DISK -> true;
         };
     }

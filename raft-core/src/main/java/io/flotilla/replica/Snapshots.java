@@ -249,10 +249,7 @@ public final class Snapshots implements RetainedLog.Owner {
      * during the transfer. Repeat the call while the member waits.
      */
     void requestForMember(String peer) {
-        if (handle.isDamaged()) {
-            handle.publishSnapshotFailure("a snapshot cannot be taken: the state is damaged");
-            return;
-        }
+
         wantedBy = peer;
         wanted = inProgress == null;
         wantedUntilNs = services.nowNs() + SnapshotSupplier.PATIENCE_NS;
@@ -304,13 +301,8 @@ public final class Snapshots implements RetainedLog.Owner {
     }
 
     /** Whether the last snapshot has failed, and it is too early for another. */
-    private boolean isBackingOff() {
+    boolean isBackingOff() {
         return faults != null && faults.isBackingOff(services.nowNs(), isNeededForQuorum());
-    }
-
-    /** Whether a member should get its snapshot from another replica. */
-    boolean cannotSupply() {
-        return handle.isDamaged() || isBackingOff();
     }
 
     private SnapshotFaults faults() {
@@ -333,7 +325,7 @@ public final class Snapshots implements RetainedLog.Owner {
      * one is due.
      */
     void process(long nowNs) {
-        wanted = wanted && !handle.isDamaged() && services.nowNs() - wantedUntilNs < 0;
+        wanted = wanted && services.nowNs() - wantedUntilNs < 0;
         retained.advanceGrace(handle.hasSubscriptions(), nowNs);
         if (hasCoveredEntries()) {
             long index = replica.compactableIndex();
@@ -615,6 +607,11 @@ public final class Snapshots implements RetainedLog.Owner {
     @Override
     public @Nullable SnapshotRecord newestSnapshot() {
         return handle.snapshot();
+    }
+
+    @Override
+    public boolean hasDamagedState() {
+        return handle.isDamaged();
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.flotilla.engine.worker.ActiveReplicas;
 import io.flotilla.engine.worker.Timers;
 import io.flotilla.replica.AppliedLog.Unit;
 import io.flotilla.replica.Replica;
+import io.flotilla.replica.RetainedLog;
 import io.flotilla.replica.RetainedLog.Parts;
 import io.flotilla.replica.RetainedLog.Reason;
 import io.flotilla.replica.WaitingLog;
@@ -175,6 +176,9 @@ public final class LogReclaimer {
             }
             replica.snapshots().describeTransferProblems(usage.problems);
             usage.stateBytes += replica.snapshots().stateBytes();
+            if (replica.handle().isDamaged()) {
+                measureDamaged(replica, usage);
+            }
             Parts log = replica.snapshots().retained().divide(measuredNs);
             if (log != null) {
                 logs.add(new Measured(replica, log));
@@ -200,6 +204,21 @@ public final class LogReclaimer {
             waitingLogs.forEach(log -> log.setLimit(limit));
         }
         return logs;
+    }
+
+    private void measureDamaged(Replica replica, LogUsage usage) {
+        RetainedLog retained = replica.snapshots().retained();
+        LogUsage host = budget.usage();
+        retained.setStoreAtLimit(
+                budget.waitingLimit(host) == WaitingLog.Limit.DISK || budget.isExceeded(host, Unit.BLOCKS));
+        if (retained.isKeptForSoundCopies()) {
+            usage.addWaiting(retained.unmatchedSize());
+            if (retained.unmatchedSize().bytes() > budget.target(host, Unit.BYTES)) {
+                usage.problems.add(
+                        replica.key()
+                                + " keeps its log above the budget, because it is damaged and a member is behind; bring that member back, or remove it");
+            }
+        }
     }
 
     /**

@@ -139,6 +139,7 @@ public final class SnapshotFetcher {
     private static IncomingSnapshot.Receiver receiverOf(Replica replica) {
         boolean voter = replica.handle().isWitness()
                 || replica.offers().isNeeded()
+                || replica.handle().isReplacement()
                 || replica.raft()
                         .membership()
                         .voters()

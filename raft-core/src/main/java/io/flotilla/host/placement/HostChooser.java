@@ -67,8 +67,9 @@ final class HostChooser {
                 .filter(id -> state(id).acceptsReplicas() && isConnected.test(id, stores.getOrDefault(id, 0L)))
                 .toList();
         if (2 * usable.size() <= wanted) {
-            throw Deadline.notYet("too few hosts: a group of " + wanted + " replicas needs " + (wanted / 2 + 1)
-                    + ", but only " + usable + " can take a replica; start more hosts");
+            throw Deadline.notYet(
+                    "too few hosts: a group of " + wanted + " replicas needs " + (wanted / 2 + 1) + ", but only "
+                            + usable + " can take a replica; start more hosts, or free disk space on the others");
         }
         List<String> chosen = new ArrayList<>();
         while (chosen.size() < wanted && !candidates.isEmpty()) {

@@ -29,7 +29,7 @@ public final class FailedReplicas {
     private static final int QUERIES_PER_POLL = 256;
     private static final int MAX_DOUBLINGS = 6;
     /** For how long a verified copy permits a replacement. Each verification reads a whole state. */
-    private static final long VERIFIED_NS = 3_600_000_000_000L;
+    private static final long VERIFIED_NS = 900_000_000_000L;
 
     private static final class Watch {
         final long sinceNs;
@@ -40,13 +40,12 @@ public final class FailedReplicas {
 
         volatile long askAtNs;
         long pauseNs = FIRST_PAUSE_NS;
-        /** For a damaged replica: the replica that has last verified its state, and when; 0 for none. */
-        volatile long verifiedId;
-
-        volatile long verifiedNs;
+        /** Until when another voter's state counts as verified. */
+        volatile long verifiedUntilNs;
 
         Watch(long nowNs) {
             sinceNs = nowNs;
+            verifiedUntilNs = nowNs;
             askAtNs = nowNs + FIRST_PAUSE_NS;
         }
     }
@@ -162,8 +161,8 @@ public final class FailedReplicas {
 
     /**
      * Whether placement should replace a replica, because it has been failed or damaged for {@code replaceAfter}. That
-     * time doubles with each replacement of the group's replica on this host. A damaged replica also waits until its
-     * leader has verified its own state, which this call asks for.
+     * time doubles with each replacement of the group's replica on this host. A state on disk also waits until another
+     * voter has verified its own state, which this call asks for.
      *
      * @param replaceAfter zero for never
      */
@@ -184,7 +183,7 @@ public final class FailedReplicas {
         if (host.nowNs() - watch.sinceNs < replaceAfter.toNanos() << Math.min(earlier, MAX_DOUBLINGS)) {
             return false;
         }
-        if (!host.hasFailed(key.groupId()) && !hasVerifiedCopy(key.groupId(), watch)) {
+        if (verifier.isNeededFor(key) && !hasVerifiedCopy(key, watch)) {
             return false;
         }
         replaced.put(key.groupId(), new Replaced(key.replicaId(), earlier));
@@ -195,21 +194,18 @@ public final class FailedReplicas {
         return host.hasFailed(groupId) || host.isDamaged(groupId);
     }
 
-    private boolean hasVerifiedCopy(long groupId, Watch watch) {
-        ReplicaHandle handle = host.replicas().member(groupId);
-        long leaderId = handle == null ? 0 : handle.leader().replicaId();
-        if (handle == null || leaderId == 0) {
-            return false;
-        }
-        if (watch.verifiedId == leaderId && host.nowNs() - watch.verifiedNs < VERIFIED_NS) {
+    private boolean hasVerifiedCopy(ReplicaKey key, Watch watch) {
+        if (host.nowNs() - watch.verifiedUntilNs < 0) {
             return true;
         }
-        var unused = verifier.askLeader(handle).thenAccept(verified -> {
-            if (verified) {
-                watch.verifiedNs = host.nowNs();
-                watch.verifiedId = leaderId;
-            }
-        });
+        var unused = host.calls()
+                .membershipOnLeader(key.groupId(), host.requests().attemptTimeout())
+                .thenCompose(current -> verifier.askOthers(key, current.membership(), host.hasFailed(key.groupId())))
+                .thenAccept(verified -> {
+                    if (verified) {
+                        watch.verifiedUntilNs = host.nowNs() + VERIFIED_NS;
+                    }
+                });
         return false;
     }
 }

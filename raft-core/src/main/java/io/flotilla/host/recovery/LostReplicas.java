@@ -2,6 +2,7 @@ package io.flotilla.host.recovery;
 
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
+import io.flotilla.engine.identity.HostIdentity;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.placement.PlacementConfig;
@@ -41,7 +42,11 @@ final class LostReplicas {
         this.host = host;
         this.awaited = new AwaitedReplicas(host);
         this.incarnations = host.engine().incarnations();
-        this.recorded = records.containsKey(RecordKeys.lostReplicasKey());
+        byte[] record = records.get(RecordKeys.lostReplicasKey());
+        this.recorded = record != null
+                && incarnations.isOwn(
+                        HostIdentity.decode(RecordKeys.lostReplicasKey(), record, StoredRecord.PinRecord.class)
+                                .storeIncarnation());
         this.ended = !recorded && records.keySet().stream().anyMatch(RecordKeys::isGroupKey);
         this.greeted = ended;
     }

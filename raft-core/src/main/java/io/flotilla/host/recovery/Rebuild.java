@@ -239,7 +239,7 @@ final class Rebuild {
     /** A removal waits until a majority of the others is current. By then, they may no longer be enough. */
     private CompletableFuture<?> withdrawIfUnsafe(MembershipEntry current, Member self) {
         return CompletableFuture.completedFuture(current.membership())
-                .thenCompose(membership -> guard.check(old, groupUid, membership, false))
+                .thenCompose(membership -> guard.checkMembers(old, groupUid, membership, host.isDamaged(old.groupId())))
                 .handle((safe, cause) -> cause == null)
                 .thenCompose(safe -> {
                     if (safe) {
@@ -387,6 +387,7 @@ final class Rebuild {
         if (handle == null) {
             throw Deadline.notYet("the new replica is not running");
         }
+        handle.markReplacement();
         if (handle.status().hasFailed()) {
             throw new FlotillaException.InvalidRequest("the successor of " + old + " has failed too ("
                     + handle.statusText() + "); fix the cause before another rebuild");

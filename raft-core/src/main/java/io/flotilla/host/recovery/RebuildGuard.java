@@ -8,9 +8,7 @@ import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
 import io.flotilla.model.ReplicaKey;
-import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.Futures;
-import io.flotilla.statemachine.StateMachineKind;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -49,31 +47,24 @@ final class RebuildGuard {
      * now.
      */
     CompletableFuture<?> check(ReplicaKey key, long groupUid, Membership membership, boolean failed) {
-        ReplicaHandle handle = host.replicas().member(key.groupId());
-        if (failed || handle == null) {
-            return checkMembers(key, groupUid, membership, failed);
+        boolean noCopy = failed || host.isDamaged(key.groupId());
+        if (!verifier.isNeededFor(key)) {
+            return checkMembers(key, groupUid, membership, noCopy);
         }
-        if (host.engine().snapshots().space().isStateDiskLow()
-                && handle.machine().kind() == StateMachineKind.ON_DISK) {
-            throw Deadline.notYet("the state's disk is low on space, so a new copy would be refused; free space");
+        if (!failed && host.engine().snapshots().space().isStateDiskLow()) {
+            throw Deadline.notYet("the state's disk is low on space, so a new copy might not fit; free space");
         }
-        boolean damaged = handle.isDamaged();
-        CompletableFuture<?> members = checkMembers(key, groupUid, membership, damaged);
-        return damaged ? members.thenCompose(enough -> requireVerifiedCopy(handle)) : members;
-    }
-
-    /** A leader that is older than 0.7 cannot verify its state, and must not block the operator. */
-    private CompletableFuture<?> requireVerifiedCopy(ReplicaHandle damaged) {
-        return verifier.askLeader(damaged)
-                .exceptionally(cause -> Futures.toFlotillaException(cause) instanceof FlotillaException.Unsupported)
+        return checkMembers(key, groupUid, membership, noCopy)
+                .thenCompose(enough -> verifier.askOthers(key, membership, true))
                 .thenAccept(verified -> {
                     if (!verified) {
-                        throw Deadline.notYet("the group's leader has not verified its own state yet");
+                        throw Deadline.notYet("no other voter has verified its own state yet, by taking a snapshot");
                     }
                 });
     }
 
-    private CompletableFuture<?> checkMembers(ReplicaKey key, long groupUid, Membership membership, boolean failed) {
+    /** The part of {@link #check} that concerns the quorum. {@code failed} includes damage. */
+    CompletableFuture<?> checkMembers(ReplicaKey key, long groupUid, Membership membership, boolean failed) {
         SortedMap<Long, Member> others = new TreeMap<>(membership.members());
         others.remove(key.replicaId());
         others.values().removeIf(member -> member.role() == MemberRole.LEARNER || member.role() != member.target());

@@ -17,7 +17,6 @@ import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.snapshot.SnapshotReader;
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.SnapshotStorage.StoredFile;
-import io.flotilla.statemachine.DamagedStateException;
 import io.flotilla.statemachine.SnapshotFile;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
@@ -26,10 +25,13 @@ import io.flotilla.statemachine.directory.ReplicaDirectory;
 import io.flotilla.statemachine.managed.ManagedDirectory;
 import io.flotilla.statemachine.managed.ManagedStateMachine;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,6 +45,11 @@ public final class MachineOpener {
     private static final Logger LOG = LoggerFactory.getLogger(MachineOpener.class);
 
     static final String REMEDY = "; call Groups.rebuild on this host to fetch a fresh copy from the group";
+
+    private static final int MAX_REJECTIONS = 3;
+
+    /** The number of restores in a row that have found damage. */
+    private final Map<ReplicaKey, Integer> rejections = new ConcurrentHashMap<>();
 
     private final SnapshotStorage snapshots;
     private final StateDirectories directories;
@@ -97,8 +104,9 @@ public final class MachineOpener {
             }
             opened.setDirectory(directory);
             if (made instanceof ManagedDirectory files) {
-                if (opened.restoredIndex() != 0) {
+                if (snapshot != null && snapshot.installing()) {
                     verify(files, opened.damage(), meter, stop);
+                    rejectDamagedDownload(key, snapshot, opened.damage());
                 }
                 opened.setWarnings(files.warnings());
             }
@@ -115,7 +123,17 @@ public final class MachineOpener {
         }
     }
 
-    /** An older host or a backup may supply a damaged state. It still starts, because it may be the only copy. */
+    /** Lets the replica fetch a sound state instead. In the end a damaged one starts, because there may be no other. */
+    private void rejectDamagedDownload(ReplicaKey key, SnapshotRecord snapshot, StateDamage damage) {
+        if (damage.reason() != null
+                && snapshot.isDirectory()
+                && rejections.merge(key, 1, Integer::sum) <= MAX_REJECTIONS) {
+            throw unusable(key, snapshot, "is damaged: " + damage.reason(), null);
+        }
+        rejections.remove(key);
+    }
+
+    /** An older host or a backup may supply a damaged state. */
     private static void verify(ManagedDirectory machine, StateDamage damage, SnapshotMeter meter, StopSignal stop)
             throws Exception {
         try {
@@ -178,8 +196,8 @@ public final class MachineOpener {
             long opened;
             try {
                 opened = machine.open(stop);
-            } catch (DamagedStateException e) {
-                throw unusable(key, record, "is damaged: " + e.getMessage(), e);
+            } catch (IOException | UncheckedIOException e) {
+                throw unusable(key, record, "cannot be opened: " + e.getMessage(), e);
             }
             if (opened < header.commandIndex() || opened > header.index()) {
                 throw unavailable(
@@ -207,7 +225,10 @@ public final class MachineOpener {
             throws IOException {
         SnapshotHeader header = ReceivedDirectory.readHeader(directory, record.name());
         requireMatch(key, header, record, StateMachineKind.ON_DISK);
-        directory.switchTo(record.name());
+        if (directory.switchTo(record.name())) {
+            directory.deleteLeftovers(); // the log no longer continues from them, and another download may need the
+            // space
+        }
         return header;
     }
 

@@ -1,6 +1,7 @@
 package io.flotilla.rocksdb;
 
 import io.flotilla.StateHash;
+import io.flotilla.statemachine.DamagedStateException;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StoppedException;
 import java.io.IOException;
@@ -13,13 +14,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.rocksdb.FlushOptions;
+import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteOptions;
 
 /**
- * One replica's RocksDB. It holds the {@link Progress} and the application's {@link Keys}. Its methods throw RocksDB's errors as {@link Failures} translates them.
+ * One replica's RocksDB. It holds the {@link Progress} and the application's {@link Keys}. Its methods throw RocksDB's
+ * errors as {@link Failures} translates them.
  *
  * <p>Writes go to RocksDB's WAL, and {@link #sync} syncs that. The engine syncs every few seconds, so a flush for each
  * sync would fill level 0 with tiny files.
@@ -40,14 +43,16 @@ final class Database implements AutoCloseable {
     /** The views of the hashes that have not begun. */
     private final Set<SnapshotView> hashViews = ConcurrentHashMap.newKeySet();
     /**
-     * Calls that may overlap {@link #close} hold the read lock: a hash that a reader has obtained, metrics, and other groups'
-     * flushes.
+     * Calls that may overlap {@link #close} hold the read lock: a hash that a reader has obtained, metrics, and other
+     * groups' flushes.
      */
     private final ReadWriteLock inUse = new ReentrantReadWriteLock();
 
     private volatile boolean closing;
     /** Whether a flush has failed since the last write. */
     private volatile boolean unflushable;
+    /** Guarded by {@code this}. */
+    private boolean damaged;
 
     /** Takes over {@code options}, even if it throws. */
     Database(CheckedOptions options, Path directory) throws IOException {
@@ -115,6 +120,9 @@ final class Database implements AutoCloseable {
                 }
                 try {
                     return view.hash(() -> closing || stop.isStopped());
+                } catch (DamagedStateException e) {
+                    setDamaged(true);
+                    throw e;
                 } finally {
                     view.release();
                 }
@@ -122,6 +130,20 @@ final class Database implements AutoCloseable {
                 inUse.readLock().unlock();
             }
         };
+    }
+
+    /** Pauses compactions while the state is damaged, because one that meets the damage fails all later writes. */
+    synchronized void setDamaged(boolean value) {
+        try {
+            if (value != damaged) {
+                db.setOptions(MutableColumnFamilyOptions.builder()
+                        .setDisableAutoCompactions(value || options.disableAutoCompactions())
+                        .build());
+                damaged = value;
+            }
+        } catch (RocksDBException e) {
+            // the caller reports the damage, and the next one tries again
+        }
     }
 
     BatchView newBatch() {

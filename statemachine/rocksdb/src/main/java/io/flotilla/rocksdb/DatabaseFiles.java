@@ -1,9 +1,11 @@
 package io.flotilla.rocksdb;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -40,10 +42,18 @@ final class DatabaseFiles {
         return endingWith(".log").size() > 1;
     }
 
-    /** Whether the older WAL file of an unfinished flush is empty, as a power failure can leave it. */
+    /**
+     * Whether the older WAL file of an unfinished flush is empty or begins with zeros, as a power failure can leave it.
+     */
     boolean startWithEmptyWal() throws IOException {
-        return hasUnfinishedFlush()
-                && Files.size(directory.resolve(endingWith(".log").get(0))) == 0;
+        if (!hasUnfinishedFlush()) {
+            return false;
+        }
+        try (InputStream wal =
+                Files.newInputStream(directory.resolve(endingWith(".log").get(0)))) {
+            byte[] start = wal.readNBytes(Long.BYTES);
+            return Arrays.equals(start, new byte[start.length]);
+        }
     }
 
     /** @throws DamagedStateException if CURRENT or the manifest is missing, or a record header is damaged */

@@ -7,7 +7,7 @@ import org.rocksdb.WriteBatchWithIndex;
 
 /** The last entry that was applied, and its group time. The key {@code 0x00} holds both, as big-endian i64. */
 record Progress(long index, long timeMs) {
-    private static final byte[] KEY = {0};
+    static final byte[] KEY = {0};
 
     static Progress readFrom(RocksDB db) throws RocksDBException {
         byte[] stored = db.get(KEY);

@@ -50,7 +50,12 @@ class RocksDbAdapter implements DirectoryStateMachine {
 
     @Override
     public final void verify(StopSignal stop) throws StoppedException {
-        database().verify(stop);
+        try {
+            database().verify(stop);
+        } catch (DamagedStateException e) {
+            database().setDamaged(true);
+            throw e;
+        }
     }
 
     @Override
@@ -88,6 +93,9 @@ class RocksDbAdapter implements DirectoryStateMachine {
         try {
             return view.guard(() -> Optional.ofNullable(machine.lookup(query, view)))
                     .orElse(null);
+        } catch (DamagedStateException e) {
+            database().setDamaged(true);
+            throw e;
         } finally {
             view.release();
         }
@@ -125,6 +133,7 @@ class RocksDbAdapter implements DirectoryStateMachine {
         try {
             database().verifyCheckpoint(target, checkpointIndex, stop);
             flushedAfterDamage = false;
+            database().setDamaged(false);
         } catch (DamagedStateException e) {
             replaceWal();
             throw e;
@@ -133,9 +142,10 @@ class RocksDbAdapter implements DirectoryStateMachine {
 
     /**
      * Repairs a damaged WAL, whose data is still in memory. It tries only once: if a table is damaged, more flushes
-     * would hasten the compaction that stops the replica.
+     * would only add files that nothing compacts.
      */
     private void replaceWal() {
+        database().setDamaged(true);
         if (!flushedAfterDamage) {
             flushedAfterDamage = true;
             database().flush();

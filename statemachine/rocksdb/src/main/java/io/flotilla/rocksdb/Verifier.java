@@ -4,8 +4,11 @@ import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StoppedException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.Cache;
@@ -18,6 +21,7 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.SstFileReader;
+import org.rocksdb.SstFileReaderIterator;
 import org.rocksdb.WALRecoveryMode;
 import org.rocksdb.WriteBufferManager;
 
@@ -66,7 +70,39 @@ final class Verifier implements AutoCloseable {
                     && !files.endingWith(".sst").isEmpty()) {
                 throw Failures.damage(directory, "the MANIFEST names none of the table files");
             }
+            if (wal.first() == 0 && !files.hasUnfinishedFlush()) {
+                checkUnnamedTables(tables, files);
+            }
             return recorded;
+        }
+    }
+
+    /**
+     * Without a WAL to replay, a table outside the manifest is left over from a compaction, and holds nothing newer.
+     */
+    private void checkUnnamedTables(RocksDB tables, DatabaseFiles files) throws RocksDBException {
+        Set<String> unnamed = new TreeSet<>(files.endingWith(".sst"));
+        tables.getLiveFilesMetaData()
+                .forEach(table -> unnamed.remove(table.fileName().replace("/", "")));
+        for (String name : unnamed) {
+            if (indexIn(name) > Progress.readFrom(tables).index()) {
+                throw Failures.damage(directory, "the MANIFEST lacks the newer table file " + name);
+            }
+        }
+    }
+
+    private long indexIn(String table) {
+        try (SstFileReader reader = new SstFileReader(options);
+                ReadOptions reads = new ReadOptions()) {
+            reader.open(directory.resolve(table).toString());
+            try (SstFileReaderIterator first = reader.newIterator(reads)) {
+                first.seekToFirst();
+                return first.isValid() && Arrays.equals(first.key(), Progress.KEY)
+                        ? Progress.atEndOf(first.value()).index()
+                        : 0;
+            }
+        } catch (RocksDBException e) {
+            return 0; // a compaction has not finished it
         }
     }
 

@@ -86,7 +86,7 @@ class DamageTest extends Replicas {
 
     @Test
     void verificationNeitherTrustsNorFillsTheSharedCache() throws Exception {
-        RocksDbStores stores = stores(options -> {});
+        RocksDbStores stores = stableStores();
         Replica replica = reopen(stores, filled());
         replica.fill(KEYS, 2 * KEYS, 10_000);
         long usedBytes = stores.usedMemoryBytes();
@@ -117,7 +117,7 @@ class DamageTest extends Replicas {
 
     @Test
     void verificationStopsBetweenFiles() throws Exception {
-        Replica replica = reopen(stores(options -> {}), filled());
+        Replica replica = reopen(stableStores(), filled());
         Path target = replica.checkpoint(root.resolve("copy"));
         AtomicInteger checks = new AtomicInteger();
 
@@ -182,7 +182,7 @@ class DamageTest extends Replicas {
             Files.copy(root.resolve("a").resolve(name), copy.resolve(name));
         }
         Files.write(FileKind.MANIFEST.newestIn(copy), manifest);
-        try (Replica replica = new Replica(stores(options -> {}), copy)) {
+        try (Replica replica = new Replica(stableStores(), copy)) {
             assertThat(replica.count()).isEqualTo(keys);
         } catch (DamagedStateException e) {
             assertThat(FileKind.TABLE.newestIn(copy)).exists();

@@ -29,8 +29,13 @@ abstract class Replicas {
         return closeLater(new RocksDbStores(root, MEMORY_BYTES, adjust));
     }
 
+    /** Without compactions, which could replace a file while the test damages it. */
+    final RocksDbStores stableStores() {
+        return stores(options -> options.setDisableAutoCompactions(true));
+    }
+
     final Replica open(String name) throws IOException {
-        return open(stores(options -> {}), name);
+        return open(stableStores(), name);
     }
 
     final Replica open(RocksDbStores stores, String name) throws IOException {

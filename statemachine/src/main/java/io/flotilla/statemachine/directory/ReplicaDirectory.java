@@ -141,15 +141,20 @@ public final class ReplicaDirectory {
         return stateOf(name);
     }
 
-    /** Makes a generation, whose files must be durable, the live one. Repeatable; durable when it returns. */
-    public void switchTo(String name) throws IOException {
+    /**
+     * Makes a generation, whose files must be durable, the live one. Repeatable; durable when it returns. Returns false
+     * if it was live already.
+     */
+    public boolean switchTo(String name) throws IOException {
         if (!Files.isDirectory(stateOf(name))) {
             throw new NoSuchFileException(stateOf(name).toString(), null, "the replica's state is missing");
         }
-        if (!name.equals(liveIfReadable())) {
+        boolean changes = !name.equals(liveIfReadable());
+        if (changes) {
             replaceLine(POINTER, name);
         }
         Directories.sync(path); // a killed process may have left the pointer in the page cache
+        return changes;
     }
 
     private @Nullable String liveIfReadable() {
@@ -161,7 +166,7 @@ public final class ReplicaDirectory {
     }
 
     /**
-     * Deletes all but the live generation. Call it after {@link #openLive}, before a checkpoint or a download begins.
+     * Deletes all but the live generation. Call it after {@link #switchTo}, before a checkpoint or a download begins.
      */
     public void deleteLeftovers() throws IOException {
         String live = live();

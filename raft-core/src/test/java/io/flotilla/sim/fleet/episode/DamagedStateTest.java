@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.LeaderInfo;
+import io.flotilla.placement.PlacementConfig;
 import io.flotilla.statemachine.DamagedStateException;
 import io.flotilla.statemachine.StopSignal;
 import java.io.IOException;
@@ -123,7 +124,7 @@ class DamagedStateTest {
     }
 
     @Test
-    void stateFromASenderThatDoesNotVerifyIsMarkedAndNotPromoted() throws IOException {
+    void stateFromASenderThatDoesNotVerifyIsNotPromoted() throws IOException {
         hosts.counters = () -> new CheckedCounter(TABLE_BYTES) {
             @Override
             public void finishCheckpoint(Path target, StopSignal stop) {}
@@ -132,8 +133,8 @@ class DamagedStateTest {
             restart(hostId);
             hosts.setDamaged(hostId, true);
         }
-        hosts.addSpare();
-        hosts.configure(config -> config.withReplicas(4));
+        hosts.configure(config -> config.withBalancing(new PlacementConfig.Balancing(0, 1, 4, Duration.ZERO)));
+        var unused = hosts.host("h1").addMember(GROUP, "h4", "", Episode.TIMEOUT);
         hosts.invariant = () -> assertThat(hosts.votes("h4")).isFalse();
 
         hosts.within(() -> hosts.reports("h4", "has a damaged state"), "h4 does not verify its state");

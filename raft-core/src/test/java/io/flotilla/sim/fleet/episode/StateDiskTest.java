@@ -109,4 +109,13 @@ class StateDiskTest {
         assertThat(hosts.scan("h3")).isTrue();
         assertThat(hosts.disk("h3").refusedWrites()).isZero();
     }
+
+    @Test
+    void rebuiltReplicaMayUseTheReserve() throws IOException {
+        var rebuilt = hosts.host("h3").groups().rebuild(GROUP, Episode.TIMEOUT);
+        episode.until(() -> DirectoryHosts.list(hosts.root("h3")).isEmpty(), "the old state stays");
+        fill("h3", 10_000_000, TABLE_BYTES + 500_000);
+        episode.await(rebuilt);
+        assertThat(hosts.scan("h3")).isTrue();
+    }
 }
