@@ -27,8 +27,8 @@ import java.util.TreeMap;
  *   <li>A scan proves a range empty only in its own view, and later views differ by later puts. If such a put came
  *       before the {@link Search} began, the search claims nothing. If it comes during the search, it lowers the
  *       search's limit. After the search, rule 1 applies. One lock orders these events.
- *   <li>A claim of the open batch may rest on its uncommitted deletes. By rule 2, no snapshot uses it before the commit.
- *       If the batch is abandoned, {@link #clear} runs before another batch gets its version.
+ *   <li>A claim of the open batch may rest on its uncommitted deletes. By rule 2, no snapshot uses it before the
+ *   commit. If the batch is abandoned, {@link #clear} runs before another batch gets its version.
  *   <li>A failed search claims nothing. Nothing is stored, so an opened database has no claims. Dropping or shortening
  *       a claim is always safe.
  * </ol>

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
  * The keys and values of one group at one moment. Keys are ordered by their unsigned bytes, and may be empty. A view is
  * valid only during the call that received it, on that call's thread; otherwise its methods throw
  * {@link IllegalStateException}. They throw {@link java.io.UncheckedIOException} if RocksDB fails, and its subclass
- * {@link io.flotilla.statemachine.DamagedStateException} if the data is damaged. Such a failure also fails every later use of the view, and the
- * update, timer or lookup that received it, even if that catches the exception.
+ * {@link io.flotilla.statemachine.DamagedStateException} if the data is damaged. Such a failure also fails every later
+ * use of the view, and the update, timer or lookup that received it, even if that catches the exception.
  */
 public interface ReadView {
     /** A key and its value. The caller owns both arrays. */
@@ -23,7 +23,10 @@ public interface ReadView {
      */
     @FunctionalInterface
     interface Visitor {
-        /** Returns true to continue, or false to end the scan. It owns both arrays. An exception reaches the scan's caller. */
+        /**
+         * Returns true to continue, or false to end the scan. It owns both arrays. An exception reaches the scan's
+         * caller.
+         */
         boolean visit(byte[] key, byte[] value);
     }
 

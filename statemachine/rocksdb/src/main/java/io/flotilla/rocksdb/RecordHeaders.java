@@ -10,7 +10,8 @@ import java.util.zip.CRC32C;
 
 /**
  * Finds damaged record headers in a manifest or a WAL file. RocksDB trusts the length and the type of a record before
- * it tests the checksum. It can take a wrong length for the end of the file, and silently drop all later records. If a type turns into one of a recycled file, RocksDB loops forever.
+ * it tests the checksum. It can take a wrong length for the end of the file, and silently drop all later records. If a
+ * type turns into one of a recycled file, RocksDB loops forever.
  *
  * <pre>
  * block of 32 KiB: record, record, ..., padding

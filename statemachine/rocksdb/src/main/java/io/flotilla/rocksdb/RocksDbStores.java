@@ -71,11 +71,12 @@ public final class RocksDbStores implements AutoCloseable {
 
     /**
      * As the other constructor, with a function that adjusts the options of each database before it is opened, on the
-     * thread that opens it. It must not keep or close the options. RocksDB sees each key with a prefix of one byte. A new table configuration replaces the shared block cache.
+     * thread that opens it. It must not keep or close the options. RocksDB sees each key with a prefix of one byte. A
+     * new table configuration replaces the shared block cache.
      *
      * <p>Options that could make replicas differ are reset or refused, as the manual's page on RocksDB lists. A refused
-     * option fails the start of a new replica with an {@link IllegalArgumentException} that names it. An existing replica
-     * opens, and its host's health names the option.
+     * option fails the start of a new replica with an {@link IllegalArgumentException} that names it. An existing
+     * replica opens, and its host's health names the option.
      */
     public RocksDbStores(Path root, long memoryBytes, Consumer<Options> adjust) {
         if (memoryBytes < MIN_MEMORY_BYTES) {

@@ -15,7 +15,8 @@ public interface WriteView extends ReadView {
     void delete(byte[] key);
 
     /**
-     * Removes the first keys in {@code [from, to)}. Each takes time and memory, so spread a large range over several commands.
+     * Removes the first keys in {@code [from, to)}. Each takes time and memory, so spread a large range over several
+     * commands.
      *
      * @param to null for no upper bound
      * @param limit the most keys to remove, at least 0

@@ -91,7 +91,7 @@ class BackgroundWorkTest extends Replicas {
         FileKind.flipMiddle(FileKind.TABLE.newestIn(replica.directory));
         assertThatThrownBy(replica::hash).isInstanceOf(DamagedStateException.class);
         for (int i = 1; i < 600; i++) {
-            replica.fill(i * 100, i * 100 + 100, 1000);
+            replica.fill(i * 100L, i * 100L + 100, 1000);
         }
         assertThatCode(replica.adapter::sync).doesNotThrowAnyException();
     }
@@ -103,7 +103,7 @@ class BackgroundWorkTest extends Replicas {
         Replica replica = open(stores, "a");
         for (int i = 0; i < 40; i++) {
             for (int j = 0; j <= i % 4; j++) {
-                replica.fill(i % 7 * 30, i % 7 * 30 + 45, 1000);
+                replica.fill(i % 7 * 30L, i % 7 * 30L + 45, 1000);
             }
             try (Replica copy = new Replica(stores, replica.checkpoint(root.resolve("c" + i)))) {
                 copy.adapter.verify(() -> false);
