@@ -138,15 +138,16 @@ final class InboundDispatcher implements TransportListener {
                 && remote.seen().isKnown()
                 && remote.seen().store() != identity.storeIncarnation()
                 && !engine.mayReplacePinnedStore()) {
-            String message = "host " + remote.hostId() + ", which has no replicas, is refused: it knows host "
-                    + identity.hostId() + " with the store "
-                    + Long.toHexString(remote.seen().store())
-                    + ", which was wiped or replaced. If the cluster was restored, give " + remote.hostId()
-                    + " an empty directory";
-            engine.refusedHosts()
-                    .onRefused(remote.hostId(), message, engine.clock().nanoTime());
-            throw new HandshakeRefusedException(Reason.STORE_INCARNATION, message);
+            throw new HandshakeRefusedException(Reason.STORE_INCARNATION, reportClientOfEarlierStore(remote.hostId()));
         }
+    }
+
+    private String reportClientOfEarlierStore(String client) {
+        String message = "host " + client + ", which has no replicas, is refused: it knows host " + identity.hostId()
+                + " with a store that was wiped or replaced. If the cluster was restored, give " + client
+                + " an empty directory";
+        engine.refusedHosts().onRefused(client, message, engine.clock().nanoTime());
+        return message;
     }
 
     private void validatePeer(Handshake remote, @Nullable String expectedHostId, @Nullable String certifiedHostId)
@@ -240,6 +241,12 @@ final class InboundDispatcher implements TransportListener {
 
     private void onRequests(String from, DirectBuffer buffer, int offset, int length) throws BadFrameException {
         if (!engine.incarnations().isPinned(from)) {
+            framesDropped.incrementAndGet();
+            return;
+        }
+        if (engine.incarnations().isClientOfFormerStore(from) && !engine.mayReplacePinnedStore()) {
+            // It connected before this host bootstrapped a group, so its handshake was accepted.
+            reportClientOfEarlierStore(from);
             framesDropped.incrementAndGet();
             return;
         }

@@ -70,6 +70,9 @@ public final class PeerIncarnations {
 
     /** Records an accepted handshake. Its store may differ from the persisted one. */
     public synchronized void onHandshake(String hostId, long incarnation, long features) {
+        if (isClientOfFormerStore(hostId) && latestStoreOf(hostId) != incarnation) {
+            knowFormerStore.remove(hostId); // the client has started with an empty directory
+        }
         boolean isNew = (features & Handshake.MEMBERSHIP_CHANGES) != 0;
         featuresByHost.put(hostId, features);
         loads.forget(hostId);
@@ -352,6 +355,11 @@ public final class PeerIncarnations {
      */
     public synchronized Set<String> hostsPinningFormerStore() {
         return new TreeSet<>(knowFormerStore);
+    }
+
+    /** Whether a peer that never had a replica knows an earlier store of this host. */
+    public synchronized boolean isClientOfFormerStore(String hostId) {
+        return knowFormerStore.contains(hostId) && (featuresOf(hostId) & Handshake.NEVER_A_MEMBER) != 0;
     }
 
     /**

@@ -17,7 +17,9 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -71,7 +73,7 @@ public final class HostStatus {
         return new HostHealth(
                 live,
                 ready,
-                problems(missing),
+                problems(missing, unready),
                 Objects.requireNonNullElse(engine.fatalFailure(), ""),
                 unready,
                 missing);
@@ -143,7 +145,7 @@ public final class HostStatus {
     }
 
     public String text() {
-        List<String> problems = problems(missingReplicas());
+        List<String> problems = health().problems();
         return problems.isEmpty()
                 ? "ok: "
                         + replicas.all().stream()
@@ -152,7 +154,8 @@ public final class HostStatus {
                 : String.join("\n", problems);
     }
 
-    private List<String> problems(List<String> missingReplicas) {
+    private List<String> problems(List<String> missingReplicas, List<Long> unreadyGroups) {
+        Set<Long> unready = new TreeSet<>(unreadyGroups);
         List<String> lines = new ArrayList<>();
         if (lifecycle.isClosed()) {
             lines.add("host " + hostId + " is closed");
@@ -199,6 +202,8 @@ public final class HostStatus {
                         + handle.config().replicaId() + "] " + handle.statusText());
             } else if (handle.status().isReady() && isCatchingUp(handle)) {
                 lines.add(handle.key() + " is catching up after its start");
+            } else if (unready.contains(handle.config().groupId()) && !handle.isStuck()) {
+                lines.add(handle.key() + " is behind its group, and cannot serve yet");
             }
             if (!handle.isRemoved() && !handle.status().hasFailed()) {
                 describeState(handle, lines);

@@ -31,7 +31,6 @@ import io.flotilla.statemachine.directory.ReplicaDirectory;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -172,7 +171,7 @@ public final class OfflineRepair {
         boolean rolledBack = host.record(key, SeenRecord.class).point().store()
                 == host.identity().storeIncarnation();
         List<Long> shared = plans().stream()
-                .filter(plan -> !plan.before().members().keySet().equals(Set.of(plan.replicaId())))
+                .filter(plan -> !List.copyOf(plan.before().members().keySet()).equals(List.of(plan.replicaId())))
                 .map(RepairPlan::groupId)
                 .toList();
         if (rolledBack && !shared.isEmpty()) {

@@ -3,15 +3,18 @@ package io.flotilla.host.recovery;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.host.calls.Deadline;
 import io.flotilla.host.calls.HostService;
 import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.host.replicas.Copies;
 import io.flotilla.host.replicas.CurrentMembers;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
+import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.request.Futures;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -39,22 +42,41 @@ final class AwaitedReplicas {
                 .call(peer, SERVICE, host.hostId(), host.requests().attemptTimeout())
                 .exceptionallyCompose(
                         cause -> Futures.toFlotillaException(cause) instanceof FlotillaException.Unsupported
-                                ? countInView()
+                                ? countInView(peer)
                                 : CompletableFuture.failedFuture(cause));
     }
 
-    /** A peer of release 0.6 reports its groups only to placement. */
-    private CompletableFuture<Long> countInView() {
+    /** A peer of release 0.6 reports its groups only to placement, and only once this host knows the configuration. */
+    private CompletableFuture<Long> countInView(String peer) {
         Placement placement = host.copies().placement().get();
-        return placement == null
-                ? CompletableFuture.completedFuture(0L)
-                : placement
-                        .observe(host.requests().attemptTimeout())
-                        .thenApply(view -> view.groups().stream()
-                                .filter(group -> group.replicas().stream()
-                                        .anyMatch(replica -> replica.hostId().equals(host.hostId())
-                                                && (replica.lost() || replica.isJoining())))
-                                .count());
+        if (placement == null) {
+            return CompletableFuture.completedFuture(0L);
+        }
+        Duration timeout = host.requests().attemptTimeout();
+        return placement
+                .read(timeout)
+                .thenCompose(config -> config == null || !config.hosts().containsKey(peer)
+                        ? CompletableFuture.completedFuture(0L)
+                        : placement.observe(timeout).thenApply(view -> count(view, config, peer)))
+                .exceptionallyCompose(
+                        cause -> Futures.toFlotillaException(cause) instanceof FlotillaException.UnknownGroup
+                                ? CompletableFuture.completedFuture(0L)
+                                : CompletableFuture.failedFuture(cause));
+    }
+
+    private long count(ClusterView view, PlacementConfig config, String peer) {
+        ClusterView.Host reporter = view.hosts().get(peer);
+        if (reporter == null || !reporter.up()) {
+            throw Deadline.notYet(peer + " has not reported its groups");
+        }
+        return view.groups().stream()
+                .filter(group -> group.replicas().stream()
+                        .filter(replica -> replica.hostId().equals(host.hostId()))
+                        .findFirst()
+                        .map(own -> own.lost() || own.isJoining())
+                        .orElseGet(() -> mayBePlaced(group.groupId(), host.hostId())
+                                && group.replicas().size() < config.replicasOf(group.groupId())))
+                .count();
     }
 
     /** Failed and stopped replicas do not count, because their memberships stay outdated. */
@@ -90,14 +112,20 @@ final class AwaitedReplicas {
     /** Placement may remove a lost member in one change, and add its host again in the next. */
     private boolean mayBeAdded(long groupId, Membership membership, String hostId) {
         PlacementConfig config = host.copies().config();
+        return config != null
+                && mayBePlaced(groupId, hostId)
+                && membership.voters().size() == membership.members().size()
+                && membership.voters().containsValue(host.hostId())
+                && membership.voters().size() < config.replicasOf(groupId);
+    }
+
+    private boolean mayBePlaced(long groupId, String hostId) {
+        PlacementConfig config = host.copies().config();
         PlacementConfig.Host placed = config == null ? null : config.hosts().get(hostId);
         return config != null
                 && placed != null
                 && !placed.leaving()
                 && config.pins().getOrDefault(groupId, List.of(hostId)).contains(hostId)
-                && membership.voters().size() == membership.members().size()
-                && membership.voters().containsValue(host.hostId())
-                && membership.voters().size() < config.replicasOf(groupId)
                 && host.copies().isPlaced(groupId);
     }
 }

@@ -10,10 +10,10 @@ import io.flotilla.replica.ServingState;
 import io.flotilla.request.Futures;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Asks hosts whether their replicas can serve. It reads only published states, and so wakes no group. Thread safe. */
@@ -71,7 +71,7 @@ final class MemberStates {
     private static final int PAGE_GROUPS = 512;
 
     private final RecoveryContext host;
-    private final Set<ReplicaKey> leaving = ConcurrentHashMap.newKeySet();
+    private final Set<ReplicaKey> leaving = Collections.synchronizedSet(new LinkedHashSet<>());
 
     MemberStates(RecoveryContext host) {
         this.host = host;

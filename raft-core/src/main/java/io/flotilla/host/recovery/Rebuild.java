@@ -71,6 +71,9 @@ final class Rebuild {
     /** Completes when every call of the old state machine has returned. */
     private volatile CompletableFuture<?> released = CompletableFuture.completedFuture(null);
 
+    /** Whether the last removal was withdrawn, so that a later one belongs to another call. */
+    private volatile boolean withdrawn;
+
     private boolean cancelled;
 
     Rebuild(
@@ -185,11 +188,11 @@ final class Rebuild {
         if (self != null && self.target() != MemberRole.LEAVING) {
             return remove(current, self, !isRecorded || host.hasFailed(old.groupId()));
         }
-        if (!hasBegun()) {
+        if (!hasBegun() || withdrawn) {
             throw removedByOthers();
         }
         if (self != null) {
-            if (!current.membership().isJoint() && isRecorded && !host.hasFailed(old.groupId())) {
+            if (!hasOtherChange(current.membership(), self) && isRecorded && !host.hasFailed(old.groupId())) {
                 return withdrawIfUnsafe(current, self);
             }
             throw awaitsRemoval();
@@ -220,9 +223,7 @@ final class Rebuild {
         if (handle != null) {
             released = handle.machine().released();
         }
-        if (membership.isJoint()
-                || membership.members().values().stream()
-                        .anyMatch(member -> !member.equals(self) && member.role() != member.target())) {
+        if (hasOtherChange(membership, self)) {
             throw Deadline.notYet("another membership change is pending; wait for it, or cancel it");
         }
         if (role != self.target()) {
@@ -232,7 +233,10 @@ final class Rebuild {
         guard.states.setLeaving(old, true);
         return CompletableFuture.completedFuture(membership)
                 .thenCompose(checked -> guard.check(old, groupUid, checked, hasFailed))
-                .thenCompose(safe -> change(current, null))
+                .thenCompose(safe -> {
+                    withdrawn = false;
+                    return change(current, null);
+                })
                 .whenComplete((result, cause) -> guard.states.setLeaving(old, false));
     }
 
@@ -245,8 +249,15 @@ final class Rebuild {
                     if (safe) {
                         throw awaitsRemoval();
                     }
-                    return change(current, new MemberSpec(self.role(), ""));
+                    return change(current, new MemberSpec(self.role(), "")).thenRun(() -> withdrawn = true);
                 });
+    }
+
+    /** Whether a change is pending that the rebuild has not made, and must leave alone. */
+    private static boolean hasOtherChange(Membership membership, Member self) {
+        return membership.isJoint()
+                || membership.members().values().stream()
+                        .anyMatch(member -> !member.equals(self) && member.role() != member.target());
     }
 
     private static FlotillaException awaitsRemoval() {

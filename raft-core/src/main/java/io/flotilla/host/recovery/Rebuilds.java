@@ -187,10 +187,16 @@ public final class Rebuilds {
     /** Describes each rebuild that has begun, unless its new replica was stopped. */
     public synchronized List<String> problems() {
         return runs.values().stream()
-                .filter(run -> isUnfinished(run)
-                        || (run.rebuild.hasJoined() && host.replicas().get(run.rebuild.old.groupId()) != null))
+                .filter(run -> run.rebuild.hasBegun() && !hasStoppedSuccessor(run.rebuild))
                 .map(run -> "group " + run.rebuild.old.groupId() + " is being rebuilt: " + run.reason)
                 .toList();
+    }
+
+    private boolean hasStoppedSuccessor(Rebuild rebuild) {
+        long groupId = rebuild.old.groupId();
+        ReplicaCatalog.Entry entry = host.lifecycle().slots.recorded(groupId);
+        return host.replicas().get(groupId) == null
+                && (rebuild.hasJoined() || (entry != null && !entry.key().equals(rebuild.old)));
     }
 
     synchronized boolean isEmpty() {

@@ -174,7 +174,7 @@ class SnapshotContainmentTest {
     }
 
     @Test
-    void healthReportsTheLogOfAReplicaThatCannotRestore() {
+    void replicaThatCannotRestoreIsReportedAndItsLogIsBounded() {
         Fleet fleet = new Fleet(IN_MEMORY, SnapshotContainmentTest::smallLog).create(1, 3);
         fleet.crash(3);
         compactPastAbsentMember(fleet);
@@ -186,7 +186,7 @@ class SnapshotContainmentTest {
             fleet.stage.runFor(1_000);
         }
 
-        assertThat(fleet.host(3).info().logBudget().usedBytes()).isGreaterThan(4_000_000);
-        assertThat(fleet.host(3).status()).contains("the log exceeds its budget, and that of [1:3] grows");
+        assertThat(fleet.host(3).info().logBudget().usedBytes()).isLessThan(1_000_000);
+        assertThat(fleet.host(3).status()).contains("[1:3]", "restor");
     }
 }

@@ -217,7 +217,9 @@ public final class Readiness implements AutoCloseable {
                         .allMatch(group -> !health.unreadyGroups().contains(group.groupId())
                                 || !group.membership().voters().containsKey(group.replicaId())
                                 || group.replicaRole() == ReplicaRole.WAITING);
-        return health.ready() || excused ? replicas.faults() : String.join("; ", health.problems());
+        return health.ready() || excused
+                ? replicas.faults()
+                : health.problems().stream().reduce((a, b) -> a + "; " + b).orElse("the host is not ready");
     }
 
     private static boolean hasFullOrStalledDisk(HostHealth health) {
