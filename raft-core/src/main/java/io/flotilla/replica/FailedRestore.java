@@ -51,6 +51,11 @@ public final class FailedRestore {
         answeredNs -= ANSWER_NS; // if this one is damaged too, the next member is asked
     }
 
+    /** Whether a retry has run for so long that it counts as a slow restore. */
+    boolean isRetrySlow(long nowNs) {
+        return retrying && nowNs - failedNs >= pauseNs() + RETRY_NS;
+    }
+
     boolean isDamaged() {
         return damaged;
     }

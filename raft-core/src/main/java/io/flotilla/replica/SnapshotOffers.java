@@ -358,7 +358,10 @@ public final class SnapshotOffers {
         return switch (log == null ? WaitingLog.Limit.NONE : log.limit()) {
             case NONE -> false;
             case BUDGET ->
-                (failedRestore != null || replica.handle().awaitsUpgrade()) && !isNeeded() && leaderHasMemberNotices();
+                ((failedRestore != null && !failedRestore.isRetrySlow(services.nowNs()))
+                                || replica.handle().awaitsUpgrade())
+                        && !isNeeded()
+                        && leaderHasMemberNotices();
             case DISK -> true;
         };
     }

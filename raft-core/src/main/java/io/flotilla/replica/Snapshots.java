@@ -379,7 +379,12 @@ public final class Snapshots implements RetainedLog.Owner {
         long index = feed.appliedIndex();
         SnapshotRecord last = readableSnapshot();
         boolean keepsFile = keepsFile();
-        boolean reuses = last != null && last.index() == index && !(keepsFile && last.isOnlyForTransfer());
+        // An old file says nothing about the state on disk, which a caller may want to verify.
+        boolean readsState = !automatic
+                && handle.machine().directory() == null
+                && callers.stream().anyMatch(caller -> !caller.keepsFile());
+        boolean reuses =
+                !readsState && last != null && last.index() == index && !(keepsFile && last.isOnlyForTransfer());
         if (reuses && callers.isEmpty()) {
             wanted = false;
             return;

@@ -12,6 +12,7 @@ import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.runtime.InternalLimits;
+import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
 import io.flotilla.sim.Stage;
@@ -390,5 +391,11 @@ public final class Fleet {
         assertThat(failure(future))
                 .isInstanceOfSatisfying(
                         type, failure -> assertThat(failure.outcome()).isEqualTo(outcome));
+    }
+
+    /** Has the host verify its state of group 1, so that a rebuild in the next minute need not wait for that. */
+    public void verifyState(int number) {
+        await(host(number).calls().call("h" + number, "flotilla.group.verify", ServiceCodec.longs(1), TIMEOUT));
+        stage.runFor(1_000);
     }
 }

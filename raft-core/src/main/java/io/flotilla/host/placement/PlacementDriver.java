@@ -3,6 +3,7 @@ package io.flotilla.host.placement;
 import io.flotilla.config.LeaderBalancing;
 import io.flotilla.host.balance.PreferredHosts;
 import io.flotilla.model.MemberSpec;
+import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEdit;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.Move;
@@ -66,6 +67,7 @@ final class PlacementDriver implements EngineAgent {
     private final HostPlacement placement;
     private final LeaderBalancing leaders;
     private final RegistryReconciler reconciler;
+    private final Reductions reductions;
     private final Obstacles obstacles = new Obstacles();
     private final List<CompletableFuture<?>> inFlight = new ArrayList<>();
     /** The transfers in {@link #inFlight}, whose results are looked at in the next round. */
@@ -84,6 +86,7 @@ final class PlacementDriver implements EngineAgent {
     PlacementDriver(PlacementContext host, HostPlacement placement, RegistryReconciler reconciler) {
         this.reconciler = reconciler;
         this.host = host;
+        this.reductions = new Reductions(host);
         this.placement = placement;
         this.leaders = PreferredHosts.guard(host.leaderBalancing());
         tickAtNs = host.engine().clock().nanoTime();
@@ -175,6 +178,7 @@ final class PlacementDriver implements EngineAgent {
         moves.stream().filter(move -> move.reason() != Move.Reason.LEADER).forEach(move -> planned.add(move.groupId()));
         Departures departures = new Departures(config, observed.registry, view);
         List<String> problems = new ArrayList<>(obstacles.describe(config, view, departures, planned, nowNs));
+        problems.addAll(reductions.update(nowNs));
         if (config.registry()) {
             problems.addAll(reconciler.reconcile(config, observed.registry, view));
         }
@@ -239,8 +243,11 @@ final class PlacementDriver implements EngineAgent {
                             .getOrDefault(id, ClusterView.Host.UP)
                             .up())
                     .toList();
-            if (sized.budget.tryAdd(move.groupId(), working)) {
-                reconfigure(move);
+            if (!reductions.isRefused(move.groupId()) && sized.budget.tryAdd(move.groupId(), working)) {
+                inFlight.add(reductions
+                        .permits(move, sized.view)
+                        .thenCompose(
+                                permitted -> permitted ? reconfigure(move) : CompletableFuture.completedFuture(null)));
             }
         }
     }
@@ -270,7 +277,7 @@ final class PlacementDriver implements EngineAgent {
         inFlight.add(result);
     }
 
-    private void reconfigure(Move move) {
+    private CompletableFuture<Membership> reconfigure(Move move) {
         LOG.info(
                 "moving group {} from {} to {} ({})",
                 move.groupId() == Placement.METADATA_GROUP ? "metadata" : move.groupId(),
@@ -281,8 +288,8 @@ final class PlacementDriver implements EngineAgent {
         move.to().forEach(id -> target.put(id, MemberSpec.voter("")));
         // Run the change on the leader, because the plan uses the leader's view of lost members, which the local
         // replica may not share. A timeout leaves the change pending, and the next round sees it.
-        inFlight.add(host.calls()
-                .changeOnLeader(move.groupId(), new MembershipEdit.Replace(target, move.membershipIndex()), timeout()));
+        return host.calls()
+                .changeOnLeader(move.groupId(), new MembershipEdit.Replace(target, move.membershipIndex()), timeout());
     }
 
     private void dropHosts(PlacementConfig config, Set<String> empty) {

@@ -28,8 +28,8 @@ public final class FailedReplicas {
 
     private static final int QUERIES_PER_POLL = 256;
     private static final int MAX_DOUBLINGS = 6;
-    /** For how long a verified copy permits a replacement. Each verification reads a whole state. */
-    private static final long VERIFIED_NS = 900_000_000_000L;
+    /** For how long an answer permits a replacement, unless a later one withdraws it. */
+    private static final long VERIFIED_NS = 60_000_000_000L;
 
     private static final class Watch {
         final long sinceNs;
@@ -195,17 +195,10 @@ public final class FailedReplicas {
     }
 
     private boolean hasVerifiedCopy(ReplicaKey key, Watch watch) {
-        if (host.nowNs() - watch.verifiedUntilNs < 0) {
-            return true;
-        }
         var unused = host.calls()
                 .membershipOnLeader(key.groupId(), host.requests().attemptTimeout())
                 .thenCompose(current -> verifier.askOthers(key, current.membership(), host.hasFailed(key.groupId())))
-                .thenAccept(verified -> {
-                    if (verified) {
-                        watch.verifiedUntilNs = host.nowNs() + VERIFIED_NS;
-                    }
-                });
-        return false;
+                .thenAccept(verified -> watch.verifiedUntilNs = host.nowNs() + (verified ? VERIFIED_NS : 0));
+        return host.nowNs() - watch.verifiedUntilNs < 0;
     }
 }

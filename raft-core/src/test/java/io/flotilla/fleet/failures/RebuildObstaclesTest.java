@@ -82,6 +82,7 @@ class RebuildObstaclesTest {
 
     @Test
     void waitingRemovalIsWithdrawnWhenAnotherVoterFails() {
+        fleet.verifyState(2);
         fleet.stage.hangStore("h2", true);
         var unused = rebuild();
         fleet.until(() -> fleet.host(1).info(1).membership().isChanging());

@@ -114,6 +114,7 @@ class ImpairedClusterTest {
     private static Fleet withWithdrawnRebuild() {
         Fleet fleet = plain();
         fleet.stage.runFor(30_000);
+        fleet.verifyState(2);
         fleet.stage.hangStore("h2", true);
         var unused = fleet.host(3).groups().rebuild(1, Fleet.MEDIUM);
         fleet.until(() -> fleet.host(1).info(1).membership().isChanging());

@@ -108,6 +108,7 @@ class HostCallFormatsTest {
         assertAnswer("h1", "flotilla.member.verify", i64(GROUP) + i64(1), "00");
         fleet.stage.runFor(1_000);
         assertAnswer("h1", "flotilla.member.verify", i64(GROUP) + i64(1), "01");
+        assertAnswer("h1", "flotilla.group.verify", i64(GROUP), "01");
     }
 
     @Test

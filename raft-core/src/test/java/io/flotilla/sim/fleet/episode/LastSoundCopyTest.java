@@ -157,4 +157,27 @@ class LastSoundCopyTest {
                 hosts.host("h3").health().ready(),
                 "h3 holds " + DirectoryHosts.list(hosts.directory("h3").path()));
     }
+
+    @Test
+    void lowerReplicaCountKeepsASoundCopy() throws IOException {
+        hosts.setDamaged("h1", true);
+        hosts.configure(config -> config.withReplicas(1));
+        hosts.writeFor(60_000);
+        assertThat(hosts.voters()).singleElement().matches(hosts::scan);
+    }
+
+    @Test
+    void verificationEndsWhenThatCopyReportsDamage() throws IOException {
+        hosts.setDamaged("h2", true);
+        hosts.crash("h2");
+        hosts.writeFor(3_000);
+        ReplicaDirectory third = hosts.directory("h3");
+        damage("h3");
+        hosts.writeFor(60_000);
+        damage("h1");
+        hosts.writeFor(120_000);
+        hosts.episode.open("h2");
+        hosts.writeFor(60_000);
+        assertThat(third.hasState()).isTrue();
+    }
 }

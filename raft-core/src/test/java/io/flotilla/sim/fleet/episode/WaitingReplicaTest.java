@@ -7,6 +7,7 @@ import io.flotilla.statemachine.StateMachineKind;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -80,5 +81,21 @@ class WaitingReplicaTest {
             stage.hangStore("h2", true);
         }
         write("h1", 60);
+    }
+
+    @Test
+    void slowRetryOfAFailedRestoreTakesEntries() {
+        open(StateMachineKind.ON_DISK);
+        stage.crash("h3");
+        write("h1", 60);
+        episode.open("h3");
+        fault = Fault.RESTORE_THROWS;
+        episode.until(() -> stage.host("h3").status().contains("injected"), "the restore does not fail");
+        fault = Fault.RESTORE_TRICKLES;
+        stage.runFor(120_000);
+        write("h1", 100);
+        stage.crash("h2");
+        stage.runFor(120_000);
+        write("h1", 20);
     }
 }
