@@ -151,10 +151,10 @@ final class ControlWindow {
         long targetNs = baseNs + timings.electionTimeoutNs() / TARGET_DIVISOR;
         double factor = Math.min(MAX_GROWTH, (double) targetNs / (baseNs + controlDelayNs(roundTripNs)));
         aboveFloorNs = messages > MIN_MESSAGES ? nowNs : aboveFloorNs;
-        // A timely round vouches only for as many messages as it carried.
+        // A timely round vouches only for as many messages as were in flight.
         messages = factor < 1
                 ? Math.max(MIN_MESSAGES, (long) (messages * factor))
-                : Math.max(messages, (long) (Math.min(messages, sum(inRound)) * factor));
+                : Math.max(messages, (long) (Math.min(messages, sum(taken)) * factor));
     }
 
     private boolean isCongestedAt(long roundTripNs) {

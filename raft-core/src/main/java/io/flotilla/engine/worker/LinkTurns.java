@@ -83,7 +83,10 @@ public record LinkTurns(PeerLinks links, Timers timers) {
         if (free.size() < live.size() && !suffice.test(free)) {
             return false;
         }
-        live.forEach(link -> link.take(turn, nowNs));
+        // A read that can do without a full link must leave its turns to the reads that need it.
+        live.stream()
+                .filter(link -> turn != Turn.READ || !link.refuses(turn, nowNs))
+                .forEach(link -> link.take(turn, nowNs));
         return true;
     }
 }
