@@ -1,5 +1,8 @@
 package io.flotilla.sim.fleet.episode;
 
+import java.util.ArrayList;
+import java.util.concurrent.CompletableFuture;
+import java.time.Duration;
 import static io.flotilla.sim.fleet.episode.ThinLinkHosts.HOSTS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -44,6 +47,30 @@ class ThinLinkTest {
             hosts.load(HOSTS, 350, 8);
 
             assertThat(hosts.load(HOSTS, 350, 2)).matches(ThinLinkHosts.Results::keptUp);
+        }
+    }
+
+    @Test
+    void readsThatNeedASlowPeerGetItsTurns() {
+        try (ThinLinkHosts hosts = new ThinLinkHosts(1, GROUPS, 4)) {
+            for (int group = 1; group <= GROUPS; group++) {
+                var unused = hosts.host(1).transferLeadership(group, group > 190 ? 3 : 1, ThinLinkHosts.TIMEOUT);
+            }
+            hosts.stage.runFor(3000);
+            List<CompletableFuture<?>> reads = new ArrayList<>();
+            for (int i = 0; i < 9000; i++) {
+                if (i == 3000) {
+                    hosts.stage.setDelay("h1", "h3", 150);
+                    hosts.stage.setDelay("h3", "h1", 150);
+                }
+                long group = i % 100 == 99 ? 191 + i / 100 % 10 : 1 + i % 190;
+                reads.add(hosts.host(1).read(group, new byte[1], Duration.ofSeconds(2)));
+                if (i % 20 == 19) {
+                    hosts.stage.runFor(20);
+                }
+            }
+            hosts.stage.runFor(3000);
+            assertThat(reads).allMatch(read -> read.isDone() && !read.isCompletedExceptionally());
         }
     }
 }
