@@ -5,7 +5,9 @@ public enum Lane {
     /** Messages of all groups. */
     MESSAGES(0),
     /** Reserved for snapshot chunks, and not used yet. */
-    SNAPSHOTS(1);
+    SNAPSHOTS(1),
+    /** The requests of a client, and the responses to them. Releases up to 0.6 refuse it. */
+    CLIENT(2);
 
     private final int code;
 

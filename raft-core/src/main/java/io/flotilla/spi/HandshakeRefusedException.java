@@ -10,7 +10,13 @@ public final class HandshakeRefusedException extends Exception {
         HOST(4),
         STORE_INCARNATION(5),
         CERTIFICATE(6),
-        LIMITS(7);
+        LIMITS(7),
+        /**
+         * The server accepts no clients, or not this one.
+         *
+         * @since 0.7
+         */
+        ACCESS(8);
 
         private final int code;
 

@@ -18,6 +18,17 @@ public interface Transport extends AutoCloseable {
      */
     void start(TransportListener listener) throws TransportException;
 
+    /**
+     * Passes the connections of clients to {@code acceptor} from now on. Until then, they are closed without an answer.
+     * Called at most once, after {@link #start}.
+     *
+     * @return false if this transport cannot carry clients, which is the default
+     * @since 0.7
+     */
+    default boolean acceptClients(ClientAcceptor acceptor) {
+        return false;
+    }
+
     /** Replaces the peer addresses, and reconnects to hosts whose address changed. Thread safe. */
     void setAddresses(Map<String, String> hostIdToAddress);
 

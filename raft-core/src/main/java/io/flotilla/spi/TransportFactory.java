@@ -12,4 +12,16 @@ public interface TransportFactory {
      * @throws TransportException if settings conflict or files are unusable
      */
     Transport create(String deployment, String hostId, String listenAddress, Clock clock) throws TransportException;
+
+    /**
+     * Creates the transport of a client.
+     *
+     * @param deployment the deployment name, which the certificates of the client and the servers must carry
+     * @throws TransportException if settings conflict or files are unusable. The default always throws it
+     * @since 0.7
+     */
+    default ClientTransport createClient(String deployment, Clock clock) throws TransportException {
+        throw new TransportException(
+                getClass().getName() + " has no transport for clients; use NettyTransport.factory", null);
+    }
 }
