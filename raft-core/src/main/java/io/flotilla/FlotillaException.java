@@ -68,6 +68,19 @@ public abstract sealed class FlotillaException extends RuntimeException {
                     null,
                     true);
         }
+
+        /**
+         * Creates the error that a server has reported to a client.
+         *
+         * @since 0.7
+         */
+        public static UnknownGroup remote(String message) {
+            return new UnknownGroup(message);
+        }
+
+        private UnknownGroup(String message) {
+            super(Outcome.NOT_APPLIED, message, null, false);
+        }
     }
 
     /**
@@ -282,6 +295,17 @@ public abstract sealed class FlotillaException extends RuntimeException {
         /** Returns the first index that the log still had. */
         public long firstIndex() {
             return firstIndex;
+        }
+    }
+
+    /**
+     * A server's {@link ClientAccess} does not allow the request, or the server accepts no clients.
+     *
+     * @since 0.7
+     */
+    public static final class PermissionDenied extends FlotillaException {
+        public PermissionDenied(String message) {
+            super(Outcome.NOT_APPLIED, message, null, false);
         }
     }
 

@@ -12,9 +12,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A typed view of one group, with commands {@code C}, queries {@code Q} and results {@code R}. It works on any host;
- * only {@link #proposeInTerm}, {@link #readAtIndex} and {@link #staleRead} need a local replica. Immutable, thread safe
- * and cheap to create.
+ * A typed view of one group, with commands {@code C}, queries {@code Q} and results {@code R}. It works on any host,
+ * and on a {@link ClusterClient}. Only {@link #proposeInTerm}, {@link #readAtIndex} and {@link #staleRead} need a host
+ * with a replica; on a client they fail with {@link FlotillaException.InvalidRequest}. Immutable, thread safe and cheap
+ * to create.
  *
  * <pre>{@code
  * GroupClient<Transfer, Integer, Statement> book = GroupClient.of(host, groupId, codec);
@@ -36,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 public final class GroupClient<C, Q, R> {
-    private final NodeHost host;
+    private final GroupCaller host;
     private final long groupId;
     private final GroupCodec<C, Q, R> codec;
 
@@ -56,7 +57,7 @@ public final class GroupClient<C, Q, R> {
      */
     public record Executed<C>(long index, C command) {}
 
-    private GroupClient(NodeHost host, long groupId, GroupCodec<C, Q, R> codec) {
+    private GroupClient(GroupCaller host, long groupId, GroupCodec<C, Q, R> codec) {
         this.host = Objects.requireNonNull(host, "host");
         this.groupId = groupId;
         this.codec = Objects.requireNonNull(codec, "codec");
@@ -65,6 +66,15 @@ public final class GroupClient<C, Q, R> {
     /** Returns a client of a group, without checking that the group exists. The caller still owns {@code host}. */
     public static <C, Q, R> GroupClient<C, Q, R> of(NodeHost host, long groupId, GroupCodec<C, Q, R> codec) {
         return new GroupClient<>(host, groupId, codec);
+    }
+
+    /**
+     * As {@link #of(NodeHost, long, GroupCodec)}, for a host or a {@link ClusterClient}.
+     *
+     * @since 0.7
+     */
+    public static <C, Q, R> GroupClient<C, Q, R> of(GroupCaller caller, long groupId, GroupCodec<C, Q, R> codec) {
+        return new GroupClient<>(caller, groupId, codec);
     }
 
     /** Returns the group of this client. */
@@ -82,7 +92,7 @@ public final class GroupClient<C, Q, R> {
      */
     public CompletableFuture<Applied<R>> proposeInTerm(long term, C command, Duration timeout) {
         return call(
-                () -> host.proposeInTerm(groupId, term, encode(codec.commands(), command), timeout),
+                () -> local("proposeInTerm").proposeInTerm(groupId, term, encode(codec.commands(), command), timeout),
                 this::decodeApplied);
     }
 
@@ -142,24 +152,30 @@ public final class GroupClient<C, Q, R> {
 
     /** Performs a linearizable read; see {@link NodeHost#read}. */
     public CompletableFuture<R> read(Q query, Duration timeout) {
-        return call(() -> host.read(groupId, encode(codec.queries(), query), timeout), this::decodeAnswer);
+        return host instanceof NodeHost local // which may read without a copy of the query
+                ? call(() -> local.read(groupId, encode(codec.queries(), query), timeout), this::decodeAnswer)
+                : call(() -> host.query(groupId, encode(codec.queries(), query), timeout), this::decodeAnswer);
     }
 
     /** Reads under the leader's lease if it has one; see {@link Reads#withLease}. */
     public CompletableFuture<R> readWithLease(Q query, Duration timeout) {
-        return call(() -> host.reads().withLease(groupId, encode(codec.queries(), query), timeout), this::decodeAnswer);
+        return host instanceof NodeHost local
+                ? call(
+                        () -> local.reads().withLease(groupId, encode(codec.queries(), query), timeout),
+                        this::decodeAnswer)
+                : call(() -> host.queryWithLease(groupId, encode(codec.queries(), query), timeout), this::decodeAnswer);
     }
 
     /** Reads the local replica once it has applied {@code index}; see {@link Reads#atIndex}. */
     public CompletableFuture<R> readAtIndex(long index, Q query, Duration timeout) {
         return call(
-                () -> host.reads().atIndex(groupId, index, encode(codec.queries(), query), timeout),
+                () -> local("readAtIndex").reads().atIndex(groupId, index, encode(codec.queries(), query), timeout),
                 this::decodeAnswer);
     }
 
     /** Reads the local replica on the calling thread, and throws any failure; see {@link NodeHost#staleRead}. */
     public R staleRead(Q query) {
-        return decodeAnswer(host.staleRead(groupId, encode(codec.queries(), query)));
+        return decodeAnswer(local("staleRead").staleRead(groupId, encode(codec.queries(), query)));
     }
 
     /**
@@ -167,13 +183,21 @@ public final class GroupClient<C, Q, R> {
      * cannot be decoded ends the subscription with {@link FlotillaException.InvalidRequest}, which names its index.
      */
     public Flow.Publisher<Executed<C>> subscribe(long fromIndex) {
-        Flow.Publisher<LogEntry> entries = host.reads().subscribe(groupId, fromIndex);
+        Flow.Publisher<LogEntry> entries = host.subscribe(groupId, fromIndex);
         return subscriber -> entries.subscribe(new DecodingSubscriber(subscriber));
     }
 
     /** Returns the index from which to {@link #subscribe} to new commands only; see {@link Reads#nextIndex}. */
     public CompletableFuture<Long> nextIndex(Duration timeout) {
-        return host.reads().nextIndex(groupId, timeout);
+        return host.nextIndex(groupId, timeout);
+    }
+
+    private NodeHost local(String call) {
+        if (host instanceof NodeHost local) {
+            return local;
+        }
+        throw new FlotillaException.InvalidRequest(
+                call + " needs a host with a replica of group " + groupId + "; on a client, use propose or read");
     }
 
     /** Like {@code thenApply}, but does not wrap failures, and propagates cancellation so that retries end. */

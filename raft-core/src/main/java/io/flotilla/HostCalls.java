@@ -28,6 +28,17 @@ public interface HostCalls {
     void register(String name, Service service);
 
     /**
+     * As {@link #register(String, Service)}, and opens the service to {@link ClusterClient#call}. All other services
+     * are closed to clients.
+     *
+     * @param role the role that a client needs
+     * @since 0.7
+     */
+    default void register(String name, ClientAccess.Role role, Service service) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
      * Sends a request once, to another host or to this one.
      *
      * @param request at most 1,000,000 bytes; copied before the call returns

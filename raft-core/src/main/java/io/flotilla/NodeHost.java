@@ -5,6 +5,7 @@ import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
+import io.flotilla.host.HostReads;
 import io.flotilla.host.assembly.HostAssembly;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.model.Membership;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -49,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  * apply or callback threads, where they must not block. Blocking methods are documented as such, and throw
  * {@link FlotillaException.WouldDeadlock} when called from a callback or an engine thread.
  */
-public final class NodeHost implements AutoCloseable {
+public final class NodeHost implements GroupCaller, AutoCloseable {
     private final HostAssembly host;
 
     private NodeHost(HostAssembly host) {
@@ -123,6 +125,7 @@ public final class NodeHost implements AutoCloseable {
      *     if a forwarded command was applied but its result is too large to be sent. Check
      *     {@link FlotillaException#outcome} before retrying
      */
+    @Override
     public CompletableFuture<ProposalResult> propose(long groupId, byte[] payload, Duration timeout) {
         Objects.requireNonNull(payload, "payload");
         return host.requests.propose(groupId, payload.length, payload, null, 0, timeout, Routing.FORWARD);
@@ -164,6 +167,7 @@ public final class NodeHost implements AutoCloseable {
      * Proposes or repeats a command that a session has prepared, on this host or on another. It is retried until the
      * deadline, and applied at most once. See {@link Session#propose(byte[], Duration)} for errors.
      */
+    @Override
     public CompletableFuture<ProposalResult> propose(SessionCommand command, Duration timeout) {
         return host.sessions.repeat(command, timeout);
     }
@@ -173,6 +177,7 @@ public final class NodeHost implements AutoCloseable {
      *
      * @return fails with {@link FlotillaException.Unsupported} if a member of the group runs an older release
      */
+    @Override
     public CompletableFuture<Session> openSession(long groupId, Duration timeout) {
         return host.calls.openSession(groupId, timeout);
     }
@@ -185,7 +190,28 @@ public final class NodeHost implements AutoCloseable {
         return host.reads.linearizable(groupId, query, timeout);
     }
 
+    @Override
+    public CompletableFuture<byte @Nullable []> query(long groupId, byte[] query, Duration timeout) {
+        return HostReads.asBytes(host.reads.linearizable(groupId, query.clone(), timeout));
+    }
+
+    @Override
+    public CompletableFuture<byte @Nullable []> queryWithLease(long groupId, byte[] query, Duration timeout) {
+        return HostReads.asBytes(host.reads.withLease(groupId, query.clone(), timeout));
+    }
+
+    @Override
+    public Flow.Publisher<LogEntry> subscribe(long groupId, long fromIndex) {
+        return host.reads.subscribe(groupId, fromIndex);
+    }
+
+    @Override
+    public CompletableFuture<Long> nextIndex(long groupId, Duration timeout) {
+        return host.reads.nextIndex(groupId, timeout);
+    }
+
     /** Returns the API for exactly-once proposals, whose sessions this host manages. */
+    @Override
     public ManagedSessions sessions() {
         return host.sessions;
     }

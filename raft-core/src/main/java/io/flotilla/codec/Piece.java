@@ -1,6 +1,7 @@
 package io.flotilla.codec;
 
 import io.flotilla.spi.BadFrameException;
+import java.util.Arrays;
 
 /**
  * A range of a command, query or result that does not fit in a frame. The receiver checks the range.
@@ -10,6 +11,12 @@ import io.flotilla.spi.BadFrameException;
  */
 @SuppressWarnings("ArrayRecordComponent") // instances are never compared
 public record Piece(int totalBytes, int offset, byte[] bytes) {
+    /** A copy of up to {@code maxBytes} of {@code message}, from {@code offset}. */
+    public static Piece of(byte[] message, int offset, int maxBytes) {
+        int end = offset + Math.min(maxBytes, message.length - offset);
+        return new Piece(message.length, offset, Arrays.copyOfRange(message, offset, end));
+    }
+
     /** Whether this piece ends its message. */
     public boolean isLast() {
         return (long) offset + bytes.length >= totalBytes;

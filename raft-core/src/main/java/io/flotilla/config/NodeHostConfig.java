@@ -1,5 +1,6 @@
 package io.flotilla.config;
 
+import io.flotilla.ClientAccess;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostListener;
 import io.flotilla.HostMetrics;
@@ -166,7 +167,7 @@ public final class NodeHostConfig {
         });
     }
 
-    private static void requireAddress(List<String> problems, String what, String address, int lowestPort) {
+    static void requireAddress(List<String> problems, String what, String address, int lowestPort) {
         int colon = address.lastIndexOf(':');
         String port = address.substring(colon + 1);
         boolean good = colon > 0 && address.length() <= Limits.MAX_NAME_BYTES && port.matches("[0-9]{1,5}");
@@ -175,7 +176,17 @@ public final class NodeHostConfig {
         }
     }
 
-    private static void throwIfProblems(List<String> problems) {
+    static void checkMessageBytes(List<String> problems, int maxMessageBytes, long maxBytesInMemory) {
+        if (maxMessageBytes < Limits.MAX_PAYLOAD_BYTES || maxMessageBytes > Limits.MAX_LARGE_MESSAGE_BYTES) {
+            problems.add("maxMessageBytes must be within " + Limits.MAX_PAYLOAD_BYTES + ".."
+                    + Limits.MAX_LARGE_MESSAGE_BYTES + ", not " + maxMessageBytes);
+        } else if (maxMessageBytes > maxBytesInMemory / 2) {
+            problems.add("maxMessageBytes is " + maxMessageBytes + ", but maxBytesInMemory is " + maxBytesInMemory
+                    + " and must be at least twice that; raise it or the heap, or lower maxMessageBytes");
+        }
+    }
+
+    static void throwIfProblems(List<String> problems) {
         if (!problems.isEmpty()) {
             throw new FlotillaException.InvalidRequest(String.join("; ", problems));
         }
@@ -226,6 +237,24 @@ public final class NodeHostConfig {
         return values.completionExecutor;
     }
 
+    /**
+     * The value of {@link Builder#clients}; null if this host refuses clients.
+     *
+     * @since 0.7
+     */
+    public @Nullable ClientAccess clients() {
+        return values.clients;
+    }
+
+    /**
+     * The value of {@link Builder#maxClients}.
+     *
+     * @since 0.7
+     */
+    public int maxClients() {
+        return values.maxClients;
+    }
+
     /** Collects the settings; {@link #build} checks them together. */
     public static final class Builder {
         private final String deployment;
@@ -253,6 +282,8 @@ public final class NodeHostConfig {
         private int applicationVersion;
         private int maxMessageBytes = Limits.MAX_PAYLOAD_BYTES;
         private @Nullable Boolean joining;
+        private @Nullable ClientAccess clients;
+        private int maxClients = 4096;
 
         private Builder(
                 String deployment, String hostId, Path directory, LogDbFactory logDb, TransportFactory transport) {
@@ -431,6 +462,32 @@ public final class NodeHostConfig {
             return this;
         }
 
+        /**
+         * Accepts the connections of {@link io.flotilla.ClusterClient}s on the listen address, and checks each of their
+         * requests with {@code access}. By default, and with null, clients are refused. Give all hosts the same rules.
+         *
+         * @since 0.7
+         */
+        public Builder clients(@Nullable ClientAccess access) {
+            clients = access;
+            return this;
+        }
+
+        /**
+         * Limits the connections of clients, which do not count against the limit for peers. Each needs a file
+         * descriptor. The default is 4,096.
+         *
+         * @throws FlotillaException.InvalidRequest unless it is at least 1
+         * @since 0.7
+         */
+        public Builder maxClients(int connections) {
+            if (connections < 1) {
+                throw new FlotillaException.InvalidRequest("maxClients must be at least 1, not " + connections);
+            }
+            maxClients = connections;
+            return this;
+        }
+
         /** Sends measurements to {@code receiver}. Off by default. */
         public Builder metrics(@Nullable HostMetrics receiver) {
             metrics = receiver;
@@ -451,14 +508,7 @@ public final class NodeHostConfig {
                 problems.add("advertisedAddress: " + problem);
             }
             checkAddressBook(problems, addresses);
-            if (maxMessageBytes < Limits.MAX_PAYLOAD_BYTES || maxMessageBytes > Limits.MAX_LARGE_MESSAGE_BYTES) {
-                problems.add("maxMessageBytes must be within " + Limits.MAX_PAYLOAD_BYTES + ".."
-                        + Limits.MAX_LARGE_MESSAGE_BYTES + ", not " + maxMessageBytes);
-            } else if (maxMessageBytes > engine.maxBytesInMemory() / 2) {
-                problems.add("maxMessageBytes is " + maxMessageBytes + ", but maxBytesInMemory is "
-                        + engine.maxBytesInMemory()
-                        + " and must be at least twice that; raise it or the heap, or lower maxMessageBytes");
-            }
+            checkMessageBytes(problems, maxMessageBytes, engine.maxBytesInMemory());
             throwIfProblems(problems);
             return new NodeHostConfig(copy());
         }
@@ -486,10 +536,12 @@ public final class NodeHostConfig {
             copy.applicationVersion = applicationVersion;
             copy.maxMessageBytes = maxMessageBytes;
             copy.joining = joining;
+            copy.clients = clients;
+            copy.maxClients = maxClients;
             return copy;
         }
 
-        private static String requireName(String what, String name) {
+        static String requireName(String what, String name) {
             Objects.requireNonNull(name, what);
             int length = name.getBytes(StandardCharsets.UTF_8).length;
             if (!name.matches("[A-Za-z0-9._-]+") || length > Limits.MAX_NAME_BYTES) {

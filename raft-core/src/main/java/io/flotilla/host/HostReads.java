@@ -13,6 +13,7 @@ import io.flotilla.model.EntryCursor;
 import io.flotilla.model.EntryKind;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.EngineThreads;
+import io.flotilla.request.Futures;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.rsm.RunReader;
 import io.flotilla.spi.LogDb;
@@ -58,6 +59,17 @@ public final class HostReads implements Reads {
     @Override
     public CompletableFuture<@Nullable Object> onLeader(long groupId, byte[] query, Duration timeout) {
         return calls.readOnLeader(groupId, query, false, timeout);
+    }
+
+    /** The result of a read whose state machine must answer with bytes. */
+    public static CompletableFuture<byte @Nullable []> asBytes(CompletableFuture<@Nullable Object> read) {
+        return Futures.<@Nullable Object, byte @Nullable []>map(read, answer -> {
+            if (answer != null && !(answer instanceof byte[])) {
+                throw new FlotillaException.LookupFailed(new IllegalArgumentException(
+                        "it returned a " + answer.getClass().getName() + "; this query needs a byte[]"));
+            }
+            return (byte[]) answer;
+        });
     }
 
     @Override

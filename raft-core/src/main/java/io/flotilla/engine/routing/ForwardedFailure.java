@@ -20,6 +20,8 @@ public final class ForwardedFailure {
     private static final int MEMBERSHIP_CHANGED = 12;
     private static final int LOOKUP_FAILED = 13;
     private static final int TOO_BIG = 14;
+    private static final int PERMISSION_DENIED = 15;
+    private static final int UNKNOWN_GROUP = 16;
 
     private ForwardedFailure() {}
 
@@ -29,6 +31,17 @@ public final class ForwardedFailure {
         }
         return new HostResponse.Failed(
                 requestId, codeOf(failure), failure.outcome(), String.valueOf(failure.getMessage()));
+    }
+
+    /** As {@link #toResponse}, with the codes that only clients know. */
+    public static HostResponse.Failed toClientResponse(long requestId, FlotillaException failure) {
+        int code = codeOf(failure);
+        if (failure instanceof FlotillaException.PermissionDenied) {
+            code = PERMISSION_DENIED;
+        } else if (failure instanceof FlotillaException.UnknownGroup) {
+            code = UNKNOWN_GROUP;
+        }
+        return new HostResponse.Failed(requestId, code, failure.outcome(), String.valueOf(failure.getMessage()));
     }
 
     private static int codeOf(FlotillaException failure) {
@@ -62,7 +75,7 @@ public final class ForwardedFailure {
         return INVALID;
     }
 
-    static FlotillaException toException(HostResponse.Failed failed, long groupId) {
+    public static FlotillaException toException(HostResponse.Failed failed, long groupId) {
         Outcome outcome = failed.outcome();
         String message = failed.message();
         return switch (failed.code()) {
@@ -79,6 +92,8 @@ public final class ForwardedFailure {
             case MEMBERSHIP_CHANGED -> new FlotillaException.MembershipChanged(outcome, message);
             case LOOKUP_FAILED -> FlotillaException.LookupFailed.remote(message);
             case TOO_BIG -> new FlotillaException.PayloadTooBig(message);
+            case PERMISSION_DENIED -> new FlotillaException.PermissionDenied(message);
+            case UNKNOWN_GROUP -> FlotillaException.UnknownGroup.remote(message);
             default -> new FlotillaException.Unavailable(outcome, message, null);
         };
     }

@@ -2,17 +2,17 @@ package io.flotilla.engine.routing;
 
 import io.flotilla.codec.Piece;
 
-/** Joins the pieces of one message. Its creator has reserved the memory. Owned by the step worker. */
-final class PieceBuffer {
+/** Joins the pieces of one message. Its creator has reserved the memory. Owned by one thread. */
+public final class PieceBuffer {
     private final byte[] bytes;
     private int length;
 
-    PieceBuffer(int totalBytes) {
+    public PieceBuffer(int totalBytes) {
         this.bytes = new byte[totalBytes];
     }
 
     /** Copies a piece. Returns false, and copies nothing, unless it is the next one. */
-    boolean tryAdd(Piece piece) {
+    public boolean tryAdd(Piece piece) {
         int count = piece.bytes().length;
         if (piece.totalBytes() != bytes.length
                 || piece.offset() != length
@@ -25,11 +25,11 @@ final class PieceBuffer {
         return true;
     }
 
-    boolean isComplete() {
+    public boolean isComplete() {
         return length == bytes.length;
     }
 
-    byte[] bytes() {
+    public byte[] bytes() {
         return bytes;
     }
 }

@@ -5,7 +5,6 @@ import io.flotilla.config.Limits;
 import io.flotilla.engine.flow.PeerSender;
 import io.flotilla.engine.flow.Priority;
 import io.flotilla.engine.flow.Waiter;
-import java.util.Arrays;
 
 /**
  * Sends a large request or result one piece per turn, as bulk data, so that small messages pass it. Owned by the step
@@ -40,7 +39,7 @@ abstract class PieceSender implements Waiter {
     public final void onCredit() {
         int length = nextLength();
         sender.tryAcquire(Priority.BULK, length);
-        send(new Piece(message.length, offset, Arrays.copyOfRange(message, offset, offset + length)));
+        send(Piece.of(message, offset, length));
         offset += length;
         if (offset < message.length) {
             await();

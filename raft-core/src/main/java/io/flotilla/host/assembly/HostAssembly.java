@@ -28,6 +28,8 @@ import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.HostSessions;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.host.consistency.ConsistencyChecks;
+import io.flotilla.host.gateway.ClientGateway;
+import io.flotilla.host.gateway.GatewayContext;
 import io.flotilla.host.monitor.ConditionReporter;
 import io.flotilla.host.monitor.HostLog;
 import io.flotilla.host.monitor.HostMonitor;
@@ -99,6 +101,7 @@ public final class HostAssembly {
     private final ConditionReporter condition;
     private final StateDiskWatch stateDisks;
     private final Copies copies;
+    private final ClientGateway clients;
     private final List<AgentRunner.Running> agents = new ArrayList<>();
     private final CountDownLatch closed = new CountDownLatch(1);
     /** The thread that runs the shutdown; null until {@link #close} is called. */
@@ -122,7 +125,6 @@ public final class HostAssembly {
             this.engine = running;
             this.catalog = new ReplicaCatalog(store, engine.snapshots());
             this.lifecycle = new ReplicaLifecycle(config, engine, catalog, replicas, resolver);
-            ReplicaJoins joins = new ReplicaJoins(engine, lifecycle, resolver);
             this.requests = new RequestIntake(config.hostId(), engine, lifecycle, replicas);
             this.calls = new GroupCalls(requests, replicas, random.nextLong());
             this.sessions = new HostSessions(requests, calls);
@@ -157,9 +159,9 @@ public final class HostAssembly {
                     copies,
                     recovery::missingReplicas,
                     this::agentProblems);
-            events.connect(
-                    engine, catalog, lifecycle, joins, new GroupCallServer(requests, config.placement()), hostCalls);
+            connect(events, resolver);
             this.placement = config.placement() ? new HostPlacement(placementContext(creator), store.records()) : null;
+            this.clients = startGateway();
             store.releaseRecovered();
             startAgents(clock);
         } catch (LogDbException | TransportException | RuntimeException | Error e) {
@@ -193,6 +195,18 @@ public final class HostAssembly {
             release(directory);
             throw e;
         }
+    }
+
+    private void connect(HostEvents events, @Nullable ReplicaResolver resolver) {
+        ReplicaJoins joins = new ReplicaJoins(engine, lifecycle, resolver);
+        events.connect(engine, catalog, lifecycle, joins, new GroupCallServer(requests, config.placement()), hostCalls);
+    }
+
+    private ClientGateway startGateway() {
+        ClientGateway gateway = new ClientGateway(
+                new GatewayContext(config, engine, replicas, requests, calls, hostCalls, subscriptions));
+        gateway.start(transport);
+        return gateway;
     }
 
     private GroupCreator createGroupCreator(@Nullable ReplicaResolver resolver) {
@@ -289,7 +303,7 @@ public final class HostAssembly {
                 new TreeMap<>(transport.connections()),
                 store.info(),
                 engine.counters(),
-                engine.gauges(),
+                clients.addGauges(engine.gauges()),
                 engine.links().info(),
                 engine.logBudget().info(),
                 stateDisks.info(),
@@ -362,6 +376,7 @@ public final class HostAssembly {
                 release(directory);
             }
         } finally {
+            clients.close(AGENT_STOP_MS);
             lifecycle.slots.abandonStops();
             closed.countDown();
             if (interrupted) {

@@ -28,7 +28,7 @@ final class ClientSession implements Session {
 
     private static final byte IN_FLIGHT = 2;
 
-    private final RequestIntake requests;
+    private final RequestPort requests;
     private final long groupId;
     private final long id;
     private final long token;
@@ -44,7 +44,7 @@ final class ClientSession implements Session {
     private long next = 1;
     private volatile boolean closed;
 
-    ClientSession(RequestIntake requests, long groupId, long id, long token) {
+    ClientSession(RequestPort requests, long groupId, long id, long token) {
         this.requests = requests;
         this.groupId = groupId;
         this.id = id;
@@ -111,7 +111,7 @@ final class ClientSession implements Session {
                     Outcome.NOT_APPLIED,
                     "session " + id + " of group " + groupId + " is closed or was evicted; open a new one");
         }
-        byte[] entry = state == IN_FLIGHT && RequestIntake.isLarge(payload.length)
+        byte[] entry = state == IN_FLIGHT && RequestPort.isLarge(payload.length)
                 ? requests.copyLarge(groupId, payload.length, () -> encode(payload))
                 : encode(payload);
         synchronized (lock) {

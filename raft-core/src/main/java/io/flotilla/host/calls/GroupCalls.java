@@ -6,7 +6,6 @@ import io.flotilla.LeaderInfo;
 import io.flotilla.Routing;
 import io.flotilla.client.Session;
 import io.flotilla.codec.GroupCall;
-import io.flotilla.codec.SessionEntry;
 import io.flotilla.engine.runtime.SplitMixRandom;
 import io.flotilla.host.calls.RetriedRequest.Effect;
 import io.flotilla.host.replicas.LocalReplicas;
@@ -35,7 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Calls that work on any host: they use the local replica if there is one, and otherwise the leader's. Thread safe. */
-public final class GroupCalls {
+public final class GroupCalls implements SessionOpener {
     private final RequestIntake requests;
     private final LocalReplicas replicas;
     /** The source of random tokens. Guarded by its own monitor. */
@@ -195,35 +194,25 @@ public final class GroupCalls {
         return committed != null && committed.membership().features().supports(feature);
     }
 
+    /** Records that the group uses sessions. Needs no message if the local replica knows that already. */
+    public CompletableFuture<@Nullable Void> useSessions(long groupId, Duration timeout) {
+        return usesFeature(groupId, GroupFeatures.SESSIONS)
+                ? CompletableFuture.completedFuture(null)
+                : useFeature(groupId, GroupFeatures.SESSIONS, 0, timeout);
+    }
+
+    @Override
     public CompletableFuture<Session> openSession(long groupId, Duration timeout) {
         long deadlineNs = requests.nowNs() + Request.timeoutNs(timeout);
         long token = nextToken();
-        byte[] entry = SessionEntry.encode(SessionEntry.OPEN, 0, token, new byte[0]);
-        CompletableFuture<@Nullable Void> supported = usesFeature(groupId, GroupFeatures.SESSIONS)
-                ? CompletableFuture.completedFuture(null)
-                : useFeature(groupId, GroupFeatures.SESSIONS, 0, timeout);
-        // A retry may open a second session, which is never used and eventually evicted.
         return Futures.then(
-                supported,
-                nothing -> new SessionProposal(requests, groupId, entry, Effect.NONE_YET)
-                        .start(deadlineNs - requests.nowNs())
-                        .thenApply(opened -> new ClientSession(requests, groupId, opened.index(), token)));
+                useSessions(groupId, timeout),
+                nothing -> SessionOpener.open(requests, groupId, token, deadlineNs - requests.nowNs()));
     }
 
     private <R extends @Nullable Object> CompletableFuture<R> callWithRetries(
-            long group, GroupCall<R> call, Effect effect, Duration timeout) {
-        return new RetriedRequest<R>(requests, group, effect) {
-            @Override
-            GroupCallRequest<R> newAttempt(long timeoutNs) {
-                return new GroupCallRequest<>(groupId, call, timeoutNs, Routing.FORWARD);
-            }
-
-            @Override
-            protected int requestBytes() {
-                GroupCall<?> sent = call;
-                return sent instanceof GroupCall.Query query ? query.query().length : 0;
-            }
-        }.start(Request.timeoutNs(timeout));
+            long groupId, GroupCall<R> call, Effect effect, Duration timeout) {
+        return new RetriedCall<>(requests, groupId, call, effect).start(Request.timeoutNs(timeout));
     }
 
     private <R extends @Nullable Object> CompletableFuture<R> callOnce(

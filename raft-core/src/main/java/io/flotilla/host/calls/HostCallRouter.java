@@ -1,5 +1,6 @@
 package io.flotilla.host.calls;
 
+import io.flotilla.ClientAccess;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostCalls;
 import io.flotilla.Outcome;
@@ -13,6 +14,7 @@ import io.flotilla.request.HostCallRequest;
 import io.flotilla.request.Request;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Function;
@@ -27,6 +29,7 @@ public final class HostCallRouter implements HostCalls {
     private final Engine engine;
     private final RequestIntake requests;
     private final Map<String, Service> services = new ConcurrentSkipListMap<>();
+    private final Map<String, ClientAccess.Role> clientRoles = new ConcurrentSkipListMap<>();
 
     public HostCallRouter(Engine engine, RequestIntake requests) {
         this.engine = engine;
@@ -39,6 +42,18 @@ public final class HostCallRouter implements HostCalls {
             throw new FlotillaException.InvalidRequest(
                     "the service name \"" + name + "\" is taken or does not match " + NAME);
         }
+    }
+
+    @Override
+    public void register(String name, ClientAccess.Role role, Service service) {
+        Objects.requireNonNull(role, "role");
+        register(name, service);
+        clientRoles.put(name, role);
+    }
+
+    /** The role that a client needs to call a service; null if the service is closed to clients. */
+    public ClientAccess.@Nullable Role clientRole(String name) {
+        return clientRoles.get(name);
     }
 
     /** Serves an internal call. The handler runs on an engine thread, and must not block. */
@@ -96,12 +111,20 @@ public final class HostCallRouter implements HostCalls {
         return engine.incarnations().reports().lacksFeature(hostId, bits);
     }
 
-    private @Nullable FlotillaException refusal(String hostId, String service, byte[] request) {
+    /** Why no host would accept this call; null if it is well formed. */
+    public static @Nullable FlotillaException malformed(String service, byte[] request) {
         if (!NAME.matcher(service).matches()) {
             return new FlotillaException.InvalidRequest("the service name \"" + service + "\" does not match " + NAME);
         }
-        if (request.length > MAX_REQUEST_BYTES) {
-            return new FlotillaException.PayloadTooBig(request.length, MAX_REQUEST_BYTES);
+        return request.length > MAX_REQUEST_BYTES
+                ? new FlotillaException.PayloadTooBig(request.length, MAX_REQUEST_BYTES)
+                : null;
+    }
+
+    private @Nullable FlotillaException refusal(String hostId, String service, byte[] request) {
+        FlotillaException malformed = malformed(service, request);
+        if (malformed != null) {
+            return malformed;
         }
         if (engine.incarnations().lacksFeature(hostId, Handshake.HOST_CALLS)) {
             return new FlotillaException.Unsupported("host " + hostId + " runs an older release; upgrade it first");

@@ -13,9 +13,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Proposes commands through the sessions that a host shares between its callers. Thread safe. */
+/** Proposes commands through the sessions that a host or a client shares between its callers. Thread safe. */
 public final class HostSessions implements ManagedSessions {
-    private final RequestIntake requests;
+    private final RequestPort requests;
     private final SessionPool forProposals;
     /**
      * Prepared commands have their own sessions, so that other proposals do not push them out of the window of sequence
@@ -23,7 +23,7 @@ public final class HostSessions implements ManagedSessions {
      */
     private final SessionPool forPrepared;
 
-    public HostSessions(RequestIntake requests, GroupCalls calls) {
+    public HostSessions(RequestPort requests, SessionOpener calls) {
         this.requests = requests;
         this.forProposals = new SessionPool(requests, calls);
         this.forPrepared = new SessionPool(requests, calls);
@@ -71,6 +71,13 @@ public final class HostSessions implements ManagedSessions {
                 };
         requests.metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
         return proposal.start(Request.timeoutNs(timeout));
+    }
+
+    /** Closes the sessions of {@link #propose}. Those of {@link #prepare} stay, for stored commands. */
+    public CompletableFuture<@Nullable Void> close(Duration timeout) {
+        return Futures.allSettled(forProposals.sessions().stream()
+                .map(session -> session.close(timeout))
+                .toList());
     }
 
     /** Drops the sessions of a destroyed group. Does not block. */

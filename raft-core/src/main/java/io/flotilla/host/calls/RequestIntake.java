@@ -5,7 +5,6 @@ import io.flotilla.HostMetrics;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
-import io.flotilla.config.Limits;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.flow.Timings;
 import io.flotilla.engine.routing.RoutingErrors;
@@ -33,12 +32,11 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Checks requests against the host's state and limits, and queues them for their step worker. Thread safe. */
-public final class RequestIntake {
+public final class RequestIntake implements RequestPort {
     private final String hostId;
     private final Engine engine;
     private final ReplicaLifecycle lifecycle;
@@ -65,7 +63,7 @@ public final class RequestIntake {
         }
         byte[] copy;
         try {
-            copy = isLarge(length)
+            copy = RequestPort.isLarge(length)
                     ? copyLarge(groupId, length, () -> copy(length, payload, buffer, offset))
                     : copy(length, payload, buffer, offset);
         } catch (FlotillaException e) {
@@ -98,39 +96,17 @@ public final class RequestIntake {
         return countAndOffer(new FencedProposal(groupId, term, EntryKind.COMMAND, copy, Request.timeoutNs(timeout), 0));
     }
 
-    static boolean isLarge(int length) {
-        return length > Limits.MAX_FRAME_BYTES;
-    }
-
-    /** Copies a command. Throws as {@link #copyLarge} does. */
-    byte[] copyOf(long groupId, byte[] payload) {
-        return isLarge(payload.length) ? copyLarge(groupId, payload.length, payload::clone) : payload.clone();
-    }
-
-    /**
-     * Makes the copy of a large command under a permit, so that many callers at once cannot fill the heap with copies
-     * that are then refused.
-     *
-     * @throws FlotillaException if the group has no memory for it, or its replica is stopping
-     */
-    byte[] copyLarge(long groupId, int length, Supplier<byte[]> copier) {
-        MemoryLimit limit = limitOf(groupId);
-        if (!limit.tryAcquire(length)) {
-            ReplicaHandle handle = replicas.member(groupId);
-            throw handle == null ? RoutingErrors.remoteLimitReached() : handle.busyError(length);
-        }
-        try {
-            return copier.get();
-        } finally {
-            limit.release(length);
-        }
+    @Override
+    public FlotillaException busyError(long groupId, long bytes) {
+        ReplicaHandle handle = replicas.member(groupId);
+        return handle == null ? RoutingErrors.remoteLimitReached() : handle.busyError(bytes);
     }
 
     private CompletableFuture<ProposalResult> refuse(FlotillaException cause) {
         return metrics().countRefusal(HostMetrics.Operation.PROPOSAL, cause);
     }
 
-    /** Gives a request its memory permit and queues it, or fails it. */
+    @Override
     public void offer(RoutedRequest<?> request) {
         FlotillaException refusal = refusal(request.timeoutNs());
         if (refusal == null
@@ -169,8 +145,8 @@ public final class RequestIntake {
         return request.acquirePermit(handle.limit()) ? null : handle.busyError(request.weight());
     }
 
-    /** The memory limit that proposals to this group count against. */
-    MemoryLimit limitOf(long groupId) {
+    @Override
+    public MemoryLimit limitOf(long groupId) {
         ReplicaHandle handle = replicas.member(groupId);
         return handle == null ? engine.memory().remoteGroup(groupId) : handle.limit();
     }
@@ -181,15 +157,14 @@ public final class RequestIntake {
         }
     }
 
-    /**
-     * Calls {@code then} after {@code delayNs}. If the host is overloaded or closes, calls it with an error instead.
-     */
+    @Override
     public void delay(long groupId, long delayNs, CallerFuture.Observer<@Nullable Void> then) {
         DelayRequest delay = new DelayRequest(groupId, delayNs);
         delay.observe(then);
         enqueue(delay);
     }
 
+    @Override
     public MessageLimits limits() {
         return engine.messageLimits();
     }
@@ -203,7 +178,12 @@ public final class RequestIntake {
         return Duration.ofNanos(timings().attemptTimeoutNs());
     }
 
-    /** False if this host or its replica has failed, so that a retry is pointless. */
+    @Override
+    public long attemptTimeoutNs() {
+        return timings().attemptTimeoutNs();
+    }
+
+    @Override
     public boolean canRoute(long groupId) {
         ReplicaHandle handle = replicas.member(groupId);
         return isOperating() && (handle == null || !handle.status().hasFailed());
@@ -234,11 +214,13 @@ public final class RequestIntake {
                 && handle.membership().voters().containsKey(handle.config().replicaId());
     }
 
+    @Override
     public long nowNs() {
         return engine.clock().nanoTime();
     }
 
-    Measurements metrics() {
+    @Override
+    public Measurements metrics() {
         return engine.metrics();
     }
 
@@ -267,8 +249,8 @@ public final class RequestIntake {
         return request;
     }
 
-    @Nullable
-    public FlotillaException refusal(long timeoutNs) {
+    @Override
+    public @Nullable FlotillaException refusal(long timeoutNs) {
         if (lifecycle.isClosed()) {
             return new FlotillaException.Stopped(Outcome.NOT_APPLIED, "host " + hostId + " is closed");
         }
@@ -300,8 +282,8 @@ public final class RequestIntake {
         }
     }
 
-    /** What to check after a group has not answered in time. */
-    String timeoutRemedy(long groupId) {
+    @Override
+    public String timeoutRemedy(long groupId) {
         List<String> silent = replicas.member(groupId) != null
                 ? List.of()
                 : engine.links().hosts().stream()

@@ -22,12 +22,12 @@ public abstract class RetriedRequest<T extends @Nullable Object> extends RetryLo
     private Effect effect;
     private boolean mayHaveRunEarlier;
 
-    RetriedRequest(RequestIntake requests, long groupId, Effect effect) {
+    protected RetriedRequest(RequestPort requests, long groupId, Effect effect) {
         super(requests, groupId);
         this.effect = effect;
     }
 
-    abstract RoutedRequest<T> newAttempt(long timeoutNs);
+    protected abstract RoutedRequest<T> newAttempt(long timeoutNs);
 
     /** Whether an attempt before the latest one may have been applied. */
     final boolean mayHaveRunEarlier() {

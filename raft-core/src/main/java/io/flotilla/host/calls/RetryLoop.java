@@ -16,7 +16,7 @@ public abstract class RetryLoop<T extends @Nullable Object> extends CallerFuture
         implements CallerFuture.Observer<T> {
     private static final long PAUSE_NS = 10_000_000L;
 
-    protected final RequestIntake requests;
+    protected final RequestPort requests;
     protected final long groupId;
     private long deadlineNs;
     /** Limits an attempt, because a partitioned leader never answers. Doubled after each timeout. */
@@ -24,7 +24,7 @@ public abstract class RetryLoop<T extends @Nullable Object> extends CallerFuture
 
     private int failures;
 
-    protected RetryLoop(RequestIntake requests, long groupId) {
+    protected RetryLoop(RequestPort requests, long groupId) {
         this.requests = requests;
         this.groupId = groupId;
     }
@@ -65,7 +65,7 @@ public abstract class RetryLoop<T extends @Nullable Object> extends CallerFuture
         // A retry would send a large request again from its first byte, so its attempt has the whole timeout.
         // The router ends that attempt if the leader falls silent.
         boolean large = Timings.transferAllowanceNs(requestBytes()) > 0;
-        attemptNs = large ? timeoutNs : requests.timings().attemptTimeoutNs();
+        attemptNs = large ? timeoutNs : requests.attemptTimeoutNs();
         attempt(Math.min(attemptNs, timeoutNs), nowNs);
         return this;
     }

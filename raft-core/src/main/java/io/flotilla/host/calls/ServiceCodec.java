@@ -55,7 +55,8 @@ public record ServiceCodec<T>(Function<T, byte[]> encoder, Function<ByteBuffer, 
         return bytes;
     }
 
-    T decode(String service, byte[] bytes) {
+    /** Throws {@link FlotillaException.InvalidRequest} if the bytes are malformed. */
+    public T decode(String service, byte[] bytes) {
         try {
             return decoder.apply(ByteBuffer.wrap(bytes));
         } catch (BufferUnderflowException | IndexOutOfBoundsException e) {

@@ -9,6 +9,7 @@ import io.flotilla.request.MemoryLimit;
 import io.flotilla.request.RoutedRequest;
 import java.time.Duration;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -48,13 +49,13 @@ final class SessionPool {
         }
     }
 
-    private final RequestIntake requests;
-    private final GroupCalls calls;
+    private final RequestPort requests;
+    private final SessionOpener calls;
     private final Map<Long, ClientSession> sessions = new ConcurrentHashMap<>();
     /** The waiters of each group whose session is being opened, in order of arrival. Guarded by {@code this}. */
     private final Map<Long, Set<Waiter>> opening = new TreeMap<>();
 
-    SessionPool(RequestIntake requests, GroupCalls calls) {
+    SessionPool(RequestPort requests, SessionOpener calls) {
         this.requests = requests;
         this.calls = calls;
     }
@@ -64,6 +65,11 @@ final class SessionPool {
     ClientSession find(long groupId) {
         ClientSession session = sessions.get(groupId);
         return session == null || session.isClosed() ? null : session;
+    }
+
+    /** The open sessions, by group id. */
+    List<ClientSession> sessions() {
+        return List.copyOf(new TreeMap<>(sessions).values());
     }
 
     /** Drops a session that has expired, or whose group is gone. Does nothing if it was already replaced. */

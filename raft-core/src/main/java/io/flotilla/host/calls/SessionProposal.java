@@ -11,13 +11,13 @@ import java.util.Arrays;
 public class SessionProposal extends RetriedRequest<ProposalResult> {
     private final byte[] entry;
 
-    public SessionProposal(RequestIntake requests, long groupId, byte[] entry, Effect effect) {
+    public SessionProposal(RequestPort requests, long groupId, byte[] entry, Effect effect) {
         super(requests, groupId, effect);
         this.entry = entry;
     }
 
     @Override
-    final Proposal newAttempt(long timeoutNs) {
+    protected final Proposal newAttempt(long timeoutNs) {
         return new Proposal(groupId, EntryKind.SESSION, entry, timeoutNs, Routing.FORWARD, 0);
     }
 

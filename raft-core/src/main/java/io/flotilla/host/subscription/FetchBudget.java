@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Limits the bytes of large fetches in flight, because each subscriber gets its own copy of a command. Each source host
- * has its own limit and FIFO queue, so that a silent host delays no fetch from another. Owned by the {@link FetchLoop}.
+ * has its own limit and FIFO queue, so that a silent host delays no fetch from another. Owned by the subscription loop.
  */
 final class FetchBudget {
     /** A fetch of up to this size needs no permit. Only such a fetch may wait for new entries. */

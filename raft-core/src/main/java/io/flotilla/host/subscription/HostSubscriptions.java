@@ -6,6 +6,7 @@ import io.flotilla.LogEntry;
 import io.flotilla.Outcome;
 import io.flotilla.codec.LogFetch;
 import io.flotilla.engine.Engine;
+import io.flotilla.engine.runtime.TaskLoop;
 import io.flotilla.host.HostReads;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.HostCallRouter;
@@ -17,13 +18,11 @@ import io.flotilla.request.Request;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.spi.LogDb;
 import java.time.Duration;
-import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.Semaphore;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,10 +34,7 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
 
     private final SubscriptionContext host;
     private final Semaphore remoteFetches = new Semaphore(MAX_REMOTE_FETCHES);
-    /** Guarded by itself, which also guards {@link #closed}. */
-    private final Set<LogSubscription> open = new LinkedHashSet<>();
-
-    private boolean closed;
+    private final OpenSubscriptions open;
 
     public HostSubscriptions(
             Engine engine,
@@ -48,7 +44,7 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
             HostCallRouter hostCalls,
             Groups groups,
             LogDb store) {
-        FetchLoop loop = new FetchLoop(engine);
+        TaskLoop loop = new TaskLoop("subscriptions", engine.clock(), engine::startAgent);
         this.host = new SubscriptionContext(
                 engine,
                 replicas,
@@ -59,37 +55,34 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
                 loop,
                 new LogServer(loop, requests, store),
                 new FetchBudget(),
-                new SubscriberThreads(engine));
+                new SubscriberThreads(engine.clock(), engine::startAgent, engine::startAgent));
+        this.open = new OpenSubscriptions(loop, host.threads());
         hostCalls.register(LogFetcher.SERVICE, this::serveFetch);
         hostCalls.register(RemoteNextIndex.SERVICE, this::serveNextIndex);
     }
 
     @Override
     public Flow.Publisher<LogEntry> subscribe(long groupId, long fromIndex) {
-        if (fromIndex < 1) {
-            throw new FlotillaException.InvalidRequest("fromIndex must be at least 1, not " + fromIndex);
-        }
-        return subscriber -> start(new LogSubscription(host, groupId, fromIndex, subscriber, this::onEnded));
+        return open.publisher(
+                groupId,
+                fromIndex,
+                (onCommands, onError) -> new LogFetcher(host, groupId, fromIndex, onCommands, onError));
     }
 
-    private void start(LogSubscription subscription) {
-        boolean accepted;
-        synchronized (open) {
-            accepted = !closed && open.add(subscription);
-        }
-        if (!accepted) {
-            subscription.fail(closedError());
-        }
-        subscription.start();
-    }
-
-    private void onEnded(LogSubscription subscription) {
-        synchronized (open) {
-            open.remove(subscription);
-        }
+    /**
+     * Serves one fetch of a client from any replica of the group. The batch is empty if no command was found within
+     * {@code waitMs}; its {@code groupUid} is then 0 if no replica has answered.
+     */
+    public CompletableFuture<LogFetch.Batch> fetchForClient(LogFetch request) {
+        return serveRemote(request, fetch -> new ClientFetch(host, fetch).start());
     }
 
     private CompletableFuture<LogFetch.Batch> serveFetch(LogFetch request) {
+        return serveRemote(request, host.server()::fetch);
+    }
+
+    private CompletableFuture<LogFetch.Batch> serveRemote(
+            LogFetch request, Function<LogFetch, CompletableFuture<LogFetch.Batch>> server) {
         if (host.loop().isStopped()) {
             throw closedError();
         }
@@ -98,7 +91,7 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
                     "host " + host.hostId() + " already serves " + MAX_REMOTE_FETCHES + " remote subscriptions");
         }
         return CompletableFuture.completedFuture(request)
-                .thenComposeAsync(host.server()::fetch, host.loop()::execute)
+                .thenComposeAsync(server, host.loop()::execute)
                 .whenComplete((batch, cause) -> remoteFetches.release());
     }
 
@@ -126,13 +119,8 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
 
     /** Fails all subscriptions. Waits up to {@code timeoutMs} for a log read, and as long for the subscribers. */
     public void close(long timeoutMs) {
-        List<LogSubscription> remaining;
-        synchronized (open) {
-            closed = true;
-            remaining = List.copyOf(open);
-        }
         FlotillaException cause = closedError();
-        remaining.forEach(subscription -> subscription.fail(cause));
+        open.close(cause);
         if (host.loop().stop(timeoutMs)) {
             host.server().close(cause);
         }

@@ -7,8 +7,8 @@ import io.flotilla.Outcome;
 import io.flotilla.codec.Handshake;
 import io.flotilla.codec.LogFetch;
 import io.flotilla.engine.flow.Timings;
+import io.flotilla.host.calls.ClientServices;
 import io.flotilla.host.calls.HostService;
-import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.model.Member;
 import io.flotilla.model.Membership;
 import io.flotilla.model.MembershipEntry;
@@ -26,18 +26,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps one subscription's position, and finds a replica that has its next commands. Any full replica will do, because
- * all execute the same commands. Owned by the {@link FetchLoop}.
+ * all execute the same commands. Owned by the subscription loop.
  *
  * <p>A round tries the local replica, and then each other member. When all have failed, the fetcher reads the
  * membership and tries the new members. It then gives up, or starts another round after a pause.
  */
-final class LogFetcher {
-    static final HostService<LogFetch, LogFetch.Batch> SERVICE = new HostService<>(
-            LogFetch.SERVICE,
-            Handshake.SUBSCRIPTIONS,
-            new ServiceCodec<>(LogFetch::encode, in -> LogFetch.decode(ServiceCodec.remaining(in))),
-            request ->
-                    new ServiceCodec<>(LogFetch.Batch::encode, in -> request.decodeBatch(ServiceCodec.remaining(in))));
+final class LogFetcher implements CommandSource {
+    static final HostService<LogFetch, LogFetch.Batch> SERVICE =
+            ClientServices.logFetch(LogFetch.SERVICE, Handshake.SUBSCRIPTIONS);
 
     private static final Logger LOG = LoggerFactory.getLogger(LogFetcher.class);
     private static final int LONG_POLL_MS = 5_000;
@@ -87,8 +83,18 @@ final class LogFetcher {
         this.onError = onError;
     }
 
-    /** Fetches until there is at least one command or a permanent error, and then calls one of the callbacks. */
-    void fetch() {
+    /** Continues where an earlier fetcher has ended, with the size that it was told to fetch next. */
+    void suggest(int bytes) {
+        nextBytes = bytes;
+    }
+
+    /** The position after the commands so far, as a batch with {@code commands}. */
+    LogFetch.Batch position(List<LogEntry> commands) {
+        return new LogFetch.Batch(groupUid, nextIndex, nextBytes, false, "", commands);
+    }
+
+    @Override
+    public void fetch() {
         if (cancelled) {
             return;
         }
@@ -108,7 +114,8 @@ final class LogFetcher {
         }
     }
 
-    void cancel() {
+    @Override
+    public void cancel() {
         cancelled = true;
         if (localFetch != null) {
             localFetch.cancel(false);
@@ -120,7 +127,7 @@ final class LogFetcher {
     }
 
     private void fetchFrom(String source, int waitMs) {
-        int suggested = source.equals(lastSource) ? nextBytes : 0;
+        int suggested = lastSource.isEmpty() || source.equals(lastSource) ? nextBytes : 0;
         int bytes = suggested == LogFetch.LARGE_IS_NEXT ? LogFetch.LARGE_BYTES : suggested;
         Consumer<FlotillaException> failed = cause -> onFailure(source, cause);
         if (bytes > FetchBudget.SMALL_FETCH_BYTES) {

@@ -3,6 +3,7 @@ package io.flotilla.host.subscription;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.LogFetch;
+import io.flotilla.engine.runtime.TaskLoop;
 import io.flotilla.host.calls.RequestIntake;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.spi.LogDb;
@@ -17,18 +18,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves fetches from this host's replicas, for local and remote subscriptions. A fetch at the end of the log waits
- * until the replica applies more. The replica gets no request, so it can sleep. Owned by the {@link FetchLoop}.
+ * until the replica applies more. The replica gets no request, so it can sleep. Owned by the subscription loop.
  */
 final class LogServer {
     /** A replica counts as having subscriptions for this long after its last fetch has ended. */
     private static final long LINGER_MS = 2_000;
 
-    private final FetchLoop loop;
+    private final TaskLoop loop;
     private final RequestIntake requests;
     private final CommandReader reader;
     private final Map<ReplicaHandle, Watch> watches = new LinkedHashMap<>();
 
-    LogServer(FetchLoop loop, RequestIntake requests, LogDb store) {
+    LogServer(TaskLoop loop, RequestIntake requests, LogDb store) {
         this.loop = loop;
         this.requests = requests;
         this.reader = new CommandReader(store);
@@ -69,7 +70,7 @@ final class LogServer {
         private final ReplicaHandle replica;
         private final Set<PendingFetch> waiting = new LinkedHashSet<>(2);
         private final AtomicBoolean notified = new AtomicBoolean();
-        private FetchLoop.@Nullable Timer removal;
+        private TaskLoop.@Nullable Timer removal;
         /** The last fetch whose first entry did not fit. Equal fetches get its response without another log read. */
         private @Nullable Oversized oversized;
 
@@ -92,7 +93,7 @@ final class LogServer {
             PendingFetch fetch = new PendingFetch(request, new CompletableFuture<>());
             loop.cancel(removal);
             waiting.add(fetch);
-            FetchLoop.Timer timeout =
+            TaskLoop.Timer timeout =
                     request.waitMs() > 0 ? loop.schedule(request.waitMs(), () -> tryAnswer(fetch, true)) : null;
             var unused = fetch.result.whenComplete((batch, cause) -> {
                 loop.cancel(timeout);

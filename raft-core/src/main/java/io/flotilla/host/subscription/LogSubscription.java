@@ -1,6 +1,7 @@
 package io.flotilla.host.subscription;
 
 import io.flotilla.LogEntry;
+import io.flotilla.engine.runtime.TaskLoop;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
@@ -12,17 +13,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes the batches of a {@link LogFetcher} to one subscriber, as its demand allows. The next batch is fetched only
+ * Passes the batches of a {@link CommandSource} to one subscriber, as its demand allows. The next batch is fetched only
  * when the last has been delivered. Thread safe: {@link #lock} guards the state, and is never held during a signal.
  */
 final class LogSubscription implements Flow.Subscription {
     private static final Logger LOG = LoggerFactory.getLogger(LogSubscription.class);
 
-    private final SubscriptionContext host;
+    private final TaskLoop loop;
+    private final SubscriberThreads threads;
     private final long groupId;
     private final Flow.Subscriber<? super LogEntry> subscriber;
     private final Consumer<LogSubscription> onEnded;
-    private final LogFetcher fetcher;
+    private final CommandSource fetcher;
     private final Object lock = new Object();
 
     private Queue<LogEntry> batch = new ArrayDeque<>(0);
@@ -35,20 +37,22 @@ final class LogSubscription implements Flow.Subscription {
     private boolean ended;
 
     LogSubscription(
-            SubscriptionContext host,
+            TaskLoop loop,
+            SubscriberThreads threads,
             long groupId,
-            long fromIndex,
+            CommandSource.Factory source,
             Flow.Subscriber<? super LogEntry> subscriber,
             Consumer<LogSubscription> onEnded) {
-        this.host = host;
+        this.loop = loop;
+        this.threads = threads;
         this.groupId = groupId;
         this.subscriber = Objects.requireNonNull(subscriber, "subscriber");
         this.onEnded = onEnded;
-        this.fetcher = new LogFetcher(host, groupId, fromIndex, this::onCommands, this::fail);
+        this.fetcher = source.create(this::onCommands, this::fail);
     }
 
     void start() {
-        host.threads().execute(() -> runSignals(() -> subscriber.onSubscribe(this)));
+        threads.execute(() -> runSignals(() -> subscriber.onSubscribe(this)));
     }
 
     @Override
@@ -72,7 +76,7 @@ final class LogSubscription implements Flow.Subscription {
             ended = true;
             batch.clear();
         }
-        host.loop().execute(fetcher::cancel);
+        loop.execute(fetcher::cancel);
         onEnded.accept(this);
     }
 
@@ -101,7 +105,7 @@ final class LogSubscription implements Flow.Subscription {
             }
             signalling = true;
         }
-        host.threads().execute(() -> runSignals(nextSignal()));
+        threads.execute(() -> runSignals(nextSignal()));
     }
 
     private void runSignals(@Nullable Runnable first) {
@@ -135,7 +139,7 @@ final class LogSubscription implements Flow.Subscription {
             }
             if (demand > 0 && !fetching) {
                 fetching = true;
-                host.loop().execute(fetcher::fetch);
+                loop.execute(fetcher::fetch);
             }
             signalling = false;
             return null;

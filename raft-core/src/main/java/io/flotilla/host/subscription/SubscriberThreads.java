@@ -1,11 +1,12 @@
 package io.flotilla.host.subscription;
 
-import io.flotilla.engine.Engine;
 import io.flotilla.spi.AgentRunner;
+import io.flotilla.spi.Clock;
 import io.flotilla.spi.EngineAgent;
 import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,14 +14,16 @@ import org.jspecify.annotations.Nullable;
  * too long. Threads start on demand, and exit when they have been idle for a minute. Thread safe: all state is guarded
  * by {@link #lock}.
  */
-final class SubscriberThreads {
+public final class SubscriberThreads {
     private static final int MAX_THREADS = 256;
     /** A thread is added if a task stays queued between two checks, which are this far apart. */
     private static final long STALL_NS = 10_000_000L;
 
     private static final long KEEP_ALIVE_NS = 60_000_000_000L;
 
-    private final Engine engine;
+    private final Clock clock;
+    private final Function<EngineAgent, AgentRunner.Running> workers;
+    private final Function<EngineAgent, AgentRunner.Running> supervisors;
     private final Object lock = new Object();
     /** Holds at most one task per subscription. */
     private final ArrayDeque<Runnable> queue = new ArrayDeque<>();
@@ -39,8 +42,17 @@ final class SubscriberThreads {
     private int nextThreadNumber;
     private boolean closed;
 
-    SubscriberThreads(Engine engine) {
-        this.engine = engine;
+    /**
+     * @param workers starts an agent that may block
+     * @param supervisors starts an agent that never blocks
+     */
+    public SubscriberThreads(
+            Clock clock,
+            Function<EngineAgent, AgentRunner.Running> workers,
+            Function<EngineAgent, AgentRunner.Running> supervisors) {
+        this.clock = clock;
+        this.workers = workers;
+        this.supervisors = supervisors;
     }
 
     /** Queues a task that does not throw. After {@link #close}, runs it on the calling thread. */
@@ -62,25 +74,25 @@ final class SubscriberThreads {
             addThread();
         } else if (checkAtNs == Long.MAX_VALUE) {
             scheduleCheck();
-            supervisor = supervisor == null ? engine.startAgent(new Supervisor()) : supervisor;
+            supervisor = supervisor == null ? supervisors.apply(new Supervisor()) : supervisor;
             supervisor.wake();
         }
     }
 
     private void scheduleCheck() {
-        checkAtNs = queue.isEmpty() ? Long.MAX_VALUE : engine.clock().nanoTime() + STALL_NS;
+        checkAtNs = queue.isEmpty() ? Long.MAX_VALUE : clock.nanoTime() + STALL_NS;
         queuedSinceCheck = queue.size();
     }
 
     private void addThread() {
         Worker worker = new Worker(nextThreadNumber++);
-        worker.running = engine.startAgent(worker);
+        worker.running = workers.apply(worker);
         threadCount++;
         worker.wake();
     }
 
     /** Lets the threads exit once the queue is empty. The future completes when all have done so. */
-    CompletableFuture<Boolean> close() {
+    public CompletableFuture<Boolean> close() {
         synchronized (lock) {
             closed = true;
             while (!idle.isEmpty()) {
@@ -105,7 +117,7 @@ final class SubscriberThreads {
         @Override
         public int doWork() {
             synchronized (lock) {
-                if (engine.clock().nanoTime() >= checkAtNs) {
+                if (clock.nanoTime() >= checkAtNs) {
                     if (queuedSinceCheck > 0 && threadCount < MAX_THREADS) {
                         addThread();
                     }
@@ -160,7 +172,7 @@ final class SubscriberThreads {
 
         private @Nullable Runnable takeTask() {
             if (exitAtNs != Long.MAX_VALUE) {
-                if (engine.clock().nanoTime() >= exitAtNs) {
+                if (clock.nanoTime() >= exitAtNs) {
                     idle.remove(this);
                     exit();
                 }
@@ -170,7 +182,7 @@ final class SubscriberThreads {
             } else if (closed) {
                 exit();
             } else {
-                exitAtNs = engine.clock().nanoTime() + KEEP_ALIVE_NS;
+                exitAtNs = clock.nanoTime() + KEEP_ALIVE_NS;
                 idle.push(this);
             }
             return null;

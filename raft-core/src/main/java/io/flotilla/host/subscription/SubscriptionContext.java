@@ -2,6 +2,7 @@ package io.flotilla.host.subscription;
 
 import io.flotilla.Groups;
 import io.flotilla.engine.Engine;
+import io.flotilla.engine.runtime.TaskLoop;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.RequestIntake;
@@ -15,7 +16,7 @@ record SubscriptionContext(
         GroupCalls calls,
         HostCallRouter hostCalls,
         Groups groups,
-        FetchLoop loop,
+        TaskLoop loop,
         LogServer server,
         FetchBudget budget,
         SubscriberThreads threads) {

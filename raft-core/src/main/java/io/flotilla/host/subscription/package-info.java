@@ -3,7 +3,7 @@
  *
  * <pre>
  * LogSubscription ──▶ LogFetcher ── directly, or by a host call ──▶ LogServer ──▶ CommandReader
- * SubscriberThreads   FetchLoop                                     FetchLoop of the replica's host
+ * SubscriberThreads   subscription loop                             subscription loop of the replica's host
  * </pre>
  */
 @NullMarked

@@ -1,16 +1,18 @@
 package io.flotilla.sim.fleet;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.GroupCaller;
 import io.flotilla.NodeHost;
 import io.flotilla.sim.World;
 import io.flotilla.sim.check.Invariant;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Makes calls to hosts, and checks that each completes in time, with a value or a {@link FlotillaException}. */
+/** Makes calls to hosts and clients, and checks that each completes in time, with a value or a {@link FlotillaException}. */
 final class Calls {
     /** For calls that take no timeout. They must complete once faults have ended. */
     static final long NO_TIMEOUT = 0;
@@ -59,24 +61,35 @@ final class Calls {
             Call<T> call,
             Consumer<T> onValue,
             Consumer<FlotillaException> onFailure) {
-        NodeHost node = host.node();
+        request(host, what, timeoutMs, (node, timeout) -> call.make((NodeHost) node, timeout), onValue, onFailure);
+    }
+
+    /** As {@link #make}, for a call that a client can make too. */
+    <T extends @Nullable Object> void request(
+            Caller host,
+            String what,
+            long timeoutMs,
+            BiFunction<GroupCaller, Duration, CompletableFuture<T>> call,
+            Consumer<T> onValue,
+            Consumer<FlotillaException> onFailure) {
+        GroupCaller node = host.node();
         if (node == null) {
             return;
         }
-        cluster.world.count(World.CALL, host.number);
+        cluster.world.count(World.CALL, host.number());
         if (!host.isUp()) {
             cluster.reach("call during close");
         }
         CompletableFuture<T> future;
         try {
-            future = call.make(node, Duration.ofMillis(timeoutMs));
+            future = call.apply(node, Duration.ofMillis(timeoutMs));
         } catch (FlotillaException e) {
             onFailure.accept(e);
             return;
         }
-        host.pending.put(future, what);
+        host.pending().put(future, what);
         var unused = future.whenComplete((value, cause) -> {
-            host.pending.remove(future);
+            host.pending().remove(future);
             try {
                 if (cause == null) {
                     succeeded++;
@@ -94,7 +107,7 @@ final class Calls {
             cluster.after(
                     timeoutMs + LATE_MS,
                     () -> cluster.require(
-                            !host.pending.containsKey(future) || host.pausedUntilMs >= startMs || !host.isUp(),
+                            !host.pending().containsKey(future) || host.pausedUntilMs() >= startMs || !host.isUp(),
                             Invariant.CALLS_END,
                             () -> what + " on " + host + " outlives its timeout of " + timeoutMs + " ms"));
         }

@@ -17,14 +17,16 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Writes and reads through all hosts, with and without sessions, and checks the results against the history. */
+/** Writes and reads through all hosts and clients, with and without sessions, and checks the results against the history. */
 final class Clients {
     static final byte[] QUERY = {};
 
     /** A session, which is valid as long as the process that opened it. */
-    private record OpenSession(FleetHost host, long process, Session session, long openedMs) {}
+    private record OpenSession(Caller host, long process, Session session, long openedMs) {}
 
     final Subscribers subscribers;
+    /** The clients that are not hosts. Empty in some runs. */
+    final List<FleetClient> remote = new ArrayList<>();
 
     private final Cluster cluster;
     private final Calls calls;
@@ -38,6 +40,9 @@ final class Clients {
         this.calls = calls;
         this.subscribers = new Subscribers(cluster, calls);
         this.usesSessions = cluster.numbers.chance(50) || cluster.settings.largeResults();
+        for (long i = cluster.numbers.pick(0, 1, 3); i > 0; i--) {
+            remote.add(new FleetClient(cluster, "client" + i));
+        }
     }
 
     /** Sends requests to a group until {@code untilMs}, with pauses of up to {@code thinkMs} between them. */
@@ -63,10 +68,9 @@ final class Clients {
     }
 
     private void request(GroupModel group) {
-        FleetHost host = cluster.pick(cluster.hosts);
+        Caller host = pickCaller(group);
         long timeoutMs = cluster.numbers.pick(200, 2000, 5000);
         subscribers.maybeSubscribe(group, host);
-        host.checkRepairCount(group);
         long dice = cluster.numbers.below(100);
         if (dice < 15 && usesSessions) {
             useSession(group, host, timeoutMs);
@@ -76,19 +80,35 @@ final class Clients {
             writeInTerm(group, cluster.pick(group.leaderships.recent()), timeoutMs);
         } else if (dice < 55) {
             write(group, host, timeoutMs, succeeded -> {});
+        } else if (host instanceof FleetHost member) {
+            read(group, member, timeoutMs);
         } else {
-            read(group, host, timeoutMs);
+            query(group, host, timeoutMs);
         }
     }
 
-    void write(GroupModel group, FleetHost host, long timeoutMs, Consumer<@Nullable FlotillaException> then) {
+    private Caller pickCaller(GroupModel group) {
+        if (remote.isEmpty() || cluster.numbers.chance(65)) {
+            FleetHost host = cluster.pick(cluster.hosts);
+            host.checkRepairCount(group);
+            return host;
+        }
+        FleetClient client = cluster.pick(remote);
+        client.open();
+        if (cluster.numbers.chance(1)) {
+            cluster.after(cluster.numbers.below(20), client::injectFault);
+        }
+        return client;
+    }
+
+    void write(GroupModel group, Caller host, long timeoutMs, Consumer<@Nullable FlotillaException> then) {
         long commandId = nextCommand++;
         byte[] command = command(commandId);
-        Copies.Copy copy = group.copies.on(host.id);
+        Copies.Copy copy = host instanceof FleetHost member ? group.copies.on(member.id) : null;
         if (copy != null && copy.restoring) {
             cluster.reach("proposal during a restore");
         }
-        calls.<ProposalResult>make(
+        calls.<ProposalResult>request(
                 host,
                 "propose",
                 timeoutMs,
@@ -130,16 +150,16 @@ final class Clients {
                 failure -> group.history.onFailed(commandId, failure));
     }
 
-    private void useManagedSession(GroupModel group, FleetHost host, long timeoutMs) {
+    private void useManagedSession(GroupModel group, Caller host, long timeoutMs) {
         long commandId = nextCommand++;
-        calls.<ProposalResult>make(
+        calls.<ProposalResult>request(
                 host,
                 "managed propose",
                 timeoutMs,
                 (node, timeout) -> node.sessions().propose(group.id, managedCommand(commandId), timeout),
                 result -> {
                     group.history.onAcknowledged(commandId, result);
-                    cluster.reach("managed proposal applied");
+                    cluster.reach(host instanceof FleetHost ? "managed proposal applied" : "client's session applied");
                 },
                 failure -> group.history.onFailed(commandId, failure));
     }
@@ -192,17 +212,34 @@ final class Clients {
                 failure -> {});
     }
 
+    private void query(GroupModel group, Caller client, long timeoutMs) {
+        ChainState atLeast = group.history.latest();
+        boolean lease = cluster.numbers.chance(50);
+        calls.<byte @Nullable []>request(
+                client,
+                "query",
+                timeoutMs,
+                (node, timeout) -> lease
+                        ? node.queryWithLease(group.id, timedQuery(), timeout)
+                        : node.query(group.id, timedQuery(), timeout),
+                found -> {
+                    group.history.onRead("query on " + client, atLeast, ChainState.decode(found));
+                    cluster.reach("client's query");
+                },
+                failure -> {});
+    }
+
     /** The query of a linearizable read holds its start time, which {@link ChainMachine} passes to the lease check. */
     private byte[] timedQuery() {
         return ByteBuffer.allocate(Long.BYTES).putLong(cluster.world.nowNs()).array();
     }
 
-    private void useSession(GroupModel group, FleetHost host, long timeoutMs) {
+    private void useSession(GroupModel group, Caller host, long timeoutMs) {
         List<OpenSession> open = sessions.computeIfAbsent(group.id, id -> new ArrayList<>());
-        open.removeIf(each -> each.host.process != each.process);
+        open.removeIf(each -> each.host.process() != each.process);
         if (open.isEmpty() || cluster.numbers.chance(10)) {
-            long process = host.process;
-            calls.<Session>make(
+            long process = host.process();
+            calls.<Session>request(
                     host,
                     "openSession",
                     timeoutMs,
@@ -214,9 +251,9 @@ final class Clients {
         OpenSession chosen = cluster.pick(open);
         long commandId = nextCommand++;
         SessionCommand command = chosen.session.prepare(command(commandId));
-        // Two hosts propose the same command; it must be applied once.
-        for (FleetHost through : List.of(chosen.host, host)) {
-            calls.<ProposalResult>make(
+        // Two callers propose the same command; it must be applied once.
+        for (Caller through : List.of(chosen.host, host)) {
+            calls.<ProposalResult>request(
                     through,
                     "session propose",
                     timeoutMs,

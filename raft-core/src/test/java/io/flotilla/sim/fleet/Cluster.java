@@ -1,5 +1,6 @@
 package io.flotilla.sim.fleet;
 
+import io.flotilla.ClientAccess;
 import io.flotilla.GroupInfo;
 import io.flotilla.ReplicaRole;
 import io.flotilla.config.Limits;
@@ -79,6 +80,7 @@ final class Cluster {
         }
         stage.configure((hostId, config) -> config.resolver(host(hostId).application)
                 .placement(settings.placement())
+                .clients(ClientAccess.writers(ClientAccess.ANY_CLIENT))
                 .applicationVersion(host(hostId).application.build)
                 .maxMessageBytes(2 * Limits.MAX_FRAME_BYTES)
                 .leaderBalancing(settings.leaderBalancing()));

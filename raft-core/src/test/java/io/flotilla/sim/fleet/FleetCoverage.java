@@ -13,6 +13,10 @@ public final class FleetCoverage {
     private final Set<String> missing = new ConcurrentSkipListSet<>(List.of(
             "call during close",
             "checkConsistency succeeded",
+            "client behind a load balancer",
+            "client with seeds",
+            "client's query",
+            "client's session applied",
             "command with a version",
             "command stored in parts",
             "leader changed inside a command",

@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** One host across its restarts, and the operator that starts its processes and replicas. */
-final class FleetHost {
+final class FleetHost implements Caller {
     private static final long MAINTENANCE_MS = 500;
 
     final int number;
@@ -63,17 +63,37 @@ final class FleetHost {
         this.memory = new MemoryBound(cluster, this);
     }
 
-    /** The process, also while it closes; null if there is none. */
-    @Nullable
-    NodeHost node() {
+    @Override
+    public @Nullable NodeHost node() {
         return node;
+    }
+
+    @Override
+    public long process() {
+        return process;
+    }
+
+    @Override
+    public long pausedUntilMs() {
+        return pausedUntilMs;
+    }
+
+    @Override
+    public Map<CompletableFuture<?>, String> pending() {
+        return pending;
+    }
+
+    @Override
+    public int number() {
+        return number;
     }
 
     NodeHost runningNode() {
         return Objects.requireNonNull(node, id);
     }
 
-    boolean isUp() {
+    @Override
+    public boolean isUp() {
         return node != null && !closing;
     }
 

@@ -8,6 +8,7 @@ import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
 import io.flotilla.sim.check.Invariant;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -30,6 +31,8 @@ final class Recovery {
     private static final long POLL_MS = 1000;
     private static final long IDLE_MS = 20_000;
     private static final long SERVE_MS = 30_000;
+    /** A server closes a silent connection after 30 s. */
+    private static final long FORGET_CLIENTS_MS = 35_000;
 
     private final Cluster cluster;
     private final Calls calls;
@@ -51,14 +54,13 @@ final class Recovery {
             host.heal();
             host.runningNode().undrain();
         }
+        clients.remote.forEach(FleetClient::heal);
         awaitConvergence();
         clients.subscribers.awaitDeliveryAndCancel();
+        requireServed(clients.remote.stream().filter(FleetClient::isUp).toList());
+        endClients();
         awaitIdle();
-        for (GroupModel group : cluster.groups.values()) {
-            if (!group.isMetadata() && !group.destroyed && group.copies.isRecoverable()) {
-                cluster.hosts.forEach(host -> requireServed(group, host));
-            }
-        }
+        requireServed(cluster.hosts);
         if (cluster.hasRegistry && convergence.isRecoverable()) {
             requireRegistryListsLiveGroups();
         }
@@ -67,6 +69,34 @@ final class Recovery {
         }
         cluster.upgrades.awaitAllKnown();
         return convergence.isRecoverable();
+    }
+
+    private void requireServed(List<? extends Caller> callers) {
+        for (GroupModel group : cluster.groups.values()) {
+            if (!group.isMetadata() && !group.destroyed && group.copies.isRecoverable()) {
+                callers.forEach(caller -> requireServed(group, caller));
+            }
+        }
+    }
+
+    private void endClients() {
+        clients.remote.forEach(FleetClient::end);
+        long deadlineMs = cluster.nowMs() + FORGET_CLIENTS_MS;
+        for (FleetHost host : cluster.hosts) {
+            while (host.runningNode().info().underWay().keySet().stream().anyMatch(name -> name.startsWith("client"))) {
+                cluster.require(
+                        cluster.nowMs() < deadlineMs,
+                        Invariant.CLIENTS_LEAVE_NOTHING,
+                        () -> host + " holds " + host.runningNode().info().underWay());
+                cluster.stage.runFor(POLL_MS);
+            }
+            Set<String> peers = new TreeSet<>(host.runningNode().addresses().keySet());
+            peers.addAll(host.runningNode().info().connections().keySet());
+            cluster.require(
+                    peers.stream().noneMatch(peer -> peer.startsWith("client")),
+                    Invariant.CLIENTS_LEAVE_NOTHING,
+                    () -> host + " knows " + peers);
+        }
     }
 
     private void requireRegistryListsLiveGroups() {
@@ -203,7 +233,7 @@ final class Recovery {
     }
 
     /** A leader may still be transferred meanwhile, so a write is repeated if it fails. */
-    private void requireServed(GroupModel group, FleetHost host) {
+    private void requireServed(GroupModel group, Caller host) {
         long deadlineMs = cluster.nowMs() + SERVE_MS;
         while (true) {
             CompletableFuture<@Nullable FlotillaException> done = new CompletableFuture<>();

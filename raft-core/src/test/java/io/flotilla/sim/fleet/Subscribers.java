@@ -7,10 +7,11 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 
-/** Subscribes on any host, and checks every signal against the group's {@link History}. */
+/** Subscribes on any host or client, and checks every signal against the group's {@link History}. */
 final class Subscribers {
     private static final int MAX_OPEN = 12;
     private static final long CATCH_UP_MS = 30_000;
@@ -29,7 +30,7 @@ final class Subscribers {
     }
 
     /** Sometimes subscribes, from now or from a recent index. */
-    void maybeSubscribe(GroupModel group, FleetHost host) {
+    void maybeSubscribe(GroupModel group, Caller host) {
         if (!enabled || !cluster.numbers.chance(5)) {
             return;
         }
@@ -39,11 +40,11 @@ final class Subscribers {
             return;
         }
         int recoveriesBefore = recoveries;
-        calls.<Long>make(
+        calls.<Long>request(
                 host,
                 "nextIndex",
                 2000,
-                (node, timeout) -> node.reads().nextIndex(group.id, timeout),
+                (node, timeout) -> node.nextIndex(group.id, timeout),
                 index -> {
                     cluster.require(
                             index > latest,
@@ -56,7 +57,7 @@ final class Subscribers {
                 failure -> {});
     }
 
-    private void subscribe(GroupModel group, FleetHost host, long fromIndex) {
+    private void subscribe(GroupModel group, Caller host, long fromIndex) {
         open.removeIf(CheckedSubscriber::hasEnded);
         if (open.size() >= MAX_OPEN) {
             open.remove(MAX_OPEN - 1).cancel();
@@ -64,7 +65,7 @@ final class Subscribers {
         if (host.isUp()) {
             CheckedSubscriber subscriber = new CheckedSubscriber(group, host, fromIndex);
             open.add(subscriber);
-            host.runningNode().reads().subscribe(group.id, fromIndex).subscribe(subscriber);
+            Objects.requireNonNull(host.node()).subscribe(group.id, fromIndex).subscribe(subscriber);
         }
     }
 
@@ -100,7 +101,7 @@ final class Subscribers {
 
     private final class CheckedSubscriber implements Flow.Subscriber<LogEntry> {
         private final GroupModel group;
-        private final FleetHost host;
+        private final Caller host;
         private final long process;
         private final long pauseMs = cluster.numbers.pick(1, 1, 500);
         private Flow.@Nullable Subscription subscription;
@@ -109,10 +110,10 @@ final class Subscribers {
         private boolean received;
         private boolean ended;
 
-        CheckedSubscriber(GroupModel group, FleetHost host, long fromIndex) {
+        CheckedSubscriber(GroupModel group, Caller host, long fromIndex) {
             this.group = group;
             this.host = host;
-            this.process = host.process;
+            this.process = host.process();
             this.nextIndex = fromIndex;
         }
 
@@ -175,7 +176,7 @@ final class Subscribers {
         }
 
         boolean hasEnded() {
-            return ended || host.process != process;
+            return ended || host.process() != process;
         }
 
         boolean isSettled() {

@@ -10,12 +10,14 @@ import io.flotilla.engine.flow.PeerLinks;
 import io.flotilla.sim.check.Invariant;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.BadFrameException;
+import io.flotilla.spi.ClientAcceptor;
 import io.flotilla.spi.FrameParts;
 import io.flotilla.spi.HandshakeRefusedException;
 import io.flotilla.spi.Transport;
 import io.flotilla.spi.TransportListener;
 import io.flotilla.testkit.TestFrames;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +40,8 @@ final class Endpoint implements Transport {
     private final UnsafeBuffer scratch = new UnsafeBuffer(0, 0);
     private final FrameChecksum checksum = new FrameChecksum();
     private @Nullable TransportListener listener;
+    private @Nullable ClientAcceptor clientAcceptor;
+    private final List<SimChannel> clients = new ArrayList<>();
     private boolean closed;
     /** Whether the process has closed this endpoint, and has not just crashed. */
     private boolean closedCleanly;
@@ -121,6 +125,25 @@ final class Endpoint implements Transport {
                 dial(lane);
             }
         }
+    }
+
+    @Override
+    public boolean acceptClients(ClientAcceptor acceptor) {
+        clientAcceptor = acceptor;
+        return true;
+    }
+
+    @Nullable
+    ClientAcceptor clientAcceptor() {
+        return clientAcceptor;
+    }
+
+    /** The server's end of a new connection of a client. */
+    SimChannel newClientChannel() {
+        SimChannel channel = new SimChannel(world, host);
+        clients.removeIf(SimChannel::isClosed);
+        clients.add(channel);
+        return channel;
     }
 
     @Override
@@ -330,6 +353,8 @@ final class Endpoint implements Transport {
             for (Lane lane : lanes) {
                 lane.queue.close();
             }
+            clients.forEach(
+                    client -> client.vanish(closedCleanly || world.numbers().chance(70)));
             network.gone(this);
         }
     }

@@ -3,6 +3,7 @@ package io.flotilla.sim;
 import io.flotilla.HostListener;
 import io.flotilla.NodeHost;
 import io.flotilla.StoppedHost;
+import io.flotilla.config.ClientConfig;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.config.SnapshotLimits;
@@ -16,6 +17,7 @@ import io.flotilla.testkit.SeededRandom;
 import io.flotilla.testkit.SnapshotDisk;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -23,6 +25,7 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -120,6 +123,27 @@ public final class Stage {
         NodeHost node = NodeHost.open(config.build());
         running.put(hostId, new RunningHost(node, agents, endpoint));
         return node;
+    }
+
+    /**
+     * Starts a client on the machine of a host, which need not run. The hosts must be {@link #configure configured} to
+     * accept clients.
+     *
+     * @param seeds addresses such as {@code h1:1}, or {@link ClientNetwork#BALANCER}
+     * @since 0.7
+     */
+    public ClientProcess startClient(String machineOf, List<String> seeds, Consumer<ClientConfig.Builder> settings) {
+        return startClient(machineOf, "sim", seeds, settings);
+    }
+
+    /**
+     * As {@link #startClient(String, List, Consumer)}, for another deployment.
+     *
+     * @since 0.7
+     */
+    public ClientProcess startClient(
+            String machineOf, String deployment, List<String> seeds, Consumer<ClientConfig.Builder> settings) {
+        return new ClientProcess(world, hostOf(machineOf), deployment, seeds, settings);
     }
 
     /** The transport of a host without an engine, for the test to send and receive as that host. */

@@ -98,6 +98,7 @@ public enum Invariant {
     APPLICATION_VERSIONS(
             "each command has one version, at least the required one, and no host applies or restores a newer one than its own"),
     WHOLE_COMMANDS("a command that was cut into parts reaches state machines and subscribers whole, or not at all"),
+    CLIENTS_LEAVE_NOTHING("a client that has closed or died leaves no connection, memory or peer on any server"),
     SNAPSHOTS_CONTAINED(
             "groups that do not depend on a lasting snapshot fault keep serving, gain members and compact their logs");
 

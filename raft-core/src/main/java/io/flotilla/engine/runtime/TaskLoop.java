@@ -1,9 +1,10 @@
-package io.flotilla.host.subscription;
+package io.flotilla.engine.runtime;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.engine.Engine;
+import io.flotilla.request.EngineThreads;
 import io.flotilla.request.Futures;
 import io.flotilla.spi.AgentRunner;
+import io.flotilla.spi.Clock;
 import io.flotilla.spi.EngineAgent;
 import java.util.Comparator;
 import java.util.Objects;
@@ -13,20 +14,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The event loop that runs the {@link LogServer} and every {@link LogFetcher} of a host. It may block on the log store,
- * and runs no user code. Its thread starts with the first task.
- */
-final class FetchLoop implements EngineAgent {
+/** An event loop that runs tasks in order, and timers. It starts with the first task. */
+public final class TaskLoop implements EngineAgent {
     private static final int TASKS_PER_ITERATION = 256;
 
     /** A scheduled task. {@code number} orders the timers that have the same deadline. */
-    record Timer(long deadlineNs, long number, Runnable task) {}
+    public record Timer(long deadlineNs, long number, Runnable task) {}
 
-    private final Engine engine;
-    /** Bounded, because each subscription has one fetch in flight, and each watched replica one notification. */
+    private final String roleName;
+    private final Clock clock;
+    private final Function<EngineAgent, AgentRunner.Running> starter;
+    /** The users of the loop bound it, with a few tasks for each subscription, connection or request. */
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
     private final TreeSet<Timer> timers =
@@ -34,13 +35,16 @@ final class FetchLoop implements EngineAgent {
     private long timerCount;
     private volatile AgentRunner.@Nullable Running running;
     private volatile boolean stopped;
+    private volatile Runnable lastTask = () -> {};
 
-    FetchLoop(Engine engine) {
-        this.engine = engine;
+    public TaskLoop(String roleName, Clock clock, Function<EngineAgent, AgentRunner.Running> starter) {
+        this.roleName = roleName;
+        this.clock = clock;
+        this.starter = starter;
     }
 
     /** Queues a task, unless the loop has stopped. Thread safe. */
-    void execute(Runnable task) {
+    public void execute(Runnable task) {
         AgentRunner.Running thread = running != null ? running : start();
         if (thread != null && !stopped) {
             tasks.add(task);
@@ -50,13 +54,14 @@ final class FetchLoop implements EngineAgent {
 
     private synchronized AgentRunner.@Nullable Running start() {
         if (running == null && !stopped) {
-            running = engine.startAgent(this);
+            running = starter.apply(this);
         }
         return running;
     }
 
     /** Passes the outcome of a future to one of two callbacks, on this loop. Thread safe. */
-    <T> void whenComplete(CompletableFuture<T> future, Consumer<T> onValue, Consumer<FlotillaException> onFailure) {
+    public <T> void whenComplete(
+            CompletableFuture<T> future, Consumer<T> onValue, Consumer<FlotillaException> onFailure) {
         var unused = future.whenComplete((value, cause) -> execute(() -> {
             if (cause == null) {
                 onValue.accept(value);
@@ -67,21 +72,21 @@ final class FetchLoop implements EngineAgent {
     }
 
     /** Runs a task after a delay. Call on this loop. */
-    Timer schedule(long delayMs, Runnable task) {
-        Timer timer = new Timer(engine.clock().nanoTime() + TimeUnit.MILLISECONDS.toNanos(delayMs), timerCount++, task);
+    public Timer schedule(long delayMs, Runnable task) {
+        Timer timer = new Timer(clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(delayMs), timerCount++, task);
         timers.add(timer);
         return timer;
     }
 
     /** Cancels a timer, if there is one. Call on this loop. */
-    void cancel(@Nullable Timer timer) {
+    public void cancel(@Nullable Timer timer) {
         if (timer != null) {
             timers.remove(timer);
         }
     }
 
     /** Stops the loop, and drops its tasks. Returns false if it is still running after {@code timeoutMs}. */
-    boolean stop(long timeoutMs) {
+    public boolean stop(long timeoutMs) {
         synchronized (this) {
             stopped = true;
         }
@@ -89,17 +94,37 @@ final class FetchLoop implements EngineAgent {
         return thread == null || thread.stop(timeoutMs);
     }
 
-    boolean isStopped() {
+    /** As {@link #stop}. The loop runs {@code last} when it ends, even if that is after the timeout or by a failure. */
+    public void stopWith(Runnable last, long timeoutMs) {
+        lastTask = last;
+        stop(timeoutMs);
+    }
+
+    @Override
+    public void onClose() {
+        lastTask.run();
+    }
+
+    public boolean isStopped() {
         return stopped;
     }
 
     @Override
     public int doWork() {
+        EngineThreads.markCurrentThread();
+        try {
+            return runDue();
+        } finally {
+            EngineThreads.unmarkCurrentThread();
+        }
+    }
+
+    private int runDue() {
         int done = 0;
         for (; done < TASKS_PER_ITERATION && !stopped && !tasks.isEmpty(); done++) {
             tasks.remove().run();
         }
-        long nowNs = engine.clock().nanoTime();
+        long nowNs = clock.nanoTime();
         for (; !stopped && nextDeadlineNs() <= nowNs; done++) {
             Objects.requireNonNull(timers.pollFirst()).task().run();
         }
@@ -113,6 +138,6 @@ final class FetchLoop implements EngineAgent {
 
     @Override
     public String roleName() {
-        return "subscriptions";
+        return roleName;
     }
 }

@@ -1,0 +1,57 @@
+package io.flotilla;
+
+import io.flotilla.client.ManagedSessions;
+import io.flotilla.client.Session;
+import io.flotilla.client.SessionCommand;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Flow;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The calls to a group that both a {@link NodeHost} and a {@link ClusterClient} can make. Take this type in code that
+ * needs nothing else.
+ *
+ * <p>Thread safe, and no method blocks. Arrays are copied before a call returns. A future completes with a value or a
+ * {@link FlotillaException}, no later than about 20 ms after its deadline. Timeouts must be positive and are capped at
+ * one day. Not meant to be implemented by applications.
+ *
+ * @since 0.7
+ */
+public interface GroupCaller {
+    /**
+     * Proposes a command, and completes when it is committed and applied. Waits for a leader if there is none. A
+     * command that may have been applied is never sent again, so check {@link FlotillaException#outcome} before you
+     * retry, or use {@link #sessions}.
+     */
+    CompletableFuture<ProposalResult> propose(long groupId, byte[] payload, Duration timeout);
+
+    /**
+     * Proposes or repeats a command that any session has prepared. It is retried until the deadline, and applied at
+     * most once. See {@link Session#propose(byte[], Duration)} for errors.
+     */
+    CompletableFuture<ProposalResult> propose(SessionCommand command, Duration timeout);
+
+    /** Returns the API for exactly-once proposals, whose sessions are opened on first use. */
+    ManagedSessions sessions();
+
+    /** Opens a session, which the caller closes. */
+    CompletableFuture<Session> openSession(long groupId, Duration timeout);
+
+    /**
+     * Performs a linearizable read.
+     *
+     * @return the result of the state machine's {@code lookup}. Fails with {@link FlotillaException.LookupFailed} if
+     *     that throws, or returns something other than a {@code byte[]} or null
+     */
+    CompletableFuture<byte @Nullable []> query(long groupId, byte[] query, Duration timeout);
+
+    /** As {@link #query}, under the leader's lease if it has one; see {@link Reads#withLease}. */
+    CompletableFuture<byte @Nullable []> queryWithLease(long groupId, byte[] query, Duration timeout);
+
+    /** Returns a publisher of the commands that a group has executed; see {@link Reads#subscribe}. */
+    Flow.Publisher<LogEntry> subscribe(long groupId, long fromIndex);
+
+    /** Returns the index from which to {@link #subscribe} to new commands only; see {@link Reads#nextIndex}. */
+    CompletableFuture<Long> nextIndex(long groupId, Duration timeout);
+}

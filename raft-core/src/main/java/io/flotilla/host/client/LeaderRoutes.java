@@ -1,0 +1,266 @@
+package io.flotilla.host.client;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.host.calls.ClientServices;
+import io.flotilla.host.calls.ClientServices.Server;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the calls of each group to its leader, in order. While no leader is known, they wait here and only lookups
+ * travel. If the leader cannot be dialled, the server that has named it forwards them.
+ */
+final class LeaderRoutes {
+    /** Idle routes are dropped when there are this many. */
+    private static final int MAX_ROUTES = 16_384;
+
+    /** One server may be cut off, so a group is unknown only if this many answers in a row say so. */
+    private static final int UNKNOWN_ANSWERS = 3;
+
+    private static final long MAX_PAUSE_MS = 250;
+    /** After this many lookups without a served call, a load balancer is asked for another server. */
+    private static final int LOOKUPS_BEFORE_BALANCER = 3;
+
+    /** A forwarded route is looked up again this often, which also dials its leader again. */
+    private static final long RELAY_NS = 5_000_000_000L;
+
+    private final ClientContext client;
+    private final CallTable calls;
+    private final ServerPool pool;
+    private final LongConsumer onDestroyed;
+    private final Map<Long, Route> routes = new LinkedHashMap<>();
+    /** Includes every route that has waiting calls. */
+    private final Set<Route> blocked = new LinkedHashSet<>();
+
+    private int sweepAt = MAX_ROUTES;
+    private int cursor;
+
+    LeaderRoutes(ClientContext client, CallTable calls, ServerPool pool, LongConsumer onDestroyed) {
+        this.client = client;
+        this.calls = calls;
+        this.pool = pool;
+        this.onDestroyed = onDestroyed;
+        this.cursor = client.random.nextInt(1 << 16);
+    }
+
+    void submit(RemoteCall call, long nowNs) {
+        Route route = routeOf(call.groupId);
+        call.route = route;
+        ServerConnection server = route.waiting.isEmpty() ? serverFor(route, nowNs) : null;
+        if (server != null && hasWindow(route, server)) {
+            send(route, call, server, nowNs);
+        } else {
+            hold(route, call);
+        }
+    }
+
+    /** Called after a call of this route has ended with a response. */
+    void onAnswered(Route route, @Nullable FlotillaException failure) {
+        if (failure == null) {
+            route.lookups = 0;
+            route.problem = null;
+        } else if (failure instanceof FlotillaException.GroupDestroyed) {
+            route.leader = null;
+            onDestroyed.accept(route.groupId);
+        }
+        if (!route.waiting.isEmpty()) {
+            sendWaiting(route);
+        }
+    }
+
+    /** Lets a call wait for the next leader. It has had no effect. */
+    void retry(Route route, RemoteCall call, FlotillaException cause) {
+        forgetLeader(route, call);
+        calls.detach(call);
+        route.problem = cause;
+        hold(route, call);
+    }
+
+    /** Drops the leader to which a call was sent, unless a later lookup has replaced it. */
+    void forgetLeader(Route route, RemoteCall call) {
+        if (call.generation == route.generation) {
+            route.leader = null;
+        }
+    }
+
+    /** Looks up the leader while calls still go to the known one. */
+    void refresh(Route route) {
+        if (route.nextLookup == null) {
+            scheduleLookup(route, pauseMs(route), true);
+        }
+    }
+
+    boolean hasWaiting() {
+        return !blocked.isEmpty();
+    }
+
+    /** Sends the waiting calls that can be sent now. */
+    void poll() {
+        for (Route route : List.copyOf(blocked)) {
+            sendWaiting(route);
+        }
+    }
+
+    /** Repeats the lookups that had no server to ask. */
+    void onFirstServer() {
+        for (Route route : blocked) {
+            if (route.leader == null) {
+                scheduleLookup(route, 0, false);
+            }
+        }
+    }
+
+    private Route routeOf(long groupId) {
+        Route route = routes.get(groupId);
+        if (route == null) {
+            if (routes.size() >= sweepAt) {
+                routes.values().removeIf(Route::isIdle);
+                sweepAt = MAX_ROUTES + routes.size();
+            }
+            route = new Route(groupId, cursor++);
+            routes.put(groupId, route);
+        }
+        return route;
+    }
+
+    private void hold(Route route, RemoteCall call) {
+        route.waiting.put(call.id, call);
+        blocked.add(route);
+        sendWaiting(route);
+    }
+
+    private void sendWaiting(Route route) {
+        long nowNs = client.nowNs();
+        ServerConnection server = route.waiting.isEmpty() ? null : serverFor(route, nowNs);
+        while (server != null && !route.waiting.isEmpty() && hasWindow(route, server)) {
+            RemoteCall next = route.waiting.remove(route.waiting.firstKey());
+            if (next != null && next.request.isDone()) {
+                calls.fail(next, ClientErrors.cancelled());
+            } else if (next != null) {
+                send(route, next, server, nowNs);
+            }
+        }
+        if (route.waiting.isEmpty()) {
+            blocked.remove(route);
+        } else if (route.leader == null && route.nextLookup == null) {
+            scheduleLookup(route, pauseMs(route), false);
+        }
+    }
+
+    /**
+     * A group may take as much of the window as is still free, and can always send one call. So groups that do not
+     * answer never block the others.
+     */
+    private static boolean hasWindow(Route route, ServerConnection server) {
+        return route.sentBytes == 0 || route.sentBytes < server.freeBytes();
+    }
+
+    /** The connection for the calls of a route; null if they must wait. */
+    private @Nullable ServerConnection serverFor(Route route, long nowNs) {
+        String leader = route.leader;
+        if (leader == null) {
+            return null;
+        }
+        ServerConnection direct = pool.usable(leader);
+        if (direct != null) {
+            route.relay = null; // if this connection fails, the leader may be gone, and forwarding could lose calls
+            return direct;
+        }
+        if (route.relay == null || !route.relay.isUsable()) {
+            route.leader = null;
+            return null;
+        }
+        boolean worthWaiting = nowNs - route.foundNs < client.responseTimeoutNs() / 4 && pool.isAboutToConnect(leader);
+        return worthWaiting ? null : route.relay;
+    }
+
+    private void send(Route route, RemoteCall call, ServerConnection server, long nowNs) {
+        call.generation = route.generation;
+        call.leaderOnly = route.relay == null;
+        route.sentBytes += call.weight();
+        server.add(call);
+        // A lookup wakes the group, which a subscription must not do.
+        if (!call.leaderOnly && nowNs - route.foundNs > RELAY_NS && call.kind != RemoteCall.Kind.LONG_POLL) {
+            refresh(route);
+        }
+    }
+
+    private static long pauseMs(Route route) {
+        return route.lookups == 0 ? 0 : Math.min(MAX_PAUSE_MS, 2L << Math.min(route.lookups, 8));
+    }
+
+    private void scheduleLookup(Route route, long delayMs, boolean evenIfKnown) {
+        client.loop.cancel(route.nextLookup);
+        route.nextLookup = client.loop.schedule(delayMs, () -> {
+            route.nextLookup = null;
+            if (evenIfKnown || (route.leader == null && !route.waiting.isEmpty())) {
+                lookUp(route);
+            }
+        });
+    }
+
+    /** Asks one server. If its answer is late, the next server is asked too, and the first answer counts. */
+    private void lookUp(Route route) {
+        scheduleLookup(route, client.responseTimeoutNs() / 2_000_000, false);
+        ServerConnection server = pool.anyUsable(route.cursor++);
+        if (server == null) {
+            return;
+        }
+        if (route.lookups++ > 0) {
+            pool.widen(route.lookups > LOOKUPS_BEFORE_BALANCER);
+        }
+        int generation = route.generation;
+        calls.ask(
+                server,
+                ClientServices.LEADER,
+                route.groupId,
+                leader -> {
+                    if (generation == route.generation) {
+                        onLeader(route, leader, server);
+                    }
+                },
+                cause -> {
+                    if (generation == route.generation) {
+                        onLookupFailure(route, cause);
+                    }
+                });
+    }
+
+    private void onLeader(Route route, Server leader, ServerConnection namedBy) {
+        client.loop.cancel(route.nextLookup);
+        route.nextLookup = null;
+        route.generation++;
+        route.unknownAnswers = 0;
+        route.leader = leader.hostId();
+        route.relay = pool.usable(leader.hostId()) == null ? namedBy : null;
+        route.foundNs = client.nowNs();
+        pool.connect(leader);
+        sendWaiting(route);
+    }
+
+    private void onLookupFailure(Route route, FlotillaException cause) {
+        if (route.leader != null) {
+            return;
+        }
+        route.problem = cause;
+        route.unknownAnswers = cause instanceof FlotillaException.UnknownGroup ? route.unknownAnswers + 1 : 0;
+        if (route.unknownAnswers < UNKNOWN_ANSWERS && !ClientErrors.endsLookup(cause)) {
+            scheduleLookup(route, pauseMs(route), false);
+            return;
+        }
+        client.loop.cancel(route.nextLookup);
+        route.nextLookup = null;
+        route.generation++; // the answers to earlier lookups may predate the group of a later call
+        route.unknownAnswers = 0;
+        route.lookups = 0;
+        if (cause instanceof FlotillaException.GroupDestroyed) {
+            onDestroyed.accept(route.groupId);
+        }
+        List.copyOf(route.waiting.values()).forEach(call -> calls.fail(call, ClientErrors.notApplied(route, cause)));
+    }
+}

@@ -1,0 +1,298 @@
+package io.flotilla.host.gateway;
+
+import io.flotilla.ClientAccess;
+import io.flotilla.ClientAccess.Operation;
+import io.flotilla.ClientAccess.Role;
+import io.flotilla.FlotillaException;
+import io.flotilla.HostMetrics;
+import io.flotilla.ProposalResult;
+import io.flotilla.Routing;
+import io.flotilla.codec.ClientProtocol;
+import io.flotilla.codec.GroupCall;
+import io.flotilla.codec.GroupCallCodec;
+import io.flotilla.codec.Handshake;
+import io.flotilla.codec.HostCallCodec;
+import io.flotilla.codec.HostRequest;
+import io.flotilla.codec.HostRequest.RequestPiece.Content;
+import io.flotilla.codec.HostResponse;
+import io.flotilla.codec.LogFetch;
+import io.flotilla.codec.SessionEntry;
+import io.flotilla.config.Limits;
+import io.flotilla.host.calls.ClientServices;
+import io.flotilla.host.calls.HostService;
+import io.flotilla.model.EntryKind;
+import io.flotilla.model.HostIds;
+import io.flotilla.placement.Placement;
+import io.flotilla.request.Futures;
+import io.flotilla.request.GroupCallRequest;
+import io.flotilla.request.MessageLimits;
+import io.flotilla.request.Proposal;
+import io.flotilla.spi.BadFrameException;
+import io.flotilla.spi.HandshakeRefusedException;
+import io.flotilla.spi.HandshakeRefusedException.Reason;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The requests that a client may make. Checks each with {@link ClientAccess}, and starts it. Owned by the loop. */
+final class ClientRequests {
+    private static final Logger LOG = LoggerFactory.getLogger(ClientRequests.class);
+    private static final long LOG_INTERVAL_NS = 10_000_000_000L;
+    private static final ByteBuffer NO_PAYLOAD = ByteBuffer.allocate(0);
+
+    /** Receives the end of a request, once and on any thread. */
+    interface Reply {
+        void succeed(HostResponse.ProposeOk response);
+
+        void fail(FlotillaException cause);
+    }
+
+    private final GatewayContext host;
+    private final ClientAccess access;
+    private final ClusterDirectory directory;
+    private long loggedNs;
+
+    ClientRequests(GatewayContext host, ClientAccess access, long windowBytes) {
+        this.host = host;
+        this.access = access;
+        this.directory = new ClusterDirectory(host, windowBytes);
+        this.loggedNs = host.requests().nowNs() - LOG_INTERVAL_NS;
+    }
+
+    byte[] handshake() {
+        return ClientProtocol.handshake(
+                host.config().deployment(), host.config().hostId());
+    }
+
+    /** Checks a client's handshake, and returns its name. */
+    String accept(Handshake hello, @Nullable String certifiedName) throws HandshakeRefusedException {
+        String server = "host " + host.config().hostId();
+        if (hello.minVersion() > Handshake.PROTOCOL_VERSION || hello.maxVersion() < Handshake.PROTOCOL_VERSION) {
+            throw new HandshakeRefusedException(
+                    Reason.VERSION,
+                    server + " has protocol version " + Handshake.PROTOCOL_VERSION + ", and the client needs "
+                            + hello.minVersion() + ".." + hello.maxVersion() + "; upgrade the servers first");
+        }
+        if (!hello.deployment().equals(host.config().deployment())) {
+            throw new HandshakeRefusedException(
+                    Reason.DEPLOYMENT,
+                    server + " belongs to deployment " + host.config().deployment() + ", not " + hello.deployment()
+                            + "; correct the client's deployment or its seeds");
+        }
+        String client = certifiedName != null ? certifiedName : hello.hostId();
+        if (HostIds.problem(client) != null) {
+            throw new HandshakeRefusedException(Reason.ACCESS, "the name of the client has invalid characters");
+        }
+        try {
+            check(new ClientAccess.Request(client, Operation.CONNECT, Role.READER, 0, "", NO_PAYLOAD));
+        } catch (FlotillaException e) {
+            throw new HandshakeRefusedException(Reason.ACCESS, String.valueOf(e.getMessage()));
+        }
+        return client;
+    }
+
+    /**
+     * The size of an allowed request's payload.
+     *
+     * @throws BadFrameException for a request that only peers may send
+     */
+    static int payloadBytes(HostRequest request) throws BadFrameException {
+        if (request instanceof HostRequest.Propose propose) {
+            return propose.payload().length;
+        } else if (request instanceof HostRequest.CallGroup call && call.call() instanceof GroupCall.Query query) {
+            return query.query().length;
+        } else if (request instanceof HostRequest.CallHost call) {
+            return call.request().length;
+        }
+        throw new BadFrameException(
+                "a client may not send a " + request.getClass().getSimpleName());
+    }
+
+    /** The error for a command or query that is too large; null if it is not. */
+    @Nullable
+    FlotillaException sizeRefusal(Content content, int bytes) {
+        MessageLimits limits = host.requests().limits();
+        boolean inSession = content == Content.SESSION_COMMAND;
+        int size = bytes - (inSession ? SessionEntry.HEADER_LENGTH : 0);
+        int limit = inSession ? limits.maxSessionBytes() : limits.maxBytes();
+        return size > limit ? MessageLimits.tooBig(size, limit) : null;
+    }
+
+    /** Starts a request that {@link #payloadBytes} has accepted. */
+    void serve(String client, HostRequest request, Reply reply) {
+        try {
+            if (request instanceof HostRequest.Propose propose) {
+                propose(client, propose, reply);
+            } else if (request instanceof HostRequest.CallGroup call) {
+                read(client, call, reply);
+            } else {
+                long requestId = request.requestId();
+                replyWhenDone(
+                        call(client, (HostRequest.CallHost) request),
+                        reply,
+                        answer -> HostCallCodec.encodeResult(requestId, answer));
+            }
+        } catch (FlotillaException e) {
+            reply.fail(e);
+        }
+    }
+
+    private void propose(String client, HostRequest.Propose request, Reply reply) {
+        byte[] payload = request.payload();
+        long groupId = request.groupId();
+        boolean inSession = request.kind() == EntryKind.SESSION;
+        requireSize(inSession ? Content.SESSION_COMMAND : Content.COMMAND, payload.length);
+        byte operation = inSession ? SessionEntry.operation(payload, 0, payload.length) : SessionEntry.COMMAND;
+        int start = inSession ? SessionEntry.HEADER_LENGTH : 0;
+        if (operation == SessionEntry.COMMAND) {
+            ByteBuffer command =
+                    ByteBuffer.wrap(payload, start, payload.length - start).slice();
+            checkForGroup(client, Operation.PROPOSE, groupId, command);
+        } else if ((operation == SessionEntry.OPEN || operation == SessionEntry.CLOSE) && payload.length == start) {
+            checkForGroup(client, Operation.SESSION, groupId, NO_PAYLOAD);
+        } else {
+            throw new FlotillaException.InvalidRequest("malformed session entry of " + payload.length + " bytes");
+        }
+        Proposal proposal = new Proposal(groupId, request.kind(), payload, timeoutNs(request), routing(request), 0);
+        host.requests().metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
+        long requestId = request.requestId();
+        replyWhenDone(proposal, reply, result -> response(requestId, result));
+        if (operation != SessionEntry.OPEN) {
+            host.requests().offer(proposal);
+            return;
+        }
+        var unused = host.calls().useSessions(groupId, timeout(request)).whenComplete((nothing, cause) -> {
+            if (cause == null) {
+                host.requests().offer(proposal);
+            } else {
+                proposal.reject(cause);
+            }
+        });
+    }
+
+    private HostResponse.ProposeOk response(long requestId, ProposalResult result) {
+        byte[] data = result.data();
+        int limit = host.requests().limits().maxResultBytes();
+        if (data != null && data.length > limit) {
+            throw new FlotillaException.ResultUnavailable("the command was applied at index " + result.index()
+                    + ", but its result of " + data.length + " bytes exceeds the limit of " + limit
+                    + "; fetch large values with a read, or raise maxMessageBytes");
+        }
+        return new HostResponse.ProposeOk(requestId, result.index(), result.term(), result.value(), data);
+    }
+
+    private void read(String client, HostRequest.CallGroup request, Reply reply) {
+        GroupCall.Query query = (GroupCall.Query) request.call();
+        requireSize(Content.QUERY, query.query().length);
+        checkForGroup(client, Operation.READ, request.groupId(), ByteBuffer.wrap(query.query()));
+        var read = new GroupCallRequest<>(request.groupId(), query, timeoutNs(request), routing(request));
+        long requestId = request.requestId();
+        replyWhenDone(read, reply, answer -> GroupCallCodec.encodeResult(requestId, answer));
+        host.requests().offer(read);
+    }
+
+    private CompletableFuture<byte[]> call(String client, HostRequest.CallHost call) {
+        String service = call.service();
+        if (service.equals(ClientServices.CLUSTER.name())) {
+            return serve(ClientServices.CLUSTER, call, none -> CompletableFuture.completedFuture(directory.cluster()));
+        } else if (service.equals(ClientServices.LEADER.name())) {
+            return serve(ClientServices.LEADER, call, groupId -> {
+                checkForGroup(client, Operation.LOOKUP, groupId, NO_PAYLOAD);
+                return directory.leader(groupId, timeoutNs(call));
+            });
+        } else if (service.equals(ClientServices.NEXT_INDEX.name())) {
+            return serve(ClientServices.NEXT_INDEX, call, groupId -> {
+                checkForGroup(client, Operation.SUBSCRIBE, groupId, NO_PAYLOAD);
+                return host.subscriptions().nextIndex(groupId, timeout(call));
+            });
+        } else if (service.equals(ClientServices.FETCH.name())) {
+            return serve(ClientServices.FETCH, call, (LogFetch fetch) -> {
+                checkForGroup(client, Operation.SUBSCRIBE, fetch.groupId(), NO_PAYLOAD);
+                return host.subscriptions().fetchForClient(fetch);
+            });
+        }
+        Role role = host.hostCalls().clientRole(service);
+        if (role == null) {
+            throw new FlotillaException.Unsupported("host " + host.config().hostId() + " has no service "
+                    + service.replaceAll("[^ -~]", "?") + " for clients; register it with a role");
+        }
+        check(new ClientAccess.Request(client, Operation.CALL, role, 0, service, ByteBuffer.wrap(call.request())));
+        return host.hostCalls().call(host.config().hostId(), service, call.request(), timeout(call));
+    }
+
+    private static <Q, R> CompletableFuture<byte[]> serve(
+            HostService<Q, R> service, HostRequest.CallHost call, Function<Q, CompletableFuture<R>> handler) {
+        Q request = service.requests().decode(service.name(), call.request());
+        return handler.apply(request)
+                .thenApply(service.responses().apply(request).encoder());
+    }
+
+    private static <T extends @Nullable Object> void replyWhenDone(
+            CompletableFuture<T> result, Reply reply, Function<T, HostResponse.ProposeOk> toResponse) {
+        var unused = result.whenComplete((value, cause) -> {
+            if (cause != null) {
+                reply.fail(Futures.toFlotillaException(cause));
+                return;
+            }
+            HostResponse.ProposeOk response;
+            try {
+                response = toResponse.apply(value);
+            } catch (FlotillaException e) {
+                reply.fail(e);
+                return;
+            }
+            reply.succeed(response);
+        });
+    }
+
+    private void requireSize(Content content, int bytes) {
+        FlotillaException refusal = sizeRefusal(content, bytes);
+        if (refusal != null) {
+            throw refusal;
+        }
+    }
+
+    private void checkForGroup(String client, Operation operation, long groupId, ByteBuffer payload) {
+        boolean writes = operation == Operation.PROPOSE || operation == Operation.SESSION;
+        boolean metadata = groupId == Placement.METADATA_GROUP && host.config().placement();
+        if (metadata && writes) {
+            throw new FlotillaException.PermissionDenied(
+                    "group " + groupId + " is the metadata group, which takes no commands from clients");
+        }
+        Role role = writes ? Role.WRITER : Role.READER;
+        check(new ClientAccess.Request(client, operation, metadata ? Role.ADMIN : role, groupId, "", payload));
+    }
+
+    private void check(ClientAccess.Request request) {
+        try {
+            access.check(request);
+        } catch (FlotillaException.PermissionDenied | FlotillaException.InvalidRequest e) {
+            throw e;
+        } catch (Throwable e) { // user code may throw anything
+            long nowNs = host.requests().nowNs();
+            if (nowNs - loggedNs >= LOG_INTERVAL_NS) {
+                loggedNs = nowNs;
+                LOG.error("the ClientAccess threw for {} of client {}", request.operation(), request.client(), e);
+            }
+            throw new FlotillaException.PermissionDenied("the access check of host "
+                    + host.config().hostId() + " threw " + e.getClass().getName() + "; its log has the details");
+        }
+    }
+
+    /** A server does not wait for a leader, because the client can ask another server meanwhile. */
+    private static Routing routing(HostRequest request) {
+        return request.groupUid() == ClientProtocol.FORWARD ? Routing.FORWARD_OR_FAIL : Routing.LOCAL_ONLY;
+    }
+
+    private static Duration timeout(HostRequest request) {
+        return Duration.ofNanos(timeoutNs(request));
+    }
+
+    private static long timeoutNs(HostRequest request) {
+        return Math.min(request.timeoutMs() * 1_000_000L, Limits.MAX_TIMEOUT.toNanos());
+    }
+}

@@ -1,0 +1,19 @@
+package io.flotilla.host.gateway;
+
+import io.flotilla.config.NodeHostConfig;
+import io.flotilla.engine.Engine;
+import io.flotilla.host.calls.GroupCalls;
+import io.flotilla.host.calls.HostCallRouter;
+import io.flotilla.host.calls.RequestIntake;
+import io.flotilla.host.replicas.LocalReplicas;
+import io.flotilla.host.subscription.HostSubscriptions;
+
+/** The parts of a host that serve its clients. */
+public record GatewayContext(
+        NodeHostConfig config,
+        Engine engine,
+        LocalReplicas replicas,
+        RequestIntake requests,
+        GroupCalls calls,
+        HostCallRouter hostCalls,
+        HostSubscriptions subscriptions) {}

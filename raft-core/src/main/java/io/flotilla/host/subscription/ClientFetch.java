@@ -1,0 +1,48 @@
+package io.flotilla.host.subscription;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.LogEntry;
+import io.flotilla.codec.LogFetch;
+import io.flotilla.engine.runtime.TaskLoop;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * One fetch of a client's subscription. The client keeps the position, so nothing stays on this host between fetches.
+ * Owned by the subscription loop.
+ */
+final class ClientFetch {
+    private final SubscriptionContext host;
+    private final LogFetch request;
+    private final LogFetcher fetcher;
+    private final CompletableFuture<LogFetch.Batch> result = new CompletableFuture<>();
+
+    ClientFetch(SubscriptionContext host, LogFetch request) {
+        this.host = host;
+        this.request = request;
+        this.fetcher = new LogFetcher(host, request.groupId(), request.fromIndex(), this::answer, this::onError);
+    }
+
+    CompletableFuture<LogFetch.Batch> start() {
+        TaskLoop.Timer timeout = host.loop().schedule(request.waitMs(), () -> answer(List.of()));
+        var unused = result.whenComplete((batch, cause) -> {
+            host.loop().cancel(timeout);
+            fetcher.cancel();
+        });
+        fetcher.suggest(request.maxBytes());
+        fetcher.fetch();
+        return result;
+    }
+
+    private void answer(List<LogEntry> commands) {
+        result.complete(fetcher.position(commands));
+    }
+
+    private void onError(FlotillaException cause) {
+        if (cause instanceof FlotillaException.LogCompacted compacted) {
+            result.complete(new LogFetch.Batch(0, compacted.firstIndex(), 0, true, "", List.of()));
+        } else {
+            result.completeExceptionally(cause);
+        }
+    }
+}

@@ -1,0 +1,53 @@
+package io.flotilla.fleet.clients;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.codec.ClientProtocol;
+import io.flotilla.codec.HostRequest;
+import io.flotilla.codec.HostResponse;
+import java.util.HexFormat;
+import org.junit.jupiter.api.Test;
+
+/** Pins the bytes of the calls that every client makes. */
+class ClientFormatsTest {
+    private static final HexFormat HEX = HexFormat.of();
+    private static final String GROUP_1 = "0000000000000001";
+
+    private final Service service = new Service();
+    private final RawClient raw = new RawClient(service);
+
+    @Test
+    void handshakeHasTheClientLane() {
+        assertThat(HEX.formatHex(ClientProtocol.handshake("d", "c")).substring(24))
+                .isEqualTo("01000100" + "02000000" + "00001000" + "00".repeat(24) + "010064" + "010063" + "010063");
+    }
+
+    @Test
+    void clusterHasTimeoutWindowAndServers() {
+        assertThat(call("cluster", "")).matches("000000003b9aca00" + "0000000.{9}" + "(02683(.)04683\\23a31){5}");
+    }
+
+    @Test
+    void leaderHasHostAndAddress() {
+        assertThat(call("leader", GROUP_1)).isEqualTo("026831" + "0468313a31");
+    }
+
+    @Test
+    void nextIndexIsOneNumber() {
+        long next = service.fleet.host(1).info(1).lastIndex() + 1;
+        assertThat(call("next-index", GROUP_1)).isEqualTo(HEX.toHexDigits(next));
+    }
+
+    @Test
+    void errorsOfClientsHaveTheirOwnCodes() {
+        raw.send(new HostRequest.CallHost(1, 5_000, "flotilla.client.leader", HEX.parseHex("0000000000000009")));
+        service.fleet.until(() -> !raw.responses.isEmpty());
+        assertThat(((HostResponse.Failed) raw.responses.get(0)).code()).isEqualTo(16);
+    }
+
+    private String call(String name, String request) {
+        raw.send(new HostRequest.CallHost(1, 1_000, "flotilla.client." + name, HEX.parseHex(request)));
+        service.fleet.until(() -> !raw.responses.isEmpty());
+        return HEX.formatHex(((HostResponse.ProposeOk) raw.responses.remove(0)).data());
+    }
+}
