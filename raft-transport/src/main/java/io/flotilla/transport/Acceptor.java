@@ -51,6 +51,7 @@ final class Acceptor {
             unwatched(channel.close());
             return;
         }
+        channel.config().setRecvByteBufAllocator(new ReadSizes());
         if (tls != null) {
             channel.pipeline().addLast(new HandshakeBytes(handler), tls.serverHandler(channel, remote));
         }

@@ -16,32 +16,29 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An application's key manager, limited to the certificates of this host. A key store may also hold those of other
- * services. Thread safe.
+ * An application's key manager, limited to the certificates of this host or client. A key store may also hold those of
+ * other services. Thread safe.
  */
 final class ApplicationKeys extends X509ExtendedKeyManager {
     private static final String[] KEY_TYPES = {"EC", "RSA", "EdDSA", "RSASSA-PSS"};
 
     private final X509ExtendedKeyManager manager;
-    private final PeerCertificate.HostIds hostIds;
-    private final String hostId;
+    private final OwnCertificate own;
     private final ManagerCalls calls;
 
-    ApplicationKeys(
-            X509ExtendedKeyManager manager, PeerCertificate.HostIds hostIds, String hostId, ManagerCalls calls) {
+    ApplicationKeys(X509ExtendedKeyManager manager, OwnCertificate own, ManagerCalls calls) {
         this.manager = manager;
-        this.hostIds = hostIds;
-        this.hostId = hostId;
+        this.own = own;
         this.calls = calls;
     }
 
-    /** Returns why the manager has no certificate of this host; null if it has one. */
+    /** Returns why the manager has no certificate of this host or client; null if it has one. */
     @Nullable
     String problem() {
         List<String> others = new ArrayList<>();
-        return call(() -> chooseAlias(KEY_TYPES, true, others)) != null
+        return call(() -> chooseAlias(KEY_TYPES, !own.isClient(), others)) != null
                 ? null
-                : "the key manager has no server key of host " + hostId
+                : "the key manager has no " + (own.isClient() ? "" : "server ") + "key of " + own
                         + others.stream().distinct().map(each -> "; " + each).reduce("", String::concat);
     }
 
@@ -55,13 +52,13 @@ final class ApplicationKeys extends X509ExtendedKeyManager {
                 return preferred;
             }
             String[] all = server ? manager.getServerAliases(type, null) : manager.getClientAliases(type, null);
-            String own = Stream.ofNullable(all)
+            String found = Stream.ofNullable(all)
                     .flatMap(Stream::of)
                     .filter(alias -> isOwn(alias, others))
                     .findFirst()
                     .orElse(null);
-            if (own != null) {
-                return own;
+            if (found != null) {
+                return found;
             }
         }
         return null;
@@ -69,11 +66,12 @@ final class ApplicationKeys extends X509ExtendedKeyManager {
 
     private boolean isOwn(String alias, List<String> others) {
         try {
-            String certified = hostIds.of(Objects.requireNonNull(manager.getCertificateChain(alias))[0]);
-            if (certified.equals(hostId)) {
+            PeerCertificate.Identity other =
+                    own.otherHolder(Objects.requireNonNull(manager.getCertificateChain(alias))[0]);
+            if (other == null) {
                 return true;
             }
-            others.add("one certificate belongs to host " + certified);
+            others.add("one certificate belongs to " + other);
         } catch (SSLPeerUnverifiedException e) {
             others.add(String.valueOf(e.getMessage()));
         }

@@ -36,6 +36,9 @@ import javax.net.ssl.X509ExtendedTrustManager;
  */
 @SuppressWarnings("ArrayRecordComponent") // the arrays are never modified
 record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, PrivateKey key, Instant end) {
+    /** For key stores that stay in memory. PKCS12 would spend tens of milliseconds on encrypting each key. */
+    static final String KEY_STORE_TYPE = "JKS";
+
     private static final byte[] SIGNED = {1, 2, 3};
     private static final int MAX_FILE_BYTES = 4 << 20;
 

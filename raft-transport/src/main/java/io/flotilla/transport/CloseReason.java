@@ -18,7 +18,7 @@ public enum CloseReason {
     TLS,
     /** A network error, such as a reset or a refused connection. */
     IO,
-    /** There was no memory for received data. */
+    /** There was no memory for received data, or for a client's frames. */
     NO_MEMORY,
     /** The other side closed. */
     PEER_CLOSED,
@@ -28,6 +28,6 @@ public enum CloseReason {
     ADDRESS_CHANGED,
     /** Flotilla threw an unexpected exception. */
     INTERNAL,
-    /** This transport was closed. */
+    /** This transport was closed, or this host has closed a client's connection. */
     SHUTDOWN
 }

@@ -15,7 +15,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.io.IOException;
-import java.nio.channels.ClosedChannelException;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -31,7 +30,11 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     private final boolean tls;
     private @Nullable ChannelHandlerContext ctx;
     private @Nullable FrameAssembler assembler;
-    private @Nullable String certifiedHostId;
+    private PeerCertificate.@Nullable Identity certified;
+    private @Nullable Throwable tlsFailure;
+    /** Null unless this is a client's connection. */
+    private @Nullable ClientConnection client;
+
     private boolean secured;
     private boolean accepted;
     private boolean delivered;
@@ -60,7 +63,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     abstract void onHandshakeFrame(FrameType type, UnsafeBuffer buffer, int offset, int length)
             throws BadFrameException, HandshakeRefusedException;
 
-    /** Handles a frame after the handshake. */
+    /** Handles a frame after the handshake, and every frame of a client's connection. */
     abstract void onDataFrame(UnsafeBuffer buffer, int offset, int length) throws BadFrameException;
 
     /** Called once when the connection closes. */
@@ -69,6 +72,19 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     /** Describes the connection for log messages. */
     abstract String describe();
 
+    /** Whether the other end may have a client's certificate. Only the accepting end allows that. */
+    boolean allowsClientCertificate() {
+        return false;
+    }
+
+    /** Sees the bytes of each read before they are split into frames, and may close the connection. */
+    void onBytes(ByteBuf in) {}
+
+    /** Whether a close for this reason is logged as a warning. */
+    boolean warrantsWarning(CloseReason reason) {
+        return context.warrantsWarning(reason);
+    }
+
     final Channel channel() {
         if (ctx == null) {
             throw new IllegalStateException("not yet in a pipeline");
@@ -76,9 +92,23 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         return ctx.channel();
     }
 
-    /** Host id of the peer's certificate; null without TLS. */
+    /** Host id of the peer's certificate; null without TLS, and for a client's certificate. */
     final @Nullable String certifiedHostId() {
-        return certifiedHostId;
+        return certified == null || certified.isClient() ? null : certified.name();
+    }
+
+    /** The name in a client's certificate; null without TLS, and for a host's certificate. */
+    final @Nullable String certifiedClientName() {
+        return certified != null && certified.isClient() ? certified.name() : null;
+    }
+
+    /** The failure of TLS that has closed the connection, if any. */
+    final @Nullable Throwable tlsFailure() {
+        return tlsFailure;
+    }
+
+    final boolean isTls() {
+        return tls;
     }
 
     /** Whether the TLS handshake is complete, or TLS is off. */
@@ -146,18 +176,45 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         }
     }
 
+    /** Makes this a client's connection. Its frames, handshakes included, go to {@link #onDataFrame} from now on. */
+    final void carry(ClientConnection connection) {
+        client = connection;
+        accepted = true;
+        if (assembler != null) {
+            assembler.handshakeDone();
+        }
+        connection.attach(this);
+    }
+
     /** Whether the connection is not closing. */
     @Override
     public final boolean wantsMore() {
-        return closing == null;
+        return closing == null && (client == null || !client.isClosing());
     }
 
     /** Closes the connection and counts the reason. Only the first call has an effect. */
     final void close(CloseReason reason, String problem) {
-        if (beginClose(reason, problem) && ctx != null) {
-            // During the handshake, bypass the TLS handler: it would wait for the pending step before closing.
-            unwatched((secured ? ctx : ctx.pipeline().firstContext()).close());
+        if (beginClose(reason, problem)) {
+            closeSocket();
         }
+    }
+
+    private void closeSocket() {
+        if (ctx != null) {
+            // Bypass the TLS handler if it would wait: for a pending handshake step, or for a client to read.
+            boolean waits = !secured || (client != null && client.hasUnsent());
+            ChannelHandlerContext first = ctx.pipeline().firstContext();
+            unwatched((waits && first != null ? first : ctx).close());
+        }
+    }
+
+    /** Refuses in plaintext, because only one of the two ends uses TLS, and closes. */
+    final void refuseTlsMismatch(CloseReason reason, String problem) {
+        if (closing == null && ctx != null) {
+            ByteBuf answer = ctx.alloc().buffer().writeBytes(HandshakeCodec.encodeRefusal(Reason.CERTIFICATE, problem));
+            unwatched(ctx.pipeline().firstContext().writeAndFlush(answer));
+        }
+        close(reason, problem);
     }
 
     /** Sends a refusal to the peer, then closes. */
@@ -206,16 +263,23 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
             if (done.isSuccess()) {
                 runGuarded(() -> onTlsEstablished(active));
             } else {
-                close(CloseReason.TLS, describeTlsFailure(done.cause()));
+                closeOnTlsFailure(done.cause());
             }
         }
     }
 
     private void onTlsEstablished(ChannelHandlerContext active) {
+        if (closing != null) {
+            return;
+        }
         try {
-            certifiedHostId = PeerCertificate.hostId(active.channel());
+            certified = PeerCertificate.identity(active.channel());
         } catch (SSLPeerUnverifiedException e) {
             refuse(Reason.CERTIFICATE, messageOf(e));
+            return;
+        }
+        if (certified.isClient() && !allowsClientCertificate()) {
+            refuse(Reason.CERTIFICATE, "the address answered with the certificate of " + certified + ", not of a host");
             return;
         }
         secured = true;
@@ -226,8 +290,12 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     public final void channelRead(ChannelHandlerContext active, Object message) {
         ByteBuf in = (ByteBuf) message;
         try {
+            onBytes(in);
             if (closing == null && assembler != null) {
                 assembler.read(in);
+                if (client != null) {
+                    client.onPartialFrame(assembler.heldBytes());
+                }
             }
         } catch (BadFrameException e) {
             close(CloseReason.BAD_FRAME, messageOf(e));
@@ -240,6 +308,10 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
 
     @Override
     public final void onFrame(FrameType type, UnsafeBuffer buffer, int offset, int length) throws BadFrameException {
+        if (client != null) {
+            onDataFrame(buffer, offset, length);
+            return;
+        }
         if (accepted && type == FrameType.HANDSHAKE) {
             throw new BadFrameException("received a second handshake");
         }
@@ -250,7 +322,6 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         if (!secured) {
             throw new BadFrameException("received a frame before the TLS handshake completed");
         }
-        delivered = true;
         try {
             onHandshakeFrame(type, buffer, offset, length);
         } catch (HandshakeRefusedException e) {
@@ -263,6 +334,13 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         onDataFrame(buffer, offset, length);
     }
 
+    /** Passes a host's handshake to the listener, and returns the host id that it accepts. */
+    final String deliverHandshake(UnsafeBuffer buffer, int offset, int length, @Nullable String expectedHostId)
+            throws HandshakeRefusedException {
+        delivered = true;
+        return context.listener().accept(buffer, offset, length, expectedHostId, certifiedHostId());
+    }
+
     /** Passes a frame to the listener. */
     final void deliver(String fromHostId, UnsafeBuffer buffer, int offset, int length) throws BadFrameException {
         delivered = true;
@@ -272,7 +350,9 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     @Override
     public final void channelReadComplete(ChannelHandlerContext active) {
         received = true; // unlike channelRead, this is also called for a part of a TLS record
-        if (delivered) {
+        if (client != null) {
+            runGuarded(client::onReceived);
+        } else if (delivered) {
             delivered = false;
             runGuarded(context.listener()::onFramesEnd);
         }
@@ -294,8 +374,13 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
 
     @Override
     public final void exceptionCaught(ChannelHandlerContext active, Throwable cause) {
+        onFailure(cause);
+    }
+
+    /** Closes the connection after a failed read or write. */
+    final void onFailure(Throwable cause) {
         if (cause instanceof SSLException || cause.getCause() instanceof SSLException) {
-            close(CloseReason.TLS, describeTlsFailure(cause));
+            closeOnTlsFailure(cause);
         } else if (cause instanceof IOException) {
             close(CloseReason.IO, messageOf(cause));
         } else {
@@ -327,8 +412,10 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         }
         closing = reason;
         context.stats.count(reason);
-        if (context.warrantsWarning(reason)) {
+        if (warrantsWarning(reason)) {
             context.rateLimitedLog.warn(describe() + ": " + problem);
+        } else if (client != null) {
+            context.debug(describe(), problem);
         }
         try {
             onClosed(reason, problem);
@@ -338,22 +425,14 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
         return true;
     }
 
-    /** BoringSSL names the reason, such as a rejected certificate, only in the exception's cause. */
-    private static String describeTlsFailure(Throwable failure) {
-        if (failure instanceof ClosedChannelException) {
-            return "TLS: the other side closed the connection during the handshake; its log gives the reason";
+    private void closeOnTlsFailure(Throwable failure) {
+        if (closing != null) {
+            return;
         }
-        StringBuilder text = new StringBuilder("TLS: " + messageOf(failure));
-        for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
-            if (text.indexOf(messageOf(cause)) < 0) {
-                text.append(": ").append(messageOf(cause));
-            }
-        }
-        if (text.indexOf("HANDSHAKE_FAILURE") >= 0 || text.indexOf("signature algorithm") >= 0) {
-            text.append(
-                    "; if a host's key is not RSA, P-256 or P-384, run its peers with -Dio.netty.handler.ssl.noOpenSsl=true");
-        }
-        return text.toString();
+        tlsFailure = failure;
+        beginClose(CloseReason.TLS, TlsFailures.describe(failure));
+        // The TLS handler writes its alert after it has reported the failure. Only that tells the other end the reason.
+        channel().eventLoop().execute(this::closeSocket);
     }
 
     static String messageOf(@Nullable Throwable cause) {

@@ -1,5 +1,7 @@
 package io.flotilla.transport;
 
+import static io.flotilla.transport.Unwatched.unwatched;
+
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
@@ -8,15 +10,12 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoop;
 import io.netty.resolver.NoopAddressResolverGroup;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.List;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Opens connections to other hosts. DNS lookups may block, so they run on a separate thread, which exits when idle. */
@@ -34,7 +33,6 @@ final class Dialler implements AutoCloseable {
     }
 
     private static final int MAX_LOOKUPS = 256;
-    private static final long IDLE_SECONDS = 10;
 
     private final SocketOptions options;
     private final EventLoops loops;
@@ -42,19 +40,18 @@ final class Dialler implements AutoCloseable {
     private final Resolver resolver;
     private final ThreadPoolExecutor lookups;
 
-    Dialler(SocketOptions options, EventLoops loops, @Nullable TlsContexts tls, Resolver resolver, String hostId) {
+    /** @param lookups a {@link HelperThread}, which {@link #close} ends */
+    Dialler(
+            SocketOptions options,
+            EventLoops loops,
+            @Nullable TlsContexts tls,
+            Resolver resolver,
+            ThreadPoolExecutor lookups) {
         this.resolver = resolver;
         this.options = options;
         this.loops = loops;
         this.tls = tls;
-        this.lookups = new ThreadPoolExecutor(
-                1,
-                1,
-                IDLE_SECONDS,
-                TimeUnit.SECONDS,
-                new ArrayBlockingQueue<>(MAX_LOOKUPS),
-                new DefaultThreadFactory("flotilla-dns-" + hostId, true));
-        lookups.allowCoreThreadTimeOut(true);
+        this.lookups = lookups;
     }
 
     boolean isTls() {
@@ -77,6 +74,10 @@ final class Dialler implements AutoCloseable {
             whenDone.done(List.of(literal), "");
             return;
         }
+        if (lookups.getQueue().size() >= MAX_LOOKUPS) {
+            whenDone.done(List.of(), "too many pending DNS lookups");
+            return;
+        }
         try {
             lookups.execute(() -> {
                 List<InetAddress> found = List.of();
@@ -89,12 +90,29 @@ final class Dialler implements AutoCloseable {
                 deliver(loop, whenDone, found, problem);
             });
         } catch (RejectedExecutionException e) {
-            whenDone.done(List.of(), "too many pending DNS lookups");
+            whenDone.done(List.of(), "the transport is closed");
         }
     }
 
-    /** Starts connecting. The peer's certificate must be valid for the configured address, not the resolved one. */
-    ChannelFuture connect(DialRound.Target target, ChannelHandler handler, EventLoop loop) {
+    /**
+     * Starts connecting, and closes the handler if that fails. A host checks the peer's certificate against the
+     * configured address, not the resolved one.
+     */
+    void connect(DialRound.Target target, ConnectionHandler handler, EventLoop loop) {
+        unwatched(open(target, handler, loop).addListener(done -> {
+            if (done.isSuccess()) {
+                return;
+            }
+            String problem = "cannot reach " + target.dialled() + ": " + ConnectionHandler.messageOf(done.cause());
+            if (loop.inEventLoop()) {
+                handler.close(CloseReason.IO, problem);
+            } else { // out of file descriptors: Netty has no channel, and reports on another thread
+                execute(loop, () -> handler.close(CloseReason.IO, problem));
+            }
+        }));
+    }
+
+    private ChannelFuture open(DialRound.Target target, ChannelHandler handler, EventLoop loop) {
         TlsContexts contexts = tls;
         Bootstrap bootstrap = new Bootstrap()
                 .group(loop)
@@ -120,8 +138,12 @@ final class Dialler implements AutoCloseable {
     }
 
     private static void deliver(EventLoop loop, Resolved whenDone, List<InetAddress> found, String problem) {
+        execute(loop, () -> whenDone.done(found, problem));
+    }
+
+    private static void execute(EventLoop loop, Runnable task) {
         try {
-            loop.execute(() -> whenDone.done(found, problem));
+            loop.execute(task);
         } catch (RejectedExecutionException e) {
             return; // the transport has closed, so the result is not needed
         }

@@ -6,7 +6,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The direct memory budget for send queues and request bodies: half of {@code -XX:MaxDirectMemorySize}, which defaults
- * to the heap size. The other half is left for socket I/O, the log store, snapshots and fragmentation in Netty's pools.
+ * to the heap size. The other half is left for the connections of clients, socket I/O, the log store, snapshots and
+ * fragmentation in Netty's pools.
  *
  * <p>Each queue or server has a {@link Share}, which may not hold more than remains free. A slow peer or a flood of
  * uploads therefore cannot starve the others. Thread safe.
@@ -15,16 +16,33 @@ public final class DirectMemory {
     /** The minimum direct memory limit of the JVM. With less, only a few large frames would fit. */
     private static final long LEAST_JVM_BYTES = 8L << 20;
 
+    /** Enough for a largest frame in each direction. */
+    private static final long LEAST_CLIENT_BYTES = 3L << 20;
+
     /** The budget that all hosts and servers of this process share, because the JVM's limit is process-wide. */
     private static final DirectMemory OF_JVM = new DirectMemory(PlatformDependent.maxDirectMemory());
 
     private final long jvmBytes;
     private final long limitBytes;
     private final AtomicLong heldBytes = new AtomicLong();
+    private final ClientMemory accepted;
+    private final ClientMemory dialled;
 
     DirectMemory(long jvmBytes) {
         this.jvmBytes = jvmBytes;
         this.limitBytes = jvmBytes / 2;
+        this.accepted = new ClientMemory(Math.max(LEAST_CLIENT_BYTES, jvmBytes / 8));
+        this.dialled = new ClientMemory(Math.max(LEAST_CLIENT_BYTES, jvmBytes / 4));
+    }
+
+    /** The separate budget for the clients that the hosts of this process serve. */
+    ClientMemory ofAccepted() {
+        return accepted;
+    }
+
+    /** The separate budget for the connections that the clients in this process dial. */
+    ClientMemory ofDialled() {
+        return dialled;
     }
 
     /** Returns the budget shared by all hosts in this JVM. */

@@ -14,20 +14,27 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.Promise;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The threads of one transport: native epoll when the platform has it, NIO otherwise. */
 final class EventLoops {
+    private static final Logger LOGGER = LoggerFactory.getLogger(NettyTransport.class);
     private static final long STOP_SECONDS = 5;
 
+    private final String hostId;
     private final MultiThreadIoEventLoopGroup group;
     private final List<EventLoop> loops = new ArrayList<>();
     private final boolean isNative;
     private volatile boolean anyEnded;
 
     EventLoops(String hostId, int threads) {
+        this.hostId = hostId;
         isNative = Epoll.isAvailable();
         IoHandlerFactory factory = isNative ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         group = new MultiThreadIoEventLoopGroup(
@@ -81,6 +88,30 @@ final class EventLoops {
 
     Class<? extends Channel> socketChannel() {
         return isNative ? EpollSocketChannel.class : NioSocketChannel.class;
+    }
+
+    /** Runs a last task on the network loop, and waits a bounded time for it. */
+    void runAndWait(Runnable task) {
+        EventLoop loop = network();
+        if (loop.inEventLoop()) {
+            task.run();
+            return;
+        }
+        Promise<Boolean> done = loop.newPromise();
+        try {
+            loop.execute(() -> {
+                try {
+                    task.run();
+                } finally {
+                    done.trySuccess(true);
+                }
+            });
+            if (!done.awaitUninterruptibly(STOP_SECONDS, TimeUnit.SECONDS)) {
+                LOGGER.warn("[{}] the event loop is busy; its connections close later", hostId);
+            }
+        } catch (RejectedExecutionException e) {
+            LOGGER.debug("[{}] the event loop is gone", hostId);
+        }
     }
 
     /** Stops the threads. Waits a bounded time for them, unless the caller is one of these threads. */

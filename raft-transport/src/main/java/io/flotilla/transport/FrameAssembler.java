@@ -53,6 +53,11 @@ final class FrameAssembler {
         return partial != null;
     }
 
+    /** The size of the buffer for a partial frame; 0 if there is none. */
+    int heldBytes() {
+        return partial == null ? 0 : partial.capacity();
+    }
+
     /**
      * Consumes all bytes of {@code in}, which the caller still owns.
      *

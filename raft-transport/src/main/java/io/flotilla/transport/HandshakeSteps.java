@@ -4,7 +4,6 @@ import static io.flotilla.transport.Unwatched.unwatched;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetAddress;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -13,7 +12,6 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +37,12 @@ final class HandshakeSteps implements AutoCloseable {
     private @Nullable Thread runningThread;
 
     HandshakeSteps(String hostId) {
-        thread = Executors.newSingleThreadExecutor(new DefaultThreadFactory("flotilla-tls-" + hostId, true));
+        this(HelperThread.named("flotilla-tls-" + hostId));
+    }
+
+    /** @param thread a {@link HelperThread}, which {@link #close} ends */
+    HandshakeSteps(ExecutorService thread) {
+        this.thread = thread;
     }
 
     /** The executor for one connection's steps. {@code remote} is null for an outbound connection. */

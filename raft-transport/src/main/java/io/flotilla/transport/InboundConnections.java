@@ -1,7 +1,9 @@
 package io.flotilla.transport;
 
+import io.flotilla.spi.ClientAcceptor;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -12,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The inbound connections: one per known host, plus those with a pending handshake. Pending ones are limited in total
- * and per remote address. At a limit the oldest is evicted, so that a flood cannot lock out a host that completes its
- * handshake quickly. Owned by the event loop.
+ * and per remote address. At a limit the oldest of the busiest address is evicted,
+ * so that a flood cannot lock out a host that completes its
+ * handshake quickly. The connections of clients leave these limits with their first frame. Owned by the event loop.
  */
 final class InboundConnections {
     private final TransportLimits limits;
@@ -21,11 +24,24 @@ final class InboundConnections {
     private final Set<InboundHandler> pending = new LinkedHashSet<>();
     private final Map<InetAddress, Integer> pendingByAddress = new HashMap<>();
     private final Map<String, InboundHandler> byHost = new HashMap<>();
+    private final Set<InboundHandler> clients = new LinkedHashSet<>();
+    private volatile @Nullable ClientAcceptor acceptor;
 
     /** @param onHandshake receives the host id and process incarnation of each accepted connection */
     InboundConnections(TransportLimits limits, ObjLongConsumer<String> onHandshake) {
         this.limits = limits;
         this.onHandshake = onHandshake;
+    }
+
+    /** Thread safe. */
+    void setAcceptor(ClientAcceptor newAcceptor) {
+        acceptor = newAcceptor;
+    }
+
+    /** Null until the host serves clients. */
+    @Nullable
+    ClientAcceptor acceptor() {
+        return acceptor;
     }
 
     /** Admits a connection. Returns false if known hosts use up the limit. */
@@ -35,7 +51,7 @@ final class InboundConnections {
             evict(remote);
         }
         if (pending.size() + byHost.size() >= limits.maxInbound()) {
-            evict(null);
+            evict(busiestAddress());
         }
         if (pending.size() + byHost.size() >= limits.maxInbound()) {
             return false;
@@ -58,6 +74,12 @@ final class InboundConnections {
         onHandshake.accept(hostId, connection.peerProcess());
     }
 
+    /** Registers a client's connection. Its limits and timeouts are the acceptor's from now on. */
+    void onClientAccepted(InboundHandler connection) {
+        removePending(connection);
+        clients.add(connection);
+    }
+
     /** The connection from a host; null if there is none. */
     @Nullable
     InboundHandler from(String hostId) {
@@ -66,6 +88,7 @@ final class InboundConnections {
 
     void onClosed(InboundHandler connection) {
         removePending(connection);
+        clients.remove(connection);
         String hostId = connection.fromHostId();
         if (hostId != null) {
             byHost.remove(hostId, connection);
@@ -89,13 +112,24 @@ final class InboundConnections {
     }
 
     void closeAll() {
-        all().forEach(connection -> connection.close(CloseReason.SHUTDOWN, "this host is shutting down"));
+        List<InboundHandler> all = all();
+        all.addAll(clients);
+        all.forEach(connection -> connection.close(CloseReason.SHUTDOWN, "this host is shutting down"));
     }
 
     private List<InboundHandler> all() {
         List<InboundHandler> all = new ArrayList<>(pending);
         all.addAll(byHost.values());
         return all;
+    }
+
+    /** The address with the most pending handshakes; null if none has more than one. */
+    private @Nullable InetAddress busiestAddress() {
+        if (pendingByAddress.size() == pending.size()) {
+            return null;
+        }
+        return Collections.max(pendingByAddress.entrySet(), Map.Entry.comparingByValue())
+                .getKey();
     }
 
     private void evict(@Nullable InetAddress remote) {

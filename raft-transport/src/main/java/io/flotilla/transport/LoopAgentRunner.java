@@ -10,6 +10,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** Runs agents on event loops, each agent on one of them. Thread safe. */
 final class LoopAgentRunner implements AgentRunner {
+    private static final long STOP_MS = 2_000;
+
     private final List<EventLoop> loops;
     private final Clock clock;
     private final List<HostedAgent> agents = new CopyOnWriteArrayList<>();
@@ -30,9 +32,9 @@ final class LoopAgentRunner implements AgentRunner {
     }
 
     /** Stops every agent that still runs, before its loop ends. */
-    void close(long timeoutMs) {
+    void close() {
         for (HostedAgent agent : agents) {
-            agent.stop(timeoutMs);
+            agent.stop(STOP_MS);
         }
         agents.clear();
     }

@@ -22,22 +22,39 @@ final class ManagerCalls implements AutoCloseable {
     /** This many calls can hang before all handshakes fail. */
     private static final int MAX_THREADS = 16;
 
-    private final ExecutorService threads;
+    private final @Nullable ExecutorService threads;
     private final int timeoutMs;
 
-    ManagerCalls(String hostId, int timeoutMs) {
+    private ManagerCalls(@Nullable ExecutorService threads, int timeoutMs) {
+        this.threads = threads;
         this.timeoutMs = timeoutMs;
-        this.threads = new ThreadPoolExecutor(
+    }
+
+    /** For a client, which has no threads to spare: the caller runs the manager, and gets the interrupt there. */
+    static ManagerCalls direct() {
+        return new ManagerCalls(null, 0);
+    }
+
+    static ManagerCalls onThreads(String hostId, int timeoutMs) {
+        ExecutorService threads = new ThreadPoolExecutor(
                 0,
                 MAX_THREADS,
                 timeoutMs,
                 TimeUnit.MILLISECONDS,
                 new SynchronousQueue<>(),
                 new DefaultThreadFactory("flotilla-tls-" + hostId + "-manager", true));
+        return new ManagerCalls(threads, timeoutMs);
     }
 
     /** @throws CertificateException if the call throws anything, or does not return in time */
     <T extends @Nullable Object> T call(Callable<T> call) throws CertificateException {
+        if (threads == null) {
+            try {
+                return call.call();
+            } catch (Exception e) {
+                throw failure(e);
+            }
+        }
         Future<T> result;
         try {
             result = threads.submit(call);
@@ -47,10 +64,7 @@ final class ManagerCalls implements AutoCloseable {
         try {
             return result.get(timeoutMs, TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
-            throw e.getCause() instanceof CertificateException refusal
-                    ? refusal
-                    : new CertificateException(
-                            "the key manager or the trust manager failed: " + e.getCause(), e.getCause());
+            throw failure(e.getCause());
         } catch (InterruptedException | TimeoutException e) {
             if (e instanceof InterruptedException) {
                 Thread.currentThread().interrupt();
@@ -60,8 +74,16 @@ final class ManagerCalls implements AutoCloseable {
         }
     }
 
+    private static CertificateException failure(@Nullable Throwable cause) {
+        return cause instanceof CertificateException refusal
+                ? refusal
+                : new CertificateException("the key manager or the trust manager failed: " + cause, cause);
+    }
+
     @Override
     public void close() {
-        threads.shutdownNow();
+        if (threads != null) {
+            threads.shutdownNow();
+        }
     }
 }

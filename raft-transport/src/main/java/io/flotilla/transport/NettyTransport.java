@@ -3,6 +3,9 @@ package io.flotilla.transport;
 import static io.flotilla.transport.Unwatched.unwatched;
 
 import io.flotilla.spi.AgentRunner;
+import io.flotilla.spi.ClientAcceptor;
+import io.flotilla.spi.ClientTransport;
+import io.flotilla.spi.Clock;
 import io.flotilla.spi.FrameParts;
 import io.flotilla.spi.Transport;
 import io.flotilla.spi.Transport.ConnectionInfo;
@@ -13,7 +16,6 @@ import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.EventLoop;
-import io.netty.util.concurrent.Promise;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -24,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,10 +40,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class NettyTransport implements Transport {
     private static final Logger LOGGER = LoggerFactory.getLogger(NettyTransport.class);
-    private static final int MAX_CONNECT_TIMEOUT_MS = 5_000;
-    private static final long TLS_RELOAD_INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
-    private static final long CLOSE_SECONDS = 5;
-    private static final long AGENT_STOP_MS = 2_000;
     private static final String LOOP_ENDED = "an event loop of the transport has ended";
 
     private final TransportContext context;
@@ -61,8 +58,6 @@ public final class NettyTransport implements Transport {
     private volatile @Nullable Channel server;
     private volatile @Nullable String listenWarning;
     private @Nullable String addressProblem;
-    /** When the TLS files were last checked for changes. Owned by the event loop. */
-    private long tlsCheckedNs;
 
     private boolean started;
     private volatile boolean closed;
@@ -80,15 +75,12 @@ public final class NettyTransport implements Transport {
         this.loops = new EventLoops(context.hostId, config.eventLoopThreads());
         this.loop = loops.network();
         this.agents = new LoopAgentRunner(loops.all(), context.clock);
-        this.options = SocketOptions.of(
-                Math.min(MAX_CONNECT_TIMEOUT_MS, context.limits.handshakeTimeoutMs()),
-                loops.isNative() ? context.limits.silenceTimeoutMs() : 0);
-        this.dialler = new Dialler(options, loops, tls, resolver, context.hostId);
+        this.options = SocketOptions.of(context.limits, loops.isNative());
+        this.dialler = new Dialler(options, loops, tls, resolver, HelperThread.named("flotilla-dns-" + context.hostId));
         this.inbound = new InboundConnections(context.limits, this::onInboundHandshake);
-        this.tlsCheckedNs = context.clock.nanoTime();
     }
 
-    /** Returns a factory for transports with these settings. */
+    /** Returns a factory for the transports of hosts and of clients with these settings. */
     public static TransportFactory factory(NettyTransportConfig config) {
         return factory(config, InetAddress::getAllByName);
     }
@@ -100,16 +92,34 @@ public final class NettyTransport implements Transport {
 
     /** Like {@link #factory(NettyTransportConfig)}, with a custom DNS resolver and a separate memory budget. */
     static TransportFactory factory(NettyTransportConfig config, Dialler.Resolver resolver, DirectMemory memory) {
-        return (deployment, hostId, listenAddress, clock) -> {
-            NettyVersion.requireSupported();
-            try {
-                return create(
-                        config,
-                        resolver,
-                        listenAddress,
-                        new TransportContext(deployment, hostId, clock, config.limits(), memory));
-            } catch (LinkageError e) {
-                throw NettyVersion.missing(e);
+        return new TransportFactory() {
+            @Override
+            public Transport create(String deployment, String hostId, String listenAddress, Clock clock)
+                    throws TransportException {
+                NettyVersion.requireSupported();
+                try {
+                    return NettyTransport.create(
+                            config,
+                            resolver,
+                            listenAddress,
+                            new TransportContext(deployment, hostId, clock, config.limits(), memory));
+                } catch (LinkageError e) {
+                    throw NettyVersion.missing(e);
+                }
+            }
+
+            @Override
+            public ClientTransport createClient(String deployment, Clock clock) throws TransportException {
+                NettyVersion.requireSupported();
+                try {
+                    return new NettyClientTransport(
+                            config,
+                            resolver,
+                            new TransportContext(
+                                    deployment, NettyClientTransport.NAME, clock, config.limits(), memory));
+                } catch (LinkageError e) {
+                    throw NettyVersion.missing(e);
+                }
             }
         };
     }
@@ -124,8 +134,8 @@ public final class NettyTransport implements Transport {
         } catch (IllegalArgumentException e) {
             throw new TransportException("listening address: " + e.getMessage(), e);
         }
-        if (config.tls() == null && config.tlsManagers() == null && !config.insecure() && !address.isLoopback()) {
-            throw new TransportException(plaintextRefusal("listening address " + address), null);
+        if (config.forbids(address)) {
+            throw new TransportException(NettyTransportConfig.plaintextRefusal("listening address " + address), null);
         }
         TlsContexts tls = TlsContexts.of(config, context);
         return new NettyTransport(context, config, address, tls, resolver);
@@ -157,6 +167,12 @@ public final class NettyTransport implements Transport {
                 localAddress(),
                 tls == null ? "plaintext" : "mutual TLS");
         applyAddresses();
+    }
+
+    @Override
+    public boolean acceptClients(ClientAcceptor acceptor) {
+        inbound.setAcceptor(acceptor);
+        return true;
     }
 
     private InetSocketAddress resolveListenAddress() throws TransportException {
@@ -300,11 +316,11 @@ public final class NettyTransport implements Transport {
             }
             closed = true;
         }
-        agents.close(AGENT_STOP_MS);
+        agents.close();
         OutboundLane[] last = laneArray;
         lanes = Map.of();
         laneArray = new OutboundLane[0];
-        onLoopAndWait(() -> {
+        loops.runAndWait(() -> {
             Channel bound = server;
             if (bound != null) {
                 unwatched(bound.close());
@@ -355,9 +371,8 @@ public final class NettyTransport implements Transport {
 
     private void sweep() {
         long now = context.clock.nanoTime();
-        if (tls != null && now - tlsCheckedNs > TLS_RELOAD_INTERVAL_NS) {
-            tlsCheckedNs = now;
-            tls.scheduleReload();
+        if (tls != null) {
+            tls.reloadIfDue(now);
         }
         inbound.sweep(now);
         inbound.closeTimedOut((host, silentNs) -> {
@@ -380,8 +395,8 @@ public final class NettyTransport implements Transport {
                 } catch (IllegalArgumentException e) {
                     return "host " + entry.getKey() + ": " + e.getMessage();
                 }
-                if (isPlaintextForbidden(all.get(all.size() - 1))) {
-                    return plaintextRefusal("host " + entry.getKey() + " at " + text);
+                if (config.forbids(all.get(all.size() - 1))) {
+                    return NettyTransportConfig.plaintextRefusal("host " + entry.getKey() + " at " + text);
                 }
             }
             into.put(entry.getKey(), List.copyOf(all));
@@ -391,41 +406,6 @@ public final class NettyTransport implements Transport {
 
     @Override
     public @Nullable String refusal(String address) {
-        try {
-            return isPlaintextForbidden(HostAddress.parse(address)) ? plaintextRefusal(address) : null;
-        } catch (IllegalArgumentException e) {
-            return String.valueOf(e.getMessage());
-        }
-    }
-
-    private boolean isPlaintextForbidden(HostAddress address) {
-        return tls == null && !config.insecure() && !address.isLoopback();
-    }
-
-    private static String plaintextRefusal(String what) {
-        return "plaintext is for loopback addresses only, and " + what
-                + " is not one: configure TLS (ca, certificate, key), or set insecure";
-    }
-
-    private void onLoopAndWait(Runnable task) {
-        if (loop.inEventLoop()) {
-            task.run();
-            return;
-        }
-        Promise<Boolean> done = loop.newPromise();
-        try {
-            loop.execute(() -> {
-                try {
-                    task.run();
-                } finally {
-                    done.trySuccess(true);
-                }
-            });
-            if (!done.awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS)) {
-                LOGGER.warn("host {}: the event loop is busy; its connections close later", context.hostId);
-            }
-        } catch (RejectedExecutionException e) {
-            LOGGER.debug("host {}: the event loop is gone", context.hostId);
-        }
+        return config.refusal(address);
     }
 }

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param tls PEM files for mutual TLS 1.3; null for plaintext, or with {@code tlsManagers}
  * @param insecure allows plaintext on any address; cannot be combined with TLS
- * @param eventLoopThreads number of threads, 1..64; the first handles all connections, and agents are spread over all
+ * @param eventLoopThreads number of threads, 1..64; the first handles all connections, and agents are spread over all.
+ *     A client always has one
  * @param limits size limits and timeouts
  * @param tlsManagers the application's own credentials for mutual TLS 1.3, in place of {@code tls}; null for none
  */
@@ -34,7 +35,8 @@ public record NettyTransportConfig(
      *
      * @param ca the CA certificates that peers must chain to
      * @param certificate this host's certificate, followed by any intermediates. It needs the URI subject alternative
-     *     name (SAN) {@code flotilla://<deployment>/<hostId>}, and DNS or IP SANs for its addresses
+     *     name (SAN) {@code flotilla://<deployment>/<hostId>}, and DNS or IP SANs for its addresses. A client's
+     *     needs only {@code flotilla://<deployment>/client/<name>}
      * @param key the private key, as unencrypted PKCS#8
      */
     public record TlsFiles(Path ca, Path certificate, Path key) {}
@@ -50,12 +52,24 @@ public record NettyTransportConfig(
      *     because the host id is
      * @param hostIdOf returns the host id of a trusted certificate. Return null for every certificate that is not one
      *     of this deployment's hosts; null or an exception refuses the peer. Must be thread safe, and must not block
+     * @param clientNameOf returns the client's name in a trusted certificate, and null for every other certificate.
+     *     One for which both functions return a name is refused. Must be thread safe, and must not block. A host
+     *     without this function accepts no clients. A client uses it only to choose its own certificate. Since 0.7
      * @since 0.6
      */
     public record TlsManagers(
             X509ExtendedKeyManager keyManager,
             X509TrustManager trustManager,
-            Function<X509Certificate, @Nullable String> hostIdOf) {
+            Function<X509Certificate, @Nullable String> hostIdOf,
+            @Nullable Function<X509Certificate, @Nullable String> clientNameOf) {
+        /** Credentials without {@code clientNameOf}. */
+        public TlsManagers(
+                X509ExtendedKeyManager keyManager,
+                X509TrustManager trustManager,
+                Function<X509Certificate, @Nullable String> hostIdOf) {
+            this(keyManager, trustManager, hostIdOf, null);
+        }
+
         public TlsManagers {
             Objects.requireNonNull(keyManager, "keyManager");
             Objects.requireNonNull(trustManager, "trustManager");
@@ -107,6 +121,30 @@ public record NettyTransportConfig(
      */
     public static NettyTransportConfig mutualTls(
             KeyManager keyManager, TrustManager trustManager, Function<X509Certificate, @Nullable String> hostIdOf) {
+        return withManagers(keyManager, trustManager, hostIdOf, null);
+    }
+
+    /**
+     * Like {@link #mutualTls(KeyManager, TrustManager, Function)}, for a host that also accepts clients; see
+     * {@link TlsManagers}.
+     *
+     * @throws IllegalArgumentException unless the managers are an {@link X509ExtendedKeyManager} and an
+     *     {@link X509TrustManager}
+     * @since 0.7
+     */
+    public static NettyTransportConfig mutualTls(
+            KeyManager keyManager,
+            TrustManager trustManager,
+            Function<X509Certificate, @Nullable String> hostIdOf,
+            Function<X509Certificate, @Nullable String> clientNameOf) {
+        return withManagers(keyManager, trustManager, hostIdOf, Objects.requireNonNull(clientNameOf, "clientNameOf"));
+    }
+
+    private static NettyTransportConfig withManagers(
+            KeyManager keyManager,
+            TrustManager trustManager,
+            Function<X509Certificate, @Nullable String> hostIdOf,
+            @Nullable Function<X509Certificate, @Nullable String> clientNameOf) {
         if (!(keyManager instanceof X509ExtendedKeyManager keys) || !(trustManager instanceof X509TrustManager trust)) {
             throw new IllegalArgumentException(
                     "mutual TLS needs an X509ExtendedKeyManager and an X509TrustManager, not "
@@ -114,7 +152,11 @@ public record NettyTransportConfig(
                             + trustManager.getClass().getName());
         }
         return new NettyTransportConfig(
-                null, false, defaultThreads(), TransportLimits.DEFAULT, new TlsManagers(keys, trust, hostIdOf));
+                null,
+                false,
+                defaultThreads(),
+                TransportLimits.DEFAULT,
+                new TlsManagers(keys, trust, hostIdOf, clientNameOf));
     }
 
     /** Returns a copy with the given number of event loop threads, 1..64. */
@@ -125,6 +167,26 @@ public record NettyTransportConfig(
     /** Returns a copy with the given limits. */
     public NettyTransportConfig withLimits(TransportLimits newLimits) {
         return new NettyTransportConfig(tls, insecure, eventLoopThreads, newLimits, tlsManagers);
+    }
+
+    /** Returns why these settings do not allow dialling the address; null if they do. */
+    @Nullable
+    String refusal(String address) {
+        try {
+            return forbids(HostAddress.parse(address)) ? plaintextRefusal(address) : null;
+        } catch (IllegalArgumentException e) {
+            return String.valueOf(e.getMessage());
+        }
+    }
+
+    /** Whether the address needs TLS or {@code insecure}, and has neither. */
+    boolean forbids(HostAddress address) {
+        return tls == null && tlsManagers == null && !insecure && !address.isLoopback();
+    }
+
+    static String plaintextRefusal(String what) {
+        return "plaintext is for loopback addresses only, and " + what
+                + " is not one: configure TLS (ca, certificate, key), or set insecure";
     }
 
     /** One event loop for each step worker of the default engine settings. */

@@ -39,7 +39,7 @@ final class OutboundHandler extends ConnectionHandler {
             close(CloseReason.HANDSHAKE_REFUSED, "refused by " + lane.hostId() + ": " + refusal.text());
             return;
         }
-        String host = context.listener().accept(buffer, offset, length, lane.hostId(), certifiedHostId());
+        String host = deliverHandshake(buffer, offset, length, lane.hostId());
         if (!host.equals(lane.hostId())) {
             throw new HandshakeRefusedException(Reason.HOST, "dialled " + lane.hostId() + ", reached " + host);
         }

@@ -340,17 +340,7 @@ final class OutboundLane {
         OutboundHandler handler = new OutboundHandler(context, dialler.isTls(), this);
         connection = handler;
         target = next;
-        dialler.connect(next, handler, loop).addListener(done -> {
-            if (done.isSuccess()) {
-                return;
-            }
-            String problem = "cannot reach " + next.dialled() + ": " + ConnectionHandler.messageOf(done.cause());
-            if (loop.inEventLoop()) {
-                handler.close(CloseReason.IO, problem);
-            } else { // out of file descriptors: Netty has no channel, and reports on another thread
-                execute(() -> handler.close(CloseReason.IO, problem));
-            }
-        });
+        dialler.connect(next, handler, loop);
     }
 
     private void onDialFailed(String problem) {

@@ -4,23 +4,16 @@ import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
-import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.epoll.EpollChannelOption;
 
 /** How sockets are set up at both ends. */
 record SocketOptions(ByteBufAllocator allocator, int connectTimeoutMs, int userTimeoutMs) {
-    private static final int BACKLOG = 256;
-    private static final int MIN_READ_BYTES = 2 << 10;
-    private static final int FIRST_READ_BYTES = 16 << 10;
-    private static final int MAX_READ_BYTES = 256 << 10;
+    /** Holds a burst of clients, so that the kernel does not drop a peer's attempt. The kernel may lower it. */
+    private static final int BACKLOG = 4096;
 
-    /**
-     * The maximum socket reads per poll. It must be high enough to move a backlog into the engine's queue. Only there
-     * can the engine see the backlog, postpone its timeouts, and let host-level heartbeats (pulses) overtake it.
-     */
-    private static final int READS_PER_POLL = 16;
+    private static final int MAX_CONNECT_TIMEOUT_MS = 5_000;
     /** Limits Netty's write buffer. Further frames wait in the outbox, where control frames overtake data. */
     private static final WriteBufferWaterMark WATER_MARK = new WriteBufferWaterMark(256 << 10, 1 << 20);
 
@@ -30,6 +23,12 @@ record SocketOptions(ByteBufAllocator allocator, int connectTimeoutMs, int userT
      */
     static SocketOptions of(int connectTimeoutMs, int userTimeoutMs) {
         return new SocketOptions(PooledByteBufAllocator.DEFAULT, connectTimeoutMs, userTimeoutMs);
+    }
+
+    static SocketOptions of(TransportLimits limits, boolean withUserTimeout) {
+        return of(
+                Math.min(MAX_CONNECT_TIMEOUT_MS, limits.handshakeTimeoutMs()),
+                withUserTimeout ? limits.silenceTimeoutMs() : 0);
     }
 
     void apply(Bootstrap bootstrap) {
@@ -50,10 +49,6 @@ record SocketOptions(ByteBufAllocator allocator, int connectTimeoutMs, int userT
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.ALLOCATOR, allocator)
                 .childOption(ChannelOption.TCP_NODELAY, true)
-                .childOption(ChannelOption.SO_KEEPALIVE, true)
-                .childOption(
-                        ChannelOption.RECVBUF_ALLOCATOR,
-                        new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, FIRST_READ_BYTES, MAX_READ_BYTES)
-                                .maxMessagesPerRead(READS_PER_POLL));
+                .childOption(ChannelOption.SO_KEEPALIVE, true);
     }
 }

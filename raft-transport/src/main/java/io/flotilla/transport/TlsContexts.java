@@ -9,6 +9,8 @@ import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
@@ -16,14 +18,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates a host's client and server TLS handlers from its current credentials, and owns the handshake thread. Thread
+ * Creates the TLS handlers of a host or a client from its current credentials, and owns the handshake thread. Thread
  * safe.
  */
 final class TlsContexts implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TlsContexts.class);
+    private static final long RELOAD_INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
 
-    private final String hostId;
-    private final PeerCertificate.HostIds hostIds;
+    private final OwnCertificate own;
+    private final PeerCertificate.Rule rule;
     private final int handshakeTimeoutMs;
 
     /** Null if the application supplies its own managers. */
@@ -37,67 +40,117 @@ final class TlsContexts implements AutoCloseable {
     /** Null once closed. Guarded by {@code this}, so that no handler is made from released contexts. */
     private @Nullable TlsEndpoints endpoints;
 
+    /** When the credentials were last checked for changes. Owned by the event loop. */
+    private long checkedNs;
+
     private boolean closed;
 
-    /** Reads the files and checks that the certificate is this host's own. */
+    /** Reads a host's files and checks that the certificate is its own. */
     TlsContexts(NettyTransportConfig.TlsFiles files, String deployment, String hostId, int handshakeTimeoutMs)
             throws TransportException {
-        this.hostId = hostId;
-        this.hostIds = certificate -> PeerCertificate.hostId(certificate, deployment);
-        this.handshakeTimeoutMs = handshakeTimeoutMs;
-        this.managerCalls = null;
-        this.credentials = new TlsCredentials(files, read -> use(files, read), InstantSource.system());
-        this.steps = new HandshakeSteps(hostId);
+        this(files, deployment, hostId, handshakeTimeoutMs, new HandshakeSteps(hostId));
     }
 
-    /** Checks that the key manager has this host's own certificate. */
-    TlsContexts(NettyTransportConfig.TlsManagers managers, String hostId, int handshakeTimeoutMs)
+    private TlsContexts(
+            NettyTransportConfig.TlsFiles files,
+            String deployment,
+            @Nullable String hostId,
+            int handshakeTimeoutMs,
+            HandshakeSteps steps)
             throws TransportException {
-        this.hostId = hostId;
-        this.hostIds = PeerCertificate.hostIdsFrom(managers.hostIdOf());
+        this.rule = PeerCertificate.ruleOf(deployment);
+        this.own = new OwnCertificate(rule, hostId);
+        this.handshakeTimeoutMs = handshakeTimeoutMs;
+        this.managerCalls = null;
+        this.steps = steps;
+        this.credentials = new TlsCredentials(files, read -> use(files, read, deployment), InstantSource.system());
+    }
+
+    /** Checks that the key manager has a certificate of this host or client. */
+    private TlsContexts(
+            NettyTransportConfig.TlsManagers managers,
+            @Nullable String hostId,
+            int handshakeTimeoutMs,
+            HandshakeSteps steps)
+            throws TransportException {
+        this.rule = PeerCertificate.ruleOf(managers);
+        this.own = hostId == null && managers.clientNameOf() == null
+                ? OwnCertificate.ofUnnamedClient(managers)
+                : new OwnCertificate(rule, hostId);
         this.handshakeTimeoutMs = handshakeTimeoutMs;
         this.credentials = null;
-        this.managerCalls = new ManagerCalls(hostId, handshakeTimeoutMs);
+        this.managerCalls = hostId == null ? ManagerCalls.direct() : ManagerCalls.onThreads(hostId, handshakeTimeoutMs);
+        this.steps = steps;
         try {
-            ApplicationKeys keys = new ApplicationKeys(managers.keyManager(), hostIds, hostId, managerCalls);
+            ApplicationTrust trust = new ApplicationTrust(managers.trustManager(), managerCalls);
+            ApplicationKeys keys = new ApplicationKeys(managers.keyManager(), own, managerCalls);
             String problem = keys.problem();
             if (problem != null) {
                 throw new SSLException(problem);
             }
-            replaceEndpoints(TlsEndpoints.of(keys, new ApplicationTrust(managers.trustManager(), managerCalls)));
+            replaceEndpoints(own.isClient() ? TlsEndpoints.ofClient(keys, trust) : TlsEndpoints.of(keys, trust));
         } catch (SSLException | RuntimeException e) {
             managerCalls.close();
             throw new TransportException("the TLS managers cannot be used: " + e.getMessage(), e);
         }
-        this.steps = new HandshakeSteps(hostId);
     }
 
-    /** Returns null if the configuration has no TLS. */
+    /** The contexts of a host; null if the configuration has no TLS. */
     static @Nullable TlsContexts of(NettyTransportConfig config, TransportContext context) throws TransportException {
+        return create(config, context, context.hostId, new HandshakeSteps(context.hostId));
+    }
+
+    /** The contexts of a client, whose handshake steps run on {@code helper}; null if the configuration has no TLS. */
+    static @Nullable TlsContexts ofClient(NettyTransportConfig config, TransportContext context, ExecutorService helper)
+            throws TransportException {
+        return create(config, context, null, new HandshakeSteps(helper));
+    }
+
+    private static @Nullable TlsContexts create(
+            NettyTransportConfig config, TransportContext context, @Nullable String hostId, HandshakeSteps steps)
+            throws TransportException {
         NettyTransportConfig.TlsFiles files = config.tls();
         NettyTransportConfig.TlsManagers managers = config.tlsManagers();
         int timeoutMs = context.limits.handshakeTimeoutMs();
+        TlsContexts contexts;
         if (files != null) {
-            return new TlsContexts(files, context.deployment, context.hostId, timeoutMs);
+            contexts = new TlsContexts(files, context.deployment, hostId, timeoutMs, steps);
+        } else if (managers != null) {
+            contexts = new TlsContexts(managers, hostId, timeoutMs, steps);
+        } else {
+            return null;
         }
-        return managers == null ? null : new TlsContexts(managers, context.hostId, timeoutMs);
+        contexts.checkedNs = context.clock.nanoTime();
+        return contexts;
     }
 
-    private void use(NettyTransportConfig.TlsFiles files, CertificateFiles read) throws TransportException {
-        requireOwnCertificate("tls.cert " + files.certificate(), read.chain()[0]);
+    /** The remedy for a client that has a host's certificate. */
+    static String clientRemedy(String deployment) {
+        return "use a certificate with the URI flotilla://" + deployment
+                + "/client/<name>, or with custom managers one that the servers' clientNameOf accepts";
+    }
+
+    private void use(NettyTransportConfig.TlsFiles files, CertificateFiles read, String deployment)
+            throws TransportException {
+        requireOwnCertificate("tls.cert " + files.certificate(), read.chain()[0], deployment);
         try {
-            replaceEndpoints(TlsEndpoints.of(read));
+            replaceEndpoints(own.isClient() ? TlsEndpoints.ofClient(read) : TlsEndpoints.of(read));
         } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
             throw CertificateFiles.unusable(files, e);
         }
     }
 
-    private void requireOwnCertificate(String source, X509Certificate certificate) throws TransportException {
+    private void requireOwnCertificate(String source, X509Certificate certificate, String deployment)
+            throws TransportException {
         try {
-            String certified = hostIds.of(certificate);
-            if (!certified.equals(hostId)) {
+            PeerCertificate.Identity other = own.otherHolder(certificate);
+            if (other != null) {
                 throw new TransportException(
-                        source + " belongs to host " + certified + ", this host is " + hostId, null);
+                        source + " belongs to " + other
+                                + (own.isClient()
+                                        ? ", and this is a client: " + clientRemedy(deployment)
+                                        : ", this host is " + own.hostId()),
+                        null);
             }
         } catch (SSLPeerUnverifiedException e) {
             throw new TransportException(source + ": " + e.getMessage(), e);
@@ -111,8 +164,8 @@ final class TlsContexts implements AutoCloseable {
         }
         TlsEndpoints previous = endpoints;
         endpoints = next;
-        if (previous == null || !previous.provider().equals(next.provider())) {
-            LOG.info("host {} runs TLS with {}", hostId, next.provider());
+        if (!own.isClient() && (previous == null || !previous.provider().equals(next.provider()))) {
+            LOG.info("{} runs TLS with {}", own, next.provider());
         }
         if (previous != null) {
             previous.release();
@@ -138,7 +191,7 @@ final class TlsContexts implements AutoCloseable {
     }
 
     private SslHandler prepare(Channel channel, SslHandler handler) {
-        channel.attr(PeerCertificate.HOST_IDS).set(hostIds);
+        channel.attr(PeerCertificate.RULE).set(rule);
         // Netty's timeout would wait on the event loop for a step that waits for a manager. The connection has its own.
         handler.setHandshakeTimeoutMillis(managerCalls == null ? handshakeTimeoutMs : 0);
         // The outbox has packed the small frames already. Netty would split and merge its buffers into pieces of 16
@@ -150,6 +203,14 @@ final class TlsContexts implements AutoCloseable {
     /** The number of connections with a queued handshake step. */
     int waitingSteps() {
         return steps.queuedCount();
+    }
+
+    /** Calls {@link #scheduleReload} once a minute. Call it periodically, on the event loop. */
+    void reloadIfDue(long nowNs) {
+        if (nowNs - checkedNs > RELOAD_INTERVAL_NS) {
+            checkedNs = nowNs;
+            scheduleReload();
+        }
     }
 
     /** Checks for renewed files on the handshake thread. */

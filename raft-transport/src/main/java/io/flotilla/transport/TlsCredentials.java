@@ -110,6 +110,7 @@ public final class TlsCredentials {
         CertificateFiles read = CertificateFiles.read(files, time.instant());
         try {
             JdkSslContext server = (JdkSslContext) SslContextBuilder.forServer(read.key(), read.chain())
+                    .keyStoreType(CertificateFiles.KEY_STORE_TYPE)
                     .sslProvider(SslProvider.JDK)
                     .protocols(TlsEndpoints.PROTOCOL)
                     .trustManager(read.authorities())

@@ -10,18 +10,21 @@ import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The server and client contexts for one set of credentials. They may own native memory, which is freed once this
  * object is {@linkplain #release released} and its last connection has closed.
  *
+ * @param server null for a client
  * @param provider names the implementation, for the log
  * @param checksAddress whether a server's certificate must be valid for the dialled address
  */
-record TlsEndpoints(SslContext server, SslContext client, String provider, boolean checksAddress) {
+record TlsEndpoints(@Nullable SslContext server, SslContext client, String provider, boolean checksAddress) {
     static final String PROTOCOL = "TLSv1.3";
 
     /** A resumed session skips the validation of certificates, and connections last too long to gain from it. */
@@ -44,6 +47,26 @@ record TlsEndpoints(SslContext server, SslContext client, String provider, boole
                 SslContextBuilder.forServer(keys).trustManager(trust),
                 SslContextBuilder.forClient().keyManager(keys).trustManager(trust),
                 new X509Certificate[0],
+                false);
+    }
+
+    static TlsEndpoints ofClient(CertificateFiles files) throws GeneralSecurityException, IOException {
+        return ofClient(SslContextBuilder.forClient()
+                .keyStoreType(CertificateFiles.KEY_STORE_TYPE)
+                .keyManager(files.key(), files.chain())
+                .trustManager(files.trustManager()));
+    }
+
+    static TlsEndpoints ofClient(ApplicationKeys keys, ApplicationTrust trust) throws SSLException {
+        return ofClient(SslContextBuilder.forClient().keyManager(keys).trustManager(trust));
+    }
+
+    /** A client uses the JDK's provider: with no server certificate, it cannot test whether BoringSSL would work. */
+    private static TlsEndpoints ofClient(SslContextBuilder client) throws SSLException {
+        return new TlsEndpoints(
+                null,
+                build(client.endpointIdentificationAlgorithm(null), SslProvider.JDK),
+                "the JDK's provider",
                 false);
     }
 
@@ -81,7 +104,7 @@ record TlsEndpoints(SslContext server, SslContext client, String provider, boole
 
     /** The handler of an inbound connection. It requires a trusted client certificate. */
     SslHandler serverHandler(ByteBufAllocator allocator, Executor steps) {
-        return server.newHandler(allocator, steps);
+        return Objects.requireNonNull(server).newHandler(allocator, steps);
     }
 
     /** The handler of an outbound connection. */

@@ -5,6 +5,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslProvider;
+import io.netty.util.concurrent.ImmediateExecutor;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.Set;
@@ -61,7 +62,7 @@ final class TlsProvider {
         EmbeddedChannel server = new EmbeddedChannel();
         EmbeddedChannel client = new EmbeddedChannel();
         try {
-            SslHandler accepting = endpoints.server().newHandler(server.alloc());
+            SslHandler accepting = endpoints.serverHandler(server.alloc(), ImmediateExecutor.INSTANCE);
             server.pipeline().addLast(accepting);
             SslHandler dialling = endpoints.client().newHandler(client.alloc());
             SSLParameters withoutAddress = dialling.engine().getSSLParameters();

@@ -68,6 +68,11 @@ final class TransportContext {
         LOGGER.error("[{}] {}: internal error, the connection is closed", hostId, where, cause);
     }
 
+    /** Logs the routine end of a connection. */
+    void debug(String where, String problem) {
+        LOGGER.debug("[{}] {}: {}", hostId, where, problem);
+    }
+
     /** True for reasons that suggest a misconfigured or hostile peer. The others are routine. */
     boolean warrantsWarning(CloseReason reason) {
         return switch (reason) {

@@ -53,6 +53,11 @@ final class Certificates {
                 .addSanDnsName("localhost");
     }
 
+    /** A builder of a client's certificate. */
+    static CertificateBuilder client(String deployment, String name) throws URISyntaxException {
+        return subject(name).addSanUriName("flotilla://" + deployment + "/client/" + name);
+    }
+
     static CertificateBuilder subject(String hostId) {
         return new CertificateBuilder()
                 .ecp256()

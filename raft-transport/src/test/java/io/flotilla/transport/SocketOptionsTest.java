@@ -1,10 +1,8 @@
 package io.flotilla.transport;
 
-import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.bootstrap.Bootstrap;
-import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.RecvByteBufAllocator;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -42,11 +40,19 @@ class SocketOptionsTest {
      */
     @Test
     void onePollReadsSeveralMegabytesOfABacklog() {
-        ServerBootstrap server = new ServerBootstrap();
-        SocketOptions.of(1_000, 0).apply(server);
-        var allocator = (RecvByteBufAllocator)
-                requireNonNull(server.config().childOptions().get(ChannelOption.RECVBUF_ALLOCATOR));
-        var poll = (RecvByteBufAllocator.ExtendedHandle) allocator.newHandle();
+        assertThat(bytesOfOnePoll(new ReadSizes().newHandle())).isBetween(2L << 20, 4L << 20);
+    }
+
+    @Test
+    void onePollReadsLittleOnceTheConnectionIsAClients() {
+        ReadSizes sizes = new ReadSizes();
+        RecvByteBufAllocator.ExtendedHandle poll = sizes.newHandle();
+        bytesOfOnePoll(poll);
+        sizes.limitToClient();
+        assertThat(bytesOfOnePoll(poll)).isEqualTo(64 << 10);
+    }
+
+    private static long bytesOfOnePoll(RecvByteBufAllocator.ExtendedHandle poll) {
         poll.reset(new EmbeddedChannel().config());
         long bytes = 0;
         do {
@@ -56,8 +62,7 @@ class SocketOptionsTest {
             poll.incMessagesRead(1);
             bytes += read;
         } while (poll.continueReading());
-
-        assertThat(bytes).isBetween(2L << 20, 4L << 20);
+        return bytes;
     }
 
     private static Map<ChannelOption<?>, Object> options(int silenceMs) {
