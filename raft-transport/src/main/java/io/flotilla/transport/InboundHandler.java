@@ -17,8 +17,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The accepting end. It validates and answers a peer's handshake, then delivers frames and reports progress. It passes a
- * client's connection to the {@link ClientAcceptor}.
+ * The accepting end. It validates and answers a peer's handshake, then delivers frames and reports progress. It passes
+ * a client's connection to the {@link ClientAcceptor}.
  */
 final class InboundHandler extends ConnectionHandler {
     private final InboundConnections connections;

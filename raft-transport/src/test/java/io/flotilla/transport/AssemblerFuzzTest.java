@@ -76,7 +76,7 @@ class AssemblerFuzzTest {
     }
 
     /** Puts the checksums that the frames should have, as far as their lengths lead. */
-    private static void repair(byte[] all) {
+    static void repair(byte[] all) {
         UnsafeBuffer buffer = new UnsafeBuffer(all);
         int at = 0;
         while (all.length - at >= FrameCodec.HEADER_LENGTH) {
