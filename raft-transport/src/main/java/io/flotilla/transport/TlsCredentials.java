@@ -64,7 +64,8 @@ public final class TlsCredentials {
 
     /**
      * Returns the current context, for use in an application server. It is the same object until the files are
-     * reloaded. The server itself must request client certificates.
+     * reloaded. The server itself must request client certificates and require TLS 1.3. No session is then resumed,
+     * so the certificate of every connection is checked.
      */
     public SSLContext context() {
         return loaded.server.context();
@@ -109,13 +110,11 @@ public final class TlsCredentials {
         List<Object> state = fileAttributes();
         CertificateFiles read = CertificateFiles.read(files, time.instant());
         try {
-            JdkSslContext server = (JdkSslContext) SslContextBuilder.forServer(read.key(), read.chain())
+            SslContextBuilder builder = SslContextBuilder.forServer(read.key(), read.chain())
                     .keyStoreType(CertificateFiles.KEY_STORE_TYPE)
-                    .sslProvider(SslProvider.JDK)
-                    .protocols(TlsEndpoints.PROTOCOL)
                     .trustManager(read.authorities())
-                    .clientAuth(ClientAuth.REQUIRE)
-                    .build();
+                    .clientAuth(ClientAuth.REQUIRE);
+            JdkSslContext server = (JdkSslContext) FullHandshakes.build(builder, SslProvider.JDK);
             List<Expiry> expiries = new ArrayList<>(List.of(Expiry.ofCertificate(files, read.end())));
             read.caExpiry().ifPresent(end -> expiries.add(Expiry.ofAuthority(files, end)));
             listener.accept(read);

@@ -27,9 +27,6 @@ import org.jspecify.annotations.Nullable;
 record TlsEndpoints(@Nullable SslContext server, SslContext client, String provider, boolean checksAddress) {
     static final String PROTOCOL = "TLSv1.3";
 
-    /** A resumed session skips the validation of certificates, and connections last too long to gain from it. */
-    private static final long SESSION_TIMEOUT_SECONDS = 1;
-
     static TlsEndpoints of(CertificateFiles files) throws GeneralSecurityException, IOException {
         X509ExtendedTrustManager trust = files.trustManager();
         return choose(
@@ -65,7 +62,7 @@ record TlsEndpoints(@Nullable SslContext server, SslContext client, String provi
     private static TlsEndpoints ofClient(SslContextBuilder client) throws SSLException {
         return new TlsEndpoints(
                 null,
-                build(client.endpointIdentificationAlgorithm(null), SslProvider.JDK),
+                FullHandshakes.build(client.endpointIdentificationAlgorithm(null), SslProvider.JDK),
                 "the JDK's provider",
                 false);
     }
@@ -84,10 +81,10 @@ record TlsEndpoints(@Nullable SslContext server, SslContext client, String provi
             String description,
             boolean checksAddress)
             throws SSLException {
-        SslContext accepting = build(server.clientAuth(ClientAuth.REQUIRE), provider);
+        SslContext accepting = FullHandshakes.build(server.clientAuth(ClientAuth.REQUIRE), provider);
         try {
-            SslContext dialling =
-                    build(client.endpointIdentificationAlgorithm(checksAddress ? "HTTPS" : null), provider);
+            SslContext dialling = FullHandshakes.build(
+                    client.endpointIdentificationAlgorithm(checksAddress ? "HTTPS" : null), provider);
             return new TlsEndpoints(accepting, dialling, description, checksAddress);
         } catch (SSLException | RuntimeException e) {
             ReferenceCountUtil.release(accepting);
@@ -95,16 +92,9 @@ record TlsEndpoints(@Nullable SslContext server, SslContext client, String provi
         }
     }
 
-    private static SslContext build(SslContextBuilder builder, SslProvider provider) throws SSLException {
-        return builder.sslProvider(provider)
-                .protocols(PROTOCOL)
-                .sessionTimeout(SESSION_TIMEOUT_SECONDS)
-                .build();
-    }
-
     /** The handler of an inbound connection. It requires a trusted client certificate. */
     SslHandler serverHandler(ByteBufAllocator allocator, Executor steps) {
-        return Objects.requireNonNull(server).newHandler(allocator, steps);
+        return FullHandshakes.withoutTickets(Objects.requireNonNull(server).newHandler(allocator, steps));
     }
 
     /** The handler of an outbound connection. */
