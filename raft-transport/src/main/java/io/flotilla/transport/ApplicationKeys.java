@@ -5,41 +5,62 @@ import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An application's key manager, limited to the certificates of this host or client. A key store may also hold those of
- * other services. Thread safe.
+ * An application's key manager, limited to the usable certificates of this host or client. A key store may also hold
+ * expired ones, and those of other services. Thread safe.
  */
 final class ApplicationKeys extends X509ExtendedKeyManager {
     private static final String[] KEY_TYPES = {"EC", "RSA", "EdDSA", "RSASSA-PSS"};
 
     private final X509ExtendedKeyManager manager;
     private final OwnCertificate own;
+    private final ApplicationTrust trust;
     private final ManagerCalls calls;
+    private final InstantSource time;
 
-    ApplicationKeys(X509ExtendedKeyManager manager, OwnCertificate own, ManagerCalls calls) {
+    ApplicationKeys(
+            X509ExtendedKeyManager manager,
+            OwnCertificate own,
+            ApplicationTrust trust,
+            ManagerCalls calls,
+            InstantSource time) {
         this.manager = manager;
         this.own = own;
+        this.trust = trust;
         this.calls = calls;
+        this.time = time;
     }
 
-    /** Returns why the manager has no certificate of this host or client; null if it has one. */
-    @Nullable
-    String problem() {
-        List<String> others = new ArrayList<>();
-        return call(() -> chooseAlias(KEY_TYPES, !own.isClient(), others)) != null
-                ? null
-                : "the key manager has no " + (own.isClient() ? "" : "server ") + "key of " + own
-                        + others.stream().distinct().map(each -> "; " + each).reduce("", String::concat);
+    /**
+     * Returns a chain of this host or client.
+     *
+     * @throws SSLException unless the manager has a usable one for each end that is needed
+     */
+    X509Certificate[] requireOwnChain() throws SSLException {
+        X509Certificate[] chain = {};
+        for (boolean server : own.ends()) {
+            List<String> others = new ArrayList<>();
+            String alias = call(() -> chooseAlias(KEY_TYPES, server, others));
+            if (alias == null) {
+                throw new SSLException("the key manager has no " + (server ? "server" : "client") + " key of " + own
+                        + others.stream().distinct().map(each -> "; " + each).reduce("", String::concat));
+            }
+            chain = Objects.requireNonNull(getCertificateChain(alias));
+        }
+        return chain;
     }
 
     /** @param others receives a description of each certificate that was passed over */
@@ -48,13 +69,13 @@ final class ApplicationKeys extends X509ExtendedKeyManager {
             String preferred = server
                     ? manager.chooseEngineServerAlias(type, null, null)
                     : manager.chooseEngineClientAlias(new String[] {type}, null, null);
-            if (preferred != null && isOwn(preferred, others)) {
+            if (preferred != null && isUsable(preferred, server, others)) {
                 return preferred;
             }
             String[] all = server ? manager.getServerAliases(type, null) : manager.getClientAliases(type, null);
             String found = Stream.ofNullable(all)
                     .flatMap(Stream::of)
-                    .filter(alias -> isOwn(alias, others))
+                    .filter(alias -> isUsable(alias, server, others))
                     .findFirst()
                     .orElse(null);
             if (found != null) {
@@ -64,18 +85,30 @@ final class ApplicationKeys extends X509ExtendedKeyManager {
         return null;
     }
 
-    private boolean isOwn(String alias, List<String> others) {
-        try {
-            PeerCertificate.Identity other =
-                    own.otherHolder(Objects.requireNonNull(manager.getCertificateChain(alias))[0]);
-            if (other == null) {
-                return true;
-            }
-            others.add("one certificate belongs to " + other);
-        } catch (SSLPeerUnverifiedException e) {
-            others.add(String.valueOf(e.getMessage()));
+    private boolean isUsable(String alias, boolean server, List<String> others) {
+        String problem = problemOf(Objects.requireNonNull(manager.getCertificateChain(alias)), server);
+        if (problem != null) {
+            others.add(problem);
         }
-        return false;
+        return problem == null;
+    }
+
+    private @Nullable String problemOf(X509Certificate[] chain, boolean server) {
+        try {
+            PeerCertificate.Identity other = own.otherHolder(chain[0]);
+            if (other != null) {
+                return "one certificate belongs to " + other;
+            }
+        } catch (SSLPeerUnverifiedException e) {
+            return String.valueOf(e.getMessage());
+        }
+        Instant now = time.instant();
+        String problem = own.usageProblem(chain[0], server);
+        for (int i = 0; problem == null && i < chain.length; i++) {
+            problem = OwnCertificate.validityProblem(chain[i], now);
+        }
+        // The application's trust manager may have laxer rules, and its peers then have them too.
+        return problem == null || trust.accepts(chain, server) ? null : problem;
     }
 
     private <T extends @Nullable Object> T call(Callable<T> call) {

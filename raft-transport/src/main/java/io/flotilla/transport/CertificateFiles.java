@@ -22,6 +22,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
@@ -41,6 +42,8 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
 
     private static final byte[] SIGNED = {1, 2, 3};
     private static final int MAX_FILE_BYTES = 4 << 20;
+    private static final Pattern BEGIN = Pattern.compile("-BEGIN\\s[A-Z0-9 ]{0,20}CERTIFICATE");
+    private static final Pattern END = Pattern.compile("-END\\s[A-Z0-9 ]{0,20}CERTIFICATE");
 
     /** Exposes Netty's PEM parser. Never instantiated. */
     private abstract static class Pem extends SslContext {
@@ -59,13 +62,13 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
      * @throws TransportException naming the file that cannot be used
      */
     static CertificateFiles read(NettyTransportConfig.TlsFiles files, Instant now) throws TransportException {
-        InputStream ca = open("tls.ca", files.ca());
-        InputStream certificate = open("tls.cert", files.certificate());
-        InputStream key = open("tls.key", files.key());
+        String ca = open("tls.ca", files.ca());
+        String certificate = open("tls.cert", files.certificate());
+        String key = open("tls.key", files.key());
         try {
-            X509Certificate[] chain = Pem.certificates(certificate);
+            X509Certificate[] chain = certificates("tls.cert " + files.certificate(), certificate);
             Instant end = checkedExpiry(files.certificate(), chain, now);
-            PrivateKey secret = Pem.key(key);
+            PrivateKey secret = Pem.key(bytesOf(key));
             if (!keyMatches(secret, chain[0].getPublicKey())) {
                 throw new TransportException(
                         "tls.key " + files.key() + " is not the key of the certificate in " + files.certificate()
@@ -73,10 +76,30 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
                                 + "): use a matching certificate and key",
                         null);
             }
-            return new CertificateFiles(Pem.certificates(ca), chain, secret, end);
+            return new CertificateFiles(certificates("tls.ca " + files.ca(), ca), chain, secret, end);
         } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
             throw unusable(files, e);
         }
+    }
+
+    /** Netty's parser stops at a damaged block without an error, so the blocks are counted. */
+    private static X509Certificate[] certificates(String source, String text)
+            throws GeneralSecurityException, TransportException {
+        X509Certificate[] read = Pem.certificates(bytesOf(text));
+        long blocks = Math.max(
+                BEGIN.matcher(text).results().count(),
+                END.matcher(text).results().count());
+        if (read.length < blocks) {
+            throw new TransportException(
+                    source + " has " + blocks + " certificates, but only " + read.length
+                            + " can be read: each needs its BEGIN line, Base64 text and its END line; copy the file again",
+                    null);
+        }
+        return read;
+    }
+
+    private static InputStream bytesOf(String text) {
+        return new ByteArrayInputStream(text.getBytes(StandardCharsets.ISO_8859_1));
     }
 
     /**
@@ -129,16 +152,11 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
     private static Instant checkedExpiry(Path file, X509Certificate[] chain, Instant now) throws TransportException {
         Instant first = Instant.MAX;
         for (X509Certificate each : chain) {
-            Instant begin = each.getNotBefore().toInstant();
-            Instant end = each.getNotAfter().toInstant();
-            if (now.isAfter(end) || now.isBefore(begin)) {
-                throw new TransportException(
-                        "tls.cert " + file + ": the certificate of " + each.getSubjectX500Principal()
-                                + (now.isAfter(end) ? " expired at " + end : " is not valid before " + begin)
-                                + ", and it is "
-                                + now + " now: renew it, or correct the clock",
-                        null);
+            String problem = OwnCertificate.validityProblem(each, now);
+            if (problem != null) {
+                throw new TransportException("tls.cert " + file + ": " + problem, null);
             }
+            Instant end = each.getNotAfter().toInstant();
             first = end.isBefore(first) ? end : first;
         }
         return first;
@@ -170,7 +188,7 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
         return confirming.verify(signing.sign());
     }
 
-    private static InputStream open(String what, Path path) throws TransportException {
+    private static String open(String what, Path path) throws TransportException {
         if (!Files.isRegularFile(path) || !Files.isReadable(path)) {
             throw new TransportException(what + " is not a readable file: " + path, null);
         }
@@ -180,12 +198,13 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
                 throw new TransportException(
                         what + " is larger than " + MAX_FILE_BYTES + " bytes, so it is no PEM file: " + path, null);
             }
-            // RFC 7468 §2 allows spaces at the end of a line, but Netty's parser does not.
-            String text = new String(bytes, StandardCharsets.ISO_8859_1)
+            // RFC 7468 §2 allows spaces at the end of a line, but Netty's parser does not. Nor does it find a block
+            // that cat has joined to a file without a final line feed.
+            return new String(bytes, StandardCharsets.ISO_8859_1)
+                    .replace("----------BEGIN", "-----\n-----BEGIN")
                     .lines()
                     .map(String::stripTrailing)
                     .collect(Collectors.joining("\n", "", "\n"));
-            return new ByteArrayInputStream(text.getBytes(StandardCharsets.ISO_8859_1));
         } catch (IOException e) {
             throw new TransportException(what + " cannot be read: " + path + ": " + e, e);
         }

@@ -44,10 +44,11 @@ public record NettyTransportConfig(
     /**
      * An application's own credentials. The managers are asked at each handshake, with null for the {@code SSLEngine},
      * so they can renew certificates by themselves. A call that blocks delays other handshakes, for the handshake
-     * timeout at most. The transport gives no warning before they expire.
+     * timeout at most. A client has no thread to spare for such calls, so its managers must not block. The transport
+     * gives no warning before a certificate expires, only once the key manager has no usable one.
      *
      * @param keyManager supplies this host's key and certificate chain, for both directions. Certificates of other
-     *     hosts are ignored
+     *     hosts are ignored, and so are expired ones
      * @param trustManager validates the chains of peers. The dialled address is not compared with the certificate,
      *     because the host id is
      * @param hostIdOf returns the host id of a trusted certificate. Return null for every certificate that is not one

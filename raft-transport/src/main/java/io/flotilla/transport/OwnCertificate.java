@@ -1,6 +1,9 @@
 package io.flotilla.transport;
 
+import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
@@ -10,6 +13,10 @@ import org.jspecify.annotations.Nullable;
  * @param hostId null for a client, which may have any name
  */
 record OwnCertificate(PeerCertificate.Rule rule, @Nullable String hostId) {
+    private static final String SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
+    private static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
+    private static final String ANY_USAGE = "2.5.29.37.0";
+
     /** For a client without {@code clientNameOf}: every certificate that is not a host's. */
     static OwnCertificate ofUnnamedClient(NettyTransportConfig.TlsManagers managers) {
         PeerCertificate.Rule hosts = PeerCertificate.ruleOf(managers);
@@ -33,6 +40,40 @@ record OwnCertificate(PeerCertificate.Rule rule, @Nullable String hostId) {
         PeerCertificate.Identity holder = rule.of(certificate);
         boolean own = holder.isClient() ? isClient() : holder.name().equals(hostId);
         return own ? null : holder;
+    }
+
+    /** Returns why a certificate is not valid now; null if it is. */
+    static @Nullable String validityProblem(X509Certificate certificate, Instant now) {
+        Instant begin = certificate.getNotBefore().toInstant();
+        Instant end = certificate.getNotAfter().toInstant();
+        if (!now.isAfter(end) && !now.isBefore(begin)) {
+            return null;
+        }
+        return "the certificate of " + certificate.getSubjectX500Principal()
+                + (now.isAfter(end) ? " expired at " + end : " is not valid before " + begin) + ", and it is " + now
+                + " now: renew it, or correct the clock";
+    }
+
+    /** Returns why a certificate's extended key usage forbids the accepting or the dialling end, or null. */
+    @Nullable
+    String usageProblem(X509Certificate certificate, boolean server) {
+        String subject = "the certificate of " + certificate.getSubjectX500Principal();
+        List<String> usages;
+        try {
+            usages = certificate.getExtendedKeyUsage();
+        } catch (CertificateParsingException e) {
+            return subject + " has an unreadable extendedKeyUsage: " + e.getMessage();
+        }
+        if (usages == null || usages.contains(ANY_USAGE) || usages.contains(server ? SERVER_AUTH : CLIENT_AUTH)) {
+            return null;
+        }
+        return subject + " does not allow " + (server ? "serverAuth" : "clientAuth")
+                + ": issue it with extendedKeyUsage=" + (isClient() ? "clientAuth" : "serverAuth,clientAuth");
+    }
+
+    /** The ends that this side takes: true for the accepting one, false for the dialling one. */
+    List<Boolean> ends() {
+        return isClient() ? List.of(false) : List.of(true, false);
     }
 
     @Override

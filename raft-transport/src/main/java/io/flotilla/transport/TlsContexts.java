@@ -9,8 +9,10 @@ import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +36,11 @@ final class TlsContexts implements AutoCloseable {
 
     /** Null with PEM files. */
     private final @Nullable ManagerCalls managerCalls;
+
+    private final @Nullable ApplicationKeys keys;
+
+    /** Why the key manager had no usable certificate at the last check; null if it had one. */
+    private volatile @Nullable String keyProblem;
 
     private final HandshakeSteps steps;
 
@@ -62,6 +69,7 @@ final class TlsContexts implements AutoCloseable {
         this.own = new OwnCertificate(rule, hostId);
         this.handshakeTimeoutMs = handshakeTimeoutMs;
         this.managerCalls = null;
+        this.keys = null;
         this.steps = steps;
         this.credentials = new TlsCredentials(files, read -> use(files, read, deployment), InstantSource.system());
     }
@@ -83,11 +91,8 @@ final class TlsContexts implements AutoCloseable {
         this.steps = steps;
         try {
             ApplicationTrust trust = new ApplicationTrust(managers.trustManager(), managerCalls);
-            ApplicationKeys keys = new ApplicationKeys(managers.keyManager(), own, managerCalls);
-            String problem = keys.problem();
-            if (problem != null) {
-                throw new SSLException(problem);
-            }
+            keys = new ApplicationKeys(managers.keyManager(), own, trust, managerCalls, InstantSource.system());
+            trust.probe(keys.requireOwnChain(), own);
             replaceEndpoints(own.isClient() ? TlsEndpoints.ofClient(keys, trust) : TlsEndpoints.of(keys, trust));
         } catch (SSLException | RuntimeException e) {
             managerCalls.close();
@@ -155,6 +160,12 @@ final class TlsContexts implements AutoCloseable {
         } catch (SSLPeerUnverifiedException e) {
             throw new TransportException(source + ": " + e.getMessage(), e);
         }
+        for (boolean server : own.ends()) {
+            String problem = own.usageProblem(certificate, server);
+            if (problem != null) {
+                throw new TransportException(source + ": " + problem, null);
+            }
+        }
     }
 
     private synchronized void replaceEndpoints(TlsEndpoints next) {
@@ -213,16 +224,31 @@ final class TlsContexts implements AutoCloseable {
         }
     }
 
-    /** Checks for renewed files on the handshake thread. */
+    /** Checks for renewed files, or that the key manager still has a usable certificate, on the handshake thread. */
     void scheduleReload() {
         if (credentials != null) {
             steps.run(credentials::look);
+        } else {
+            steps.run(this::checkKeys);
         }
     }
 
-    /** As {@link TlsCredentials#warnings}. */
+    private void checkKeys() {
+        try {
+            Objects.requireNonNull(keys).requireOwnChain();
+            keyProblem = null;
+        } catch (SSLException | RuntimeException e) {
+            String problem = "new TLS connections fail: " + e.getMessage();
+            if (keyProblem == null && !Thread.currentThread().isInterrupted()) {
+                LOG.warn("{}", problem);
+            }
+            keyProblem = problem;
+        }
+    }
+
+    /** As {@link TlsCredentials#warnings}, or the problem of the key manager. */
     List<String> warnings() {
-        return credentials == null ? List.of() : credentials.warnings();
+        return credentials == null ? Stream.ofNullable(keyProblem).toList() : credentials.warnings();
     }
 
     @Override
