@@ -140,6 +140,7 @@ public final class LocalNode {
                     "Thrift refuses every call, because it identifies clients by certificate",
                     "set tls.*, or omit thrift.port");
         }
+        access.warnings().forEach(warning -> warn.accept(warning, AccessControl.WARNING_REMEDY));
         if (!access.problem().isEmpty()) {
             warn.accept(access.problem(), "correct the file; the previous rules stay in effect");
         }

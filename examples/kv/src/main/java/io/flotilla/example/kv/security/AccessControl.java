@@ -22,7 +22,11 @@ import org.slf4j.LoggerFactory;
 /** Maps a bearer token or a verified client certificate to a role. Thread safe. */
 public final class AccessControl {
     /** Lets every client do everything. */
-    public static final AccessControl OPEN = new AccessControl(null, "", new AccessRules(Map.of(), Map.of()));
+    public static final AccessControl OPEN =
+            new AccessControl(null, "", new AccessRules(Map.of(), Map.of(), List.of()));
+
+    /** The remedy for each of {@link #warnings}. */
+    public static final String WARNING_REMEDY = "write only the secret or the common name, unless it really has them";
 
     private static final Logger LOG = LoggerFactory.getLogger(AccessControl.class);
     private static final String BEARER = "Bearer ";
@@ -37,6 +41,7 @@ public final class AccessControl {
         this.file = file;
         this.nodePrefix = "flotilla://" + deployment + "/";
         this.rules = rules;
+        rules.warnings().forEach(AccessControl::log);
     }
 
     /** Reads an auth file; null gives {@link #OPEN}. Certificates of the deployment's nodes have the admin role. */
@@ -50,7 +55,11 @@ public final class AccessControl {
             return;
         }
         try {
-            rules = AccessRules.read(file);
+            AccessRules read = AccessRules.read(file);
+            if (!read.warnings().equals(rules.warnings())) {
+                read.warnings().forEach(AccessControl::log);
+            }
+            rules = read;
             problem = "";
         } catch (IOException e) {
             String now = "auth.file cannot be reloaded: " + e.getMessage();
@@ -64,6 +73,15 @@ public final class AccessControl {
     /** Why the last reload failed; empty if it did not. */
     public String problem() {
         return problem;
+    }
+
+    /** Describes the rules in effect that are probably mistakes. */
+    public List<String> warnings() {
+        return List.copyOf(rules.warnings());
+    }
+
+    private static void log(String warning) {
+        LOG.warn("{}; {}", warning, WARNING_REMEDY);
     }
 
     /**
@@ -95,10 +113,14 @@ public final class AccessControl {
         }
     }
 
-    private Caller identify(X509Certificate certificate) throws CertificateParsingException, InvalidNameException {
+    Caller identify(X509Certificate certificate) throws CertificateParsingException, InvalidNameException {
         Collection<List<?>> names = certificate.getSubjectAlternativeNames();
         for (List<?> name : names == null ? List.<List<?>>of() : names) {
-            if (URI_NAME.equals(name.get(0)) && name.get(1) instanceof String uri && uri.startsWith(nodePrefix)) {
+            // A longer path names no node: flotilla://DEPLOYMENT/client/NAME is a client of the Raft port.
+            if (URI_NAME.equals(name.get(0))
+                    && name.get(1) instanceof String uri
+                    && uri.startsWith(nodePrefix)
+                    && uri.indexOf('/', nodePrefix.length()) < 0) {
                 return new Caller("node:" + uri.substring(nodePrefix.length()), Role.ADMIN);
             }
         }

@@ -8,6 +8,7 @@ import io.flotilla.example.kv.config.TextFile;
 import io.flotilla.example.kv.store.Sha256;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -18,31 +19,37 @@ import java.util.regex.Pattern;
 
 /**
  * The contents of an auth file: lines of {@code ROLE token NAME SECRET} or {@code ROLE cert COMMON_NAME}. A secret may
- * be given as {@code sha256:HEX}.
+ * be given as {@code sha256:HEX}, in either case.
  *
  * @param byTokenHash keyed by hash, so that the time of a lookup says nothing about a secret
+ * @param warnings about rules that are valid, but probably not meant that way
  */
-record AccessRules(Map<String, Caller> byTokenHash, Map<String, Caller> byCommonName) {
+record AccessRules(Map<String, Caller> byTokenHash, Map<String, Caller> byCommonName, List<String> warnings) {
     private static final int MIN_SECRET_LENGTH = 16;
     private static final Pattern RULE =
             Pattern.compile("(read|write|admin)\\s+(?:token\\s+(\\S+)\\s+([!-~]+)|cert\\s+(.+))");
+    private static final String HASH_PREFIX = "sha256:";
+    private static final Pattern QUOTED = Pattern.compile("[\"'\u2018\u201c].*[\"'\u2019\u201d]");
+    private static final Pattern SUBJECT = Pattern.compile("(?i)(?:^|[,/=]\\s*)CN\\s*=");
     private static final Pattern COMMENT = Pattern.compile("\\s#");
     private static final Pattern NO_BREAK_SPACE = Pattern.compile("[\\u00a0\\u2007\\u202f]");
 
     /** Errors name the line but never quote it, because it may hold a secret. */
     static AccessRules read(Path file) throws IOException {
-        AccessRules rules = new AccessRules(new HashMap<>(), new HashMap<>());
+        AccessRules rules = new AccessRules(new HashMap<>(), new HashMap<>(), new ArrayList<>());
         List<String> lines = TextFile.read(file).lines().map(String::strip).toList();
         for (int i = 0; i < lines.size(); i++) {
-            String problem = lines.get(i).isEmpty() || lines.get(i).startsWith("#") ? "" : rules.add(lines.get(i));
+            String line = lines.get(i);
+            String where = "line " + (i + 1) + " of auth.file " + file + " ";
+            String problem = line.isEmpty() || line.startsWith("#") ? "" : rules.add(line, where);
             if (!problem.isEmpty()) {
-                throw new IOException("line " + (i + 1) + " of auth.file " + file + " " + problem);
+                throw new IOException(where + problem);
             }
         }
         return rules;
     }
 
-    private String add(String line) {
+    private String add(String line, String where) {
         Matcher rule = RULE.matcher(line);
         boolean matches = rule.matches();
         // A token rule that matches is unambiguous, and its secret may begin with #. A certificate's name can be any
@@ -63,19 +70,27 @@ record AccessRules(Map<String, Caller> byTokenHash, Map<String, Caller> byCommon
         String secret = rule.group(3);
         if (secret == null) {
             String name = rule.group(4).replace("\\#", "#");
+            if (QUOTED.matcher(name).matches()) {
+                warnings.add(where + "has quotes, which count as part of the certificate's name");
+            } else if (SUBJECT.matcher(name).find()) {
+                warnings.add(where + "has CN=, which counts as part of the certificate's name");
+            }
             return byCommonName.put(name, new Caller("cert:" + name, role)) == null ? "" : "repeats a certificate name";
         }
-        boolean hashed = secret.startsWith("sha256:");
-        if (hashed ? !secret.matches("sha256:[0-9a-f]{64}") : secret.length() < MIN_SECRET_LENGTH) {
-            return "needs a secret of at least " + MIN_SECRET_LENGTH
-                    + " characters, or sha256: and 64 lower-case hex digits";
+        if (QUOTED.matcher(secret).matches()) {
+            warnings.add(where + "has quotes, which count as part of the secret");
         }
-        return byTokenHash.put(hashed ? secret : hash(secret), new Caller("token:" + rule.group(2), role)) == null
+        String lower = secret.toLowerCase(Locale.ROOT);
+        boolean hashed = lower.startsWith(HASH_PREFIX);
+        if (hashed ? !lower.matches("sha256:[0-9a-f]{64}") : secret.length() < MIN_SECRET_LENGTH) {
+            return "needs a secret of at least " + MIN_SECRET_LENGTH + " characters, or sha256: and 64 hex digits";
+        }
+        return byTokenHash.put(hashed ? lower : hash(secret), new Caller("token:" + rule.group(2), role)) == null
                 ? ""
                 : "repeats a secret";
     }
 
     static String hash(String secret) {
-        return "sha256:" + HexFormat.of().formatHex(Sha256.create().digest(secret.getBytes(UTF_8)));
+        return HASH_PREFIX + HexFormat.of().formatHex(Sha256.create().digest(secret.getBytes(UTF_8)));
     }
 }

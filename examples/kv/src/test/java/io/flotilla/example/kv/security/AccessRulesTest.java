@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Locale;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -41,6 +42,33 @@ class AccessRulesTest {
 
         assertThat(rules.byCommonName()).containsOnlyKeys("Agent #2", "C#");
         assertThat(rules.byTokenHash()).containsOnlyKeys(AccessRules.hash("#" + SECRET));
+    }
+
+    @Test
+    void hashIsReadInEitherCase() throws IOException {
+        String hash = AccessRules.hash(SECRET);
+        assertThat(read("admin token a " + hash.toUpperCase(Locale.ROOT)).byTokenHash())
+                .containsOnlyKeys(hash);
+        assertThat(read("admin token a " + hash.replace("sha", "SHA")).byTokenHash())
+                .containsOnlyKeys(hash);
+        assertThatThrownBy(() -> read("admin token a SHA256:" + SECRET)).hasMessageContaining("64 hex digits");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "read cert \"my app\"",
+                "read cert 'app'",
+                "read cert CN=app",
+                "read cert O=shop, cn = app",
+                "read token a \"" + SECRET + "\""
+            })
+    void quotesAndASubjectCauseAWarning(String line) throws IOException {
+        assertThat(read("read cert O'Brien\n" + line).warnings())
+                .singleElement()
+                .asString()
+                .contains("line 2", "as part of the")
+                .doesNotContain(SECRET);
     }
 
     private AccessRules read(String text) throws IOException {
