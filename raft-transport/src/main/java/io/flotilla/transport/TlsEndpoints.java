@@ -10,22 +10,22 @@ import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The server and client contexts for one set of credentials. They may own native memory, which is freed once this
  * object is {@linkplain #release released} and its last connection has closed.
  *
+ * @param server null for a client
  * @param provider names the implementation, for the log
  * @param checksAddress whether a server's certificate must be valid for the dialled address
  */
-record TlsEndpoints(SslContext server, SslContext client, String provider, boolean checksAddress) {
+record TlsEndpoints(@Nullable SslContext server, SslContext client, String provider, boolean checksAddress) {
     static final String PROTOCOL = "TLSv1.3";
-
-    /** A resumed session skips the validation of certificates, and connections last too long to gain from it. */
-    private static final long SESSION_TIMEOUT_SECONDS = 1;
 
     static TlsEndpoints of(CertificateFiles files) throws GeneralSecurityException, IOException {
         X509ExtendedTrustManager trust = files.trustManager();
@@ -47,6 +47,26 @@ record TlsEndpoints(SslContext server, SslContext client, String provider, boole
                 false);
     }
 
+    static TlsEndpoints ofClient(CertificateFiles files) throws GeneralSecurityException, IOException {
+        return ofClient(SslContextBuilder.forClient()
+                .keyStoreType(CertificateFiles.KEY_STORE_TYPE)
+                .keyManager(files.key(), files.chain())
+                .trustManager(files.trustManager()));
+    }
+
+    static TlsEndpoints ofClient(ApplicationKeys keys, ApplicationTrust trust) throws SSLException {
+        return ofClient(SslContextBuilder.forClient().keyManager(keys).trustManager(trust));
+    }
+
+    /** A client uses the JDK's provider: with no server certificate, it cannot test whether BoringSSL would work. */
+    private static TlsEndpoints ofClient(SslContextBuilder client) throws SSLException {
+        return new TlsEndpoints(
+                null,
+                FullHandshakes.build(client.endpointIdentificationAlgorithm(null), SslProvider.JDK),
+                "the JDK's provider",
+                false);
+    }
+
     private static TlsEndpoints choose(
             SslContextBuilder server, SslContextBuilder client, X509Certificate[] authorities, boolean checksAddress)
             throws SSLException {
@@ -61,10 +81,10 @@ record TlsEndpoints(SslContext server, SslContext client, String provider, boole
             String description,
             boolean checksAddress)
             throws SSLException {
-        SslContext accepting = build(server.clientAuth(ClientAuth.REQUIRE), provider);
+        SslContext accepting = FullHandshakes.build(server.clientAuth(ClientAuth.REQUIRE), provider);
         try {
-            SslContext dialling =
-                    build(client.endpointIdentificationAlgorithm(checksAddress ? "HTTPS" : null), provider);
+            SslContext dialling = FullHandshakes.build(
+                    client.endpointIdentificationAlgorithm(checksAddress ? "HTTPS" : null), provider);
             return new TlsEndpoints(accepting, dialling, description, checksAddress);
         } catch (SSLException | RuntimeException e) {
             ReferenceCountUtil.release(accepting);
@@ -72,16 +92,9 @@ record TlsEndpoints(SslContext server, SslContext client, String provider, boole
         }
     }
 
-    private static SslContext build(SslContextBuilder builder, SslProvider provider) throws SSLException {
-        return builder.sslProvider(provider)
-                .protocols(PROTOCOL)
-                .sessionTimeout(SESSION_TIMEOUT_SECONDS)
-                .build();
-    }
-
     /** The handler of an inbound connection. It requires a trusted client certificate. */
     SslHandler serverHandler(ByteBufAllocator allocator, Executor steps) {
-        return server.newHandler(allocator, steps);
+        return FullHandshakes.withoutTickets(Objects.requireNonNull(server).newHandler(allocator, steps));
     }
 
     /** The handler of an outbound connection. */
