@@ -42,6 +42,7 @@ final class HostInfoMeters {
     private static final Map<String, String> QUEUE_BYTES = Map.of(
             "proposals", "proposal_bytes",
             "inbound", "inbound_bytes",
+            "clients", "client_bytes",
             "replication", "replicate_bytes_in_flight");
 
     private final MeterRegistry registry;
@@ -71,6 +72,10 @@ final class HostInfoMeters {
                 "flotilla.log.fsyncs",
                 "Device flushes of the log store",
                 info -> info.store().syncs());
+        gauge(
+                "flotilla.clients.connected",
+                "Connections of clients",
+                info -> info.underWay().getOrDefault("client_connections", 0L));
         gauge(
                 "flotilla.log.disk.bytes",
                 "Size of the log store on disk",

@@ -9,6 +9,7 @@ import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostRequest.RequestPiece;
 import io.flotilla.codec.Piece;
 import io.flotilla.model.EntryKind;
+import io.flotilla.sim.Quiet;
 import io.flotilla.testkit.TestFrames;
 import java.util.List;
 import java.util.Random;
@@ -65,6 +66,12 @@ class ClientFuzzTest {
     }
 
     private static void run(int frames, Choices choices) {
+        try (Quiet quiet = new Quiet()) {
+            sendAndCheck(frames, choices);
+        }
+    }
+
+    private static void sendAndCheck(int frames, Choices choices) {
         Service service = new Service();
         service.write(service.named("first")); // so that session entries reach the session table
         RawClient raw = new RawClient(service);
