@@ -276,7 +276,8 @@ public interface Groups {
 
     /**
      * Stops the local replica without removing it from its group, or cancels a pending start or join. Completes when
-     * the state machine is closed. Fails with {@link FlotillaException.UnknownGroup} if there is nothing to stop.
+     * the state machine is closed. A recorded replica that has not started, or has failed to, is left stopped. Fails
+     * with {@link FlotillaException.UnknownGroup} if there is no replica, or it was already stopped or declined.
      */
     default CompletableFuture<@Nullable Void> stopReplica(long groupId) {
         throw new UnsupportedOperationException();

@@ -130,7 +130,7 @@ public final class HostAssembly {
             this.hostCalls = new HostCallRouter(engine, requests);
             this.inactiveMembers = new InactiveMembers(engine, replicas, catalog, lifecycle, calls, hostCalls);
             GroupCreator creator = createGroupCreator(resolver);
-            this.copies = new Copies(engine.incarnations(), replicas, this::placement);
+            this.copies = new Copies(engine.incarnations(), replicas, lifecycle, this::placement);
             this.recovery = createRecovery(events, resolver);
             this.groups = new HostGroups(
                     engine,

@@ -5,12 +5,12 @@ import io.flotilla.model.KnownStores;
 import io.flotilla.model.Member;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
+import io.flotilla.model.ReplicaKey;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.replica.ReplicaHandle;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -21,8 +21,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param placement returns null on a host without placement
  */
-public record Copies(PeerIncarnations peers, LocalReplicas replicas, Supplier<@Nullable Placement> placement) {
+public record Copies(
+        PeerIncarnations peers,
+        LocalReplicas replicas,
+        ReplicaLifecycle lifecycle,
+        Supplier<@Nullable Placement> placement) {
     private static final int MAX_LINES = 20;
+
+    /** A group with fewer copies than configured. */
+    public record Shortage(int copies, int wanted, boolean hasWitness) {}
 
     public @Nullable PlacementConfig config() {
         Placement found = placement.get();
@@ -43,50 +50,80 @@ public record Copies(PeerIncarnations peers, LocalReplicas replicas, Supplier<@N
     /** How many more voters a group that {@link #isPlaced} should have; otherwise 0. Lost ones do not count. */
     public int missingVoters(long groupId, Membership membership) {
         PlacementConfig config = config();
-        return config == null || !isPlaced(groupId) ? 0 : config.replicasOf(groupId) - voters(groupId, membership);
+        return config == null || !isPlaced(groupId)
+                ? 0
+                : config.replicasOf(groupId)
+                        - count(groupId, membership, MemberRole.VOTER)
+                        - count(groupId, membership, MemberRole.WITNESS);
     }
 
-    private int voters(long groupId, Membership membership) {
+    private int count(long groupId, Membership membership, MemberRole role) {
         KnownStores stores = peers.initialStores().applyTo(peers.stores(), groupId);
         return (int) membership.members().values().stream()
-                .filter(member -> (member.role() == MemberRole.VOTER || member.role() == MemberRole.WITNESS)
-                        && !stores.isLost(member))
+                .filter(member -> member.role() == role && !stores.isLost(member))
                 .count();
     }
 
-    /** By group id: the number of copies, for each managed group that has a voter here and too few copies. */
-    public SortedMap<Long, Integer> underReplicated() {
-        SortedMap<Long, Integer> groups = new TreeMap<>();
+    /** By group id: the managed groups that have too few copies, and a voter here that runs or has failed. */
+    public SortedMap<Long, Shortage> underReplicated() {
+        SortedMap<Long, Shortage> groups = new TreeMap<>();
         PlacementConfig config = config();
         if (config == null) {
             return groups;
         }
+        for (long groupId : lifecycle.failures().openFailures().keySet()) {
+            addFailed(groups, config, groupId);
+        }
         for (ReplicaHandle handle : replicas.all()) {
-            long groupId = handle.config().groupId();
-            Membership membership = handle.membership();
-            if (config.manages(groupId)
-                    && handle.committedMembership() != null
-                    && !handle.isRemoved()
-                    && membership.voters().containsKey(handle.config().replicaId())) {
-                int copies = voters(groupId, membership)
-                        - (handle.isDamaged() || handle.status().hasFailed() ? 1 : 0);
-                if (copies < config.replicasOf(groupId)) {
-                    groups.put(groupId, copies);
-                }
+            boolean failed = handle.status().hasFailed();
+            if (handle.committedMembership() != null && !handle.isRemoved()) {
+                add(groups, config, handle.key(), handle.membership(), !failed && !handle.isDamaged());
+            } else if (failed) {
+                addFailed(groups, config, handle.config().groupId());
             }
         }
         return groups;
     }
 
+    /** A replica that has failed before it became active has only its stored membership. */
+    private void addFailed(SortedMap<Long, Shortage> groups, PlacementConfig config, long groupId) {
+        ReplicaCatalog.Entry entry = lifecycle.slots.recorded(groupId);
+        if (entry != null) {
+            List<Membership> stored = CurrentMembers.ofStopped(entry);
+            add(groups, config, entry.key(), stored.get(stored.size() - 1), false);
+        }
+    }
+
+    private void add(
+            SortedMap<Long, Shortage> groups,
+            PlacementConfig config,
+            ReplicaKey own,
+            Membership membership,
+            boolean isSound) {
+        long groupId = own.groupId();
+        if (config.manages(groupId) && membership.voters().containsKey(own.replicaId())) {
+            int copies = count(groupId, membership, MemberRole.VOTER) - (isSound ? 0 : 1);
+            int wanted = config.replicasOf(groupId);
+            if (copies < wanted) {
+                groups.put(
+                        groupId,
+                        new Shortage(copies, wanted, !membership.witnesses().isEmpty()));
+            }
+        }
+    }
+
     /** The lines for the host's health. */
     public List<String> problems() {
-        SortedMap<Long, Integer> groups = underReplicated();
+        SortedMap<Long, Shortage> groups = underReplicated();
         List<String> lines = new ArrayList<>();
-        groups.entrySet().stream()
-                .limit(MAX_LINES)
-                .forEach(group -> lines.add("group " + group.getKey() + " has only " + group.getValue() + " of "
-                        + Objects.requireNonNull(config()).replicasOf(group.getKey())
-                        + " copies; stop none of its hosts until placement has added the others"));
+        groups.entrySet().stream().limit(MAX_LINES).forEach(group -> {
+            Shortage shortage = group.getValue();
+            lines.add("group " + group.getKey() + " has only " + shortage.copies + " of " + shortage.wanted
+                    + " copies; "
+                    + (shortage.hasWitness
+                            ? "placement leaves a group with a witness alone, so add a voter yourself"
+                            : "stop none of its hosts until placement has added the others"));
+        });
         if (groups.size() > MAX_LINES) {
             lines.add((groups.size() - MAX_LINES) + " more groups have too few copies");
         }

@@ -67,6 +67,8 @@ public final class ReplicaCatalog {
         String damage;
         /** Whether the application has stopped the replica, or declined to start it. */
         volatile boolean leftStopped;
+        /** Whether the application has stopped the replica since it last asked for a start, which may be queued. */
+        volatile boolean startCancelled;
         /** Whether {@code resume} was called, and no {@code startReplica} since. */
         volatile boolean resumed;
         /** The factory of the last start, if that failed; otherwise null. */

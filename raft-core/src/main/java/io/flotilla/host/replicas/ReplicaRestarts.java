@@ -60,7 +60,7 @@ public final class ReplicaRestarts {
         boolean startable = restart.startable();
         String quarantine = restart.quarantine();
         StateMachineFactory factory = startable || quarantine != null ? factories.apply(groupId) : null;
-        if (factory == null) {
+        if (factory == null || entry.startCancelled) {
             entry.leftStopped = startable;
             return;
         }

@@ -183,6 +183,7 @@ public final class ReplicaSlots {
         ReplicaCatalog.Entry entry = catalog.get(groupId);
         if (entry != null) {
             entry.leftStopped = value;
+            entry.startCancelled = value;
         }
     }
 
@@ -403,10 +404,12 @@ public final class ReplicaSlots {
             // Check under the lock, so that a concurrent close either refuses this stop or completes it.
             requireOpen();
             ReplicaSlot slot = slots.get(groupId);
+            ReplicaCatalog.Entry entry = catalog.get(groupId);
+            boolean awaitsStart = slot == null && entry != null && !entry.leftStopped;
             setLeftStopped(groupId, true);
             ReplicaHandle handle = replicas.remove(groupId);
             failures.clear(groupId);
-            if (handle == null && (slot == null || slot.state() == State.STOPPING)) {
+            if (handle == null && !awaitsStart && (slot == null || slot.state() == State.STOPPING)) {
                 return CompletableFuture.failedFuture(new FlotillaException.UnknownGroup(groupId));
             }
             return (slot == null ? DONE : release(groupId, slot, handle)).copy();

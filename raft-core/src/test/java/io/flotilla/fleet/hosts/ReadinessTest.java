@@ -6,9 +6,12 @@ import static io.flotilla.statemachine.StateMachineKind.ON_DISK;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.FlotillaException;
 import io.flotilla.Groups;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
+import io.flotilla.model.MemberRole;
+import io.flotilla.model.MemberSpec;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import java.nio.file.Path;
@@ -19,6 +22,8 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A host is ready only while it does its share, and its problems are worth an alert. */
 class ReadinessTest {
@@ -167,5 +172,60 @@ class ReadinessTest {
                     2_300);
         }
         assertThat(fleet.writes()).isGreaterThan(50);
+    }
+
+    @Test
+    void stopOfAnUnstartedReplicaSucceedsOnce() {
+        fleet.create(1, 3).crash(3);
+        Groups groups = fleet.stage.start("h3").groups();
+        fleet.await(groups.stopReplica(1));
+        fleet.until(() -> isReady(3));
+        assertThat(fleet.failure(groups.stopReplica(1))).isInstanceOf(FlotillaException.UnknownGroup.class);
+    }
+
+    @Test
+    void stopCancelsAQueuedStart() {
+        fleet.create(1, 3).crash(3);
+        Groups groups = fleet.stage.start("h3").groups();
+        var started = groups.startAllAsync(group -> fleet.factory("h3", group));
+        fleet.await(groups.stopReplica(1));
+        assertThat(fleet.await(started)).isEmpty();
+        assertThat(fleet.host(3).info().groups()).isEmpty();
+
+        assertThat(groups.startAll(group -> fleet.factory("h3", group))).isEmpty();
+        fleet.await(groups.ready(1, TIMEOUT));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void failedReplicaIsNoCopyAfterARestart(boolean failsToOpen) {
+        enablePlacement(0);
+        if (failsToOpen) {
+            fleet.failingToOpen.add("h3");
+        } else {
+            fleet.disk("h3", 1).duringNextUpdate(() -> {
+                throw new IllegalStateException("a bug");
+            });
+        }
+        fleet.write(1);
+        fleet.stage.runFor(2_000);
+        fleet.crash(3);
+        assertThat(fleet.stage.start("h3").groups().startAll(group -> fleet.factory("h3", group)))
+                .containsOnlyKeys(1L);
+        fleet.stage.runFor(2_000);
+
+        assertThat(fleet.host(3).info().underReplicatedGroups()).isOne();
+        assertThat(fleet.host(3).status()).contains("group 1 has only 2 of 3 copies");
+    }
+
+    @Test
+    void witnessIsNoCopy() {
+        enablePlacement(0);
+        MemberSpec voter = MemberSpec.voter("");
+        MemberSpec witness = new MemberSpec(MemberRole.WITNESS, "");
+        fleet.await(fleet.host(1).groups().reconfigure(1, Map.of("h1", voter, "h2", voter, "h4", witness), TIMEOUT));
+
+        assertThat(fleet.host(1).info().underReplicatedGroups()).isOne();
+        assertThat(fleet.host(1).status()).contains("group 1 has only 2 of 3 copies", "add a voter");
     }
 }
