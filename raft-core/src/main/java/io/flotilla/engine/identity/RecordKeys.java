@@ -168,6 +168,11 @@ public final class RecordKeys {
         return "rebuild-members/" + groupId;
     }
 
+    /** Key of the record stating that an unfinished rebuild has no removal outstanding. */
+    public static String rebuildWithdrawnKey(long groupId) {
+        return "rebuild-withdrawn/" + groupId;
+    }
+
     /** Key of the record stating that groups may still count on the replicas of an earlier store of this host. */
     public static String lostReplicasKey() {
         return "lost-replicas";

@@ -273,6 +273,7 @@ public final class HostAssembly {
         lines.addAll(stateDisks.problems());
         lines.addAll(lifecycle.cleanup.problems());
         lines.addAll(copies.problems());
+        lines.addAll(recovery.rebuilds.postponed());
         lines.addAll(placement == null ? List.of() : placement.problems());
         return lines;
     }

@@ -38,6 +38,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  *   1 Check the membership with the {@link RebuildGuard}, and store the intent. Check again, and remove
  *     the replica if the membership is unchanged. Withdraw a waiting removal once the check fails.
+ *     A removal that happens while none of the rebuild's own is outstanding ends the rebuild.
  *   2 Wait until the replica is deleted. Only a removal notice does that, as for any removed replica.
  *   3 Wait for an invitation, and add this host in its former role.
  *     This happens once: a later removal ends the rebuild.
@@ -71,8 +72,12 @@ final class Rebuild {
     /** Completes when every call of the old state machine has returned. */
     private volatile CompletableFuture<?> released = CompletableFuture.completedFuture(null);
 
-    /** Whether the last removal was withdrawn, so that a later one belongs to another call. */
+    /** Whether no removal of this rebuild is outstanding, so that any removal belongs to another call. It is stored. */
     private volatile boolean withdrawn;
+    /** The index of the membership on which the last removal was conditional; -1 if this process has requested none. */
+    private volatile long removalIndex = -1;
+    /** Whether the old replica had its role when the leader last answered, and no removal was requested since. */
+    private volatile boolean keepsRole;
 
     private boolean cancelled;
 
@@ -83,7 +88,8 @@ final class Rebuild {
             GroupConfig settings,
             long groupUid,
             @Nullable MemberRole role,
-            boolean added) {
+            boolean added,
+            boolean withdrawn) {
         this.host = host;
         this.guard = guard;
         this.failed = failed;
@@ -91,6 +97,8 @@ final class Rebuild {
         this.groupUid = groupUid;
         this.role = role;
         this.added = added;
+        this.withdrawn = withdrawn;
+        this.keepsRole = withdrawn;
         this.old = new ReplicaKey(settings.groupId(), settings.replicaId());
     }
 
@@ -114,6 +122,11 @@ final class Rebuild {
     boolean hasDeleted() {
         ReplicaCatalog.Entry entry = host.lifecycle().slots.recorded(old.groupId());
         return hasBegun() && (entry == null || !entry.key().equals(old));
+    }
+
+    /** Whether the old replica is still a member in its role, so that the group does not wait for this host. */
+    boolean keepsRole() {
+        return keepsRole && !hasDeleted();
     }
 
     boolean hasFactory() {
@@ -185,7 +198,11 @@ final class Rebuild {
 
     private CompletableFuture<?> advance(MembershipEntry current, boolean isRecorded) {
         Member self = current.membership().members().get(old.replicaId());
-        if (self != null && self.target() != MemberRole.LEAVING) {
+        keepsRole = self != null && self.target() != MemberRole.LEAVING;
+        if (self != null && keepsRole) {
+            if (hasBegun() && !withdrawn && current.index() != removalIndex) {
+                return storeWithdrawn(true); // the condition of the last removal can no longer hold
+            }
             return remove(current, self, !isRecorded || host.hasFailed(old.groupId()));
         }
         if (!hasBegun() || withdrawn) {
@@ -234,9 +251,11 @@ final class Rebuild {
         return CompletableFuture.completedFuture(membership)
                 .thenCompose(checked -> guard.check(old, groupUid, checked, hasFailed))
                 .thenCompose(safe -> {
-                    withdrawn = false;
-                    return change(current, null);
+                    keepsRole = false;
+                    removalIndex = current.index();
+                    return withdrawn ? storeWithdrawn(false) : CompletableFuture.completedFuture(null);
                 })
+                .thenCompose(stored -> change(current, null))
                 .whenComplete((result, cause) -> guard.states.setLeaving(old, false));
     }
 
@@ -249,7 +268,8 @@ final class Rebuild {
                     if (safe) {
                         throw awaitsRemoval();
                     }
-                    return change(current, new MemberSpec(self.role(), "")).thenRun(() -> withdrawn = true);
+                    return change(current, new MemberSpec(self.role(), ""))
+                            .thenCompose(restored -> storeWithdrawn(true));
                 });
     }
 
@@ -290,6 +310,7 @@ final class Rebuild {
                         RecordKeys.rebuildMembersKey(old.groupId()),
                         RecordCodec.encode(
                                 new StoredRecord.MembershipsRecord(old.groupId(), groupUid, List.of(known))));
+                var unusedToo = storeWithdrawn(withdrawn);
             }
             return storeIntent(target);
         }
@@ -311,6 +332,19 @@ final class Rebuild {
         }
     }
 
+    /** The flag has a key of its own, because release 0.6 must still decode the intent. */
+    private synchronized CompletableFuture<?> storeWithdrawn(boolean value) {
+        if (cancelled) {
+            throw Deadline.notYet("the rebuild has ended");
+        }
+        withdrawn = value;
+        return save(
+                RecordKeys.rebuildWithdrawnKey(old.groupId()),
+                value
+                        ? RecordCodec.encode(new StoredRecord.RemovedRecord(old.groupId(), old.replicaId(), groupUid))
+                        : null);
+    }
+
     private synchronized boolean isCancelled() {
         return cancelled;
     }
@@ -327,6 +361,7 @@ final class Rebuild {
             host.lifecycle().slots.cancelJoin(old.groupId());
         }
         var unused = save(RecordKeys.rebuildKey(old.groupId()), null);
+        var unusedToo = save(RecordKeys.rebuildWithdrawnKey(old.groupId()), null);
         return save(RecordKeys.rebuildMembersKey(old.groupId()), null);
     }
 

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -74,11 +75,29 @@ public final class Rebuilds {
             if (RecordKeys.isRebuildKey(key)) {
                 StoredRecord.RebuildRecord intent = HostIdentity.decode(key, bytes, StoredRecord.RebuildRecord.class);
                 Rebuild rebuild = new Rebuild(
-                        host, guard, failed, intent.settings(), intent.groupUid(), intent.role(), intent.added());
+                        host,
+                        guard,
+                        failed,
+                        intent.settings(),
+                        intent.groupUid(),
+                        intent.role(),
+                        intent.added(),
+                        isWithdrawn(intent, records));
                 runs.put(rebuild.old.groupId(), new Run(rebuild, "call Groups.startAll to continue", host.nowNs()));
                 restoreMembers(rebuild.old.groupId(), records);
             }
         });
+    }
+
+    /** Release 0.6 does not delete the record, so it may belong to an earlier replica. */
+    private static boolean isWithdrawn(StoredRecord.RebuildRecord intent, Map<String, byte[]> records) {
+        long groupId = intent.settings().groupId();
+        String key = RecordKeys.rebuildWithdrawnKey(groupId);
+        byte[] bytes = records.get(key);
+        return bytes != null
+                && HostIdentity.decode(key, bytes, StoredRecord.RemovedRecord.class)
+                        .equals(new StoredRecord.RemovedRecord(
+                                groupId, intent.settings().replicaId(), intent.groupUid()));
     }
 
     private void restoreMembers(long groupId, Map<String, byte[]> records) {
@@ -130,7 +149,7 @@ public final class Rebuilds {
                     entry.key()
                             + " cannot be rebuilt, because nothing would delete its state on disk; implement ReplicaResolver.deleteState");
         }
-        return new Rebuild(host, guard, failed, entry.settings, entry.group.groupUid(), null, false);
+        return new Rebuild(host, guard, failed, entry.settings, entry.group.groupUid(), null, false, true);
     }
 
     /** The groups whose rebuild has begun. */
@@ -184,10 +203,19 @@ public final class Rebuilds {
         wake.run();
     }
 
-    /** Describes each rebuild that has begun, unless its new replica was stopped. */
-    public synchronized List<String> problems() {
+    /** Describes the rebuilds that have begun, but whose old replica still has its role. */
+    public List<String> postponed() {
+        return describe(Rebuild::keepsRole);
+    }
+
+    /** Describes the rebuilds that have given up their role, unless the new replica was stopped. */
+    List<String> withoutRole() {
+        return describe(rebuild -> !rebuild.keepsRole() && !hasStoppedSuccessor(rebuild));
+    }
+
+    private synchronized List<String> describe(Predicate<Rebuild> wanted) {
         return runs.values().stream()
-                .filter(run -> run.rebuild.hasBegun() && !hasStoppedSuccessor(run.rebuild))
+                .filter(run -> run.rebuild.hasBegun() && wanted.test(run.rebuild))
                 .map(run -> "group " + run.rebuild.old.groupId() + " is being rebuilt: " + run.reason)
                 .toList();
     }

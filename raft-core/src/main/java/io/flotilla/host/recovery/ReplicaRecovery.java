@@ -59,7 +59,7 @@ public final class ReplicaRecovery implements EngineAgent {
 
     /** Describes the replicas that are being rebuilt, or were lost with a disk. */
     public List<String> missingReplicas() {
-        return Stream.concat(Stream.ofNullable(lost.problem()), rebuilds.problems().stream())
+        return Stream.concat(Stream.ofNullable(lost.problem()), rebuilds.withoutRole().stream())
                 .toList();
     }
 

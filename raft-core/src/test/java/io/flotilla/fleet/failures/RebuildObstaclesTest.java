@@ -89,6 +89,7 @@ class RebuildObstaclesTest {
         fleet.until(() -> !fleet.host(1).info(1).membership().isChanging());
         assertThat(fleet.host(1).info(1).membership().voters()).containsOnlyKeys(1L, 2L, 3L);
         fleet.stage.hangStore("h2", false);
+        fleet.until(() -> fleet.host(1).info(1).membership().isChanging(), 120_000);
         assertReadyOnlyOnceRebuilt();
     }
 }

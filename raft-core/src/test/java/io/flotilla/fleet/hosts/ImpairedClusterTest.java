@@ -124,6 +124,37 @@ class ImpairedClusterTest {
         return fleet;
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void withdrawnRebuildIsReportedButLeavesItsHostReady(boolean restarts) {
+        Fleet fleet = withWithdrawnRebuild();
+        if (restarts) {
+            fleet.restart(3);
+            fleet.stage.runFor(10_000);
+        }
+        assertThat(fleet.host(3).health().ready()).as(fleet.host(3)::status).isTrue();
+        assertThat(fleet.host(3).status()).contains("group 1 is being rebuilt");
+
+        fleet.start(2);
+        fleet.until(() -> !fleet.host(3).health().ready(), 120_000);
+        fleet.until(() -> fleet.host(3).health().ready(), 120_000);
+        assertThat(fleet.host(3).info(1).replicaId()).isGreaterThan(3);
+    }
+
+    @Test
+    void rebuildLeavesTheOperatorsRemovalAloneAfterARestart() {
+        Fleet fleet = withWithdrawnRebuild();
+        fleet.crash(3);
+        fleet.start(2);
+        fleet.await(fleet.host(1).groups().removeMember(1, "h3", Fleet.LONG));
+        fleet.start(3);
+        fleet.stage.runFor(60_000);
+
+        assertThat(fleet.host(1).info(1).membership().hasHost("h3")).isFalse();
+        assertThat(fleet.host(3).health().ready()).isTrue();
+        assertThat(fleet.host(3).status()).doesNotContain("rebuilt");
+    }
+
     @Test
     void rebuildLeavesTheOperatorsRemovalAlone() {
         Fleet fleet = withWithdrawnRebuild();
