@@ -8,6 +8,7 @@ import io.flotilla.model.ReplicaKey;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.replica.ServingState;
 import io.flotilla.request.Futures;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -117,6 +118,11 @@ final class MemberStates {
             return State.UNAVAILABLE;
         }
         return leaving.contains(handle.key()) ? State.LEAVING : handle.isDamaged() ? State.DAMAGED : State.SERVING;
+    }
+
+    /** Makes a call without any effect. Release 0.6 serves it too. */
+    CompletableFuture<?> ping(String hostId, Duration timeout) {
+        return host.hostCalls().call(hostId, SINGLE_SERVICE, new Group(0, 0), timeout);
     }
 
     /** Returns an answer for each group, in order, by the deadline. Never fails. */

@@ -23,6 +23,7 @@ public final class ReplicaRecovery implements EngineAgent {
 
     private final RecoveryContext host;
     private final MemberStates states;
+    private final SilentPeers silentPeers;
     private final LostReplicas lost;
     private boolean asksPeers;
     private long askAtNs;
@@ -34,6 +35,7 @@ public final class ReplicaRecovery implements EngineAgent {
     public ReplicaRecovery(RecoveryContext host, Map<String, byte[]> records) {
         this.host = host;
         this.states = new MemberStates(host);
+        this.silentPeers = new SilentPeers(host, states);
         this.lost = new LostReplicas(host, records);
         this.askAtNs = host.nowNs();
         CopyVerifier verifier = new CopyVerifier(host);
@@ -54,7 +56,7 @@ public final class ReplicaRecovery implements EngineAgent {
 
     /** See {@link io.flotilla.NodeHost#checkStop}. */
     public CompletableFuture<SortedMap<Long, String>> checkStop(Duration timeout) {
-        return StopCheck.run(host, states, timeout);
+        return StopCheck.run(host, states, silentPeers, timeout);
     }
 
     /** Describes the replicas that are being rebuilt, or were lost with a disk. */

@@ -16,11 +16,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,12 +37,15 @@ final class StopCheck {
     private final RecoveryContext host;
     /** By host, and then by group id. */
     private final Map<String, Map<Long, Answer>> answers = new ConcurrentSkipListMap<>();
+    /** By host: the members' hosts that do not answer it, or whose link to it is announced as down. */
+    private final Map<String, Set<String>> silent = new ConcurrentSkipListMap<>();
 
     private StopCheck(RecoveryContext host) {
         this.host = host;
     }
 
-    static CompletableFuture<SortedMap<Long, String>> run(RecoveryContext host, MemberStates states, Duration timeout) {
+    static CompletableFuture<SortedMap<Long, String>> run(
+            RecoveryContext host, MemberStates states, SilentPeers links, Duration timeout) {
         long timeoutNs = Request.timeoutNs(timeout);
         FlotillaException refusal = host.requests().refusal(timeoutNs);
         if (refusal != null) {
@@ -48,9 +54,11 @@ final class StopCheck {
         StopCheck check = new StopCheck(host);
         Deadline deadline = new Deadline(host.requests(), timeout);
         List<CompletableFuture<?>> calls = new ArrayList<>();
-        check.questions()
-                .forEach((peer, groups) -> calls.add(
-                        states.ask(peer, groups, deadline).thenAccept(found -> check.onAnswers(peer, groups, found))));
+        SortedMap<String, List<Group>> questions = check.questions();
+        questions.forEach((peer, groups) -> {
+            calls.add(states.ask(peer, groups, deadline).thenAccept(found -> check.onAnswers(peer, groups, found)));
+            calls.add(links.ask(peer, questions.keySet(), deadline).thenAccept(found -> check.onSilent(peer, found)));
+        });
         return Futures.map(Futures.allSettled(calls), done -> check.verdict());
     }
 
@@ -94,6 +102,13 @@ final class StopCheck {
             byGroup.put(groups.get(i).id(), found.get(i));
         }
         answers.put(peer, byGroup);
+    }
+
+    /** A host on release 0.6 names no peers, and only announces its links. */
+    private void onSilent(String peer, List<String> found) {
+        Set<String> all = new TreeSet<>(found);
+        all.addAll(host.engine().incarnations().loads().downLinks().peersOf(peer, host.nowNs()));
+        silent.put(peer, all);
     }
 
     /** Reads the memberships again, because they may have changed while the answers were on their way. */
@@ -148,12 +163,18 @@ final class StopCheck {
         }
         int quorum = voters.size() / 2 + 1;
         if (!voters.contains(handle.config().replicaId())
-                || serving.stream().anyMatch(leader -> !leader.witness() && reachableFrom(leader, serving) >= quorum)) {
+                || serving.stream()
+                        .anyMatch(leader -> !leader.witness()
+                                && serving.size() - silentTo(leader, serving).size() >= quorum)) {
             return null;
         }
+        String cuts = serving.stream()
+                .filter(member -> !silentTo(member, serving).isEmpty())
+                .map(member -> "; " + member.hostId() + " gets no answer from " + silentTo(member, serving))
+                .collect(Collectors.joining());
         return "the group needs a quorum of " + quorum + (serving.size() < quorum ? "" : " that a full voter can reach")
                 + ", but without this host only "
-                + serving.stream().map(Member::hostId).toList() + " can serve"
+                + serving.stream().map(Member::hostId).toList() + " can serve" + cuts
                 + (missing.isEmpty() ? "" : "; wait for " + String.join(", ", missing));
     }
 
@@ -172,10 +193,12 @@ final class StopCheck {
                 : answer.problem(id, false);
     }
 
-    private long reachableFrom(Member leader, List<Member> serving) {
-        List<String> cut = host.engine().incarnations().loads().downLinks().peersOf(leader.hostId(), host.nowNs());
+    /** The hosts of the serving members that the leader could not count on. */
+    private List<String> silentTo(Member leader, List<Member> serving) {
+        Set<String> hosts = silent.getOrDefault(leader.hostId(), Set.of());
         return serving.stream()
-                .filter(member -> member.equals(leader) || !cut.contains(member.hostId()))
-                .count();
+                .filter(member -> !member.equals(leader) && hosts.contains(member.hostId()))
+                .map(Member::hostId)
+                .toList();
     }
 }

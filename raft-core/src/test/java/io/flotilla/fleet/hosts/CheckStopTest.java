@@ -12,6 +12,8 @@ import io.flotilla.model.MemberRole;
 import io.flotilla.model.MemberSpec;
 import java.util.SortedMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class CheckStopTest {
     private final Fleet fleet = new Fleet(ON_DISK).create(1, 3);
@@ -73,5 +75,20 @@ class CheckStopTest {
         NodeHost host = fleet.host(1);
         host.close();
         assertThat(fleet.failure(host.checkStop(TIMEOUT))).isInstanceOf(FlotillaException.Stopped.class);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"h3, h1", "h1, h3"})
+    void linkThatHasJustFailedBetweenTwoOtherVotersIsNamed(String from, String to) {
+        fleet.stage.runFor(2_000);
+        fleet.stage.setLoss(from, to, 100);
+        assertThat(fleet.await(fleet.host(2).checkStop(TIMEOUT)).get(1L)).contains("h1 gets no answer from [h3]");
+    }
+
+    @Test
+    void failedLinkThatNoQuorumNeedsIsIgnored() {
+        fleet.start(5);
+        fleet.create(2, 5).mute(4, 5);
+        assertThat(check(2)).isEmpty();
     }
 }

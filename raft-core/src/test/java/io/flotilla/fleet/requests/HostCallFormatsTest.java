@@ -104,6 +104,13 @@ class HostCallFormatsTest {
     }
 
     @Test
+    void silentPeers() {
+        fleet.mute(1, 3);
+        fleet.crash(5);
+        assertAnswer("h1", "flotilla.member.silent", i64(500_000_000) + text("h2\nh3\nh5"), text("h3\nh5"));
+    }
+
+    @Test
     void verifiedMember() {
         assertAnswer("h1", "flotilla.member.verify", i64(GROUP) + i64(1), "00");
         fleet.stage.runFor(1_000);
