@@ -11,6 +11,7 @@ import io.flotilla.codec.MessageDecoder;
 import io.flotilla.codec.RequestCodec;
 import io.flotilla.config.Limits;
 import io.flotilla.engine.identity.HostIdentity;
+import io.flotilla.engine.identity.RefusedHosts;
 import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.engine.worker.InboundBatch;
 import io.flotilla.engine.worker.WorkerEvent;
@@ -111,8 +112,8 @@ final class InboundDispatcher implements TransportListener {
                             engine.clock().nanoTime());
             throw new HandshakeRefusedException(
                     Reason.STORE_INCARNATION,
-                    "host " + hostId + " has store incarnation " + Long.toHexString(remote.storeIncarnation())
-                            + ", but " + identity.hostId() + " has recorded " + Long.toHexString(pinned)
+                    RefusedHosts.describeNewStore(hostId, remote.storeIncarnation())
+                            + identity.hostId() + " has recorded " + Long.toHexString(pinned)
                             + ": its store was wiped or replaced, so its votes and acknowledged entries are lost; its "
                             + "replicas must rejoin under new replica ids");
         }

@@ -178,6 +178,11 @@ public final class RecordKeys {
         return "lost-replicas";
     }
 
+    /** Key of the record stating that this store has finished waiting for the replicas of an earlier one. */
+    public static String lostReplicasEndedKey() {
+        return "lost-replicas-ended";
+    }
+
     /** Key of the record that disables a host. It names the peer that revealed the rollback or the earlier store. */
     public static String rollbackKey() {
         return "went-back";

@@ -23,6 +23,14 @@ public final class RefusedHosts {
 
     private final Map<String, Refusal> refusals = new TreeMap<>();
 
+    /**
+     * How the refusal of a wiped host's handshake begins. That host recognises the refusal by this text, so it must
+     * stay the same in all releases.
+     */
+    public static String describeNewStore(String hostId, long store) {
+        return "host " + hostId + " has store incarnation " + Long.toHexString(store) + ", but ";
+    }
+
     public synchronized void onRefused(String hostId, long knownStore, long newStore, long nowNs) {
         String message = "host " + hostId + " is refused: its store is " + Long.toHexString(newStore) + ", but was "
                 + Long.toHexString(knownStore) + " before; its replicas must rejoin under new replica ids";

@@ -8,23 +8,46 @@ import io.flotilla.host.calls.HostService;
 import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.host.replicas.Copies;
 import io.flotilla.host.replicas.CurrentMembers;
+import io.flotilla.host.replicas.ReplicaCatalog;
 import io.flotilla.model.MemberRole;
 import io.flotilla.model.Membership;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
+import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.Futures;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Tells a host that has lost its disk how many groups of a peer still wait for its replicas. Thread safe. */
+/** Finds the groups that wait for replicas which a host has lost. Thread safe. */
 final class AwaitedReplicas {
-    /** The request is the caller's host id, and the answer the number of groups. */
-    private static final HostService<String, Long> SERVICE = new HostService<>(
+    /** Keeps an answer within the limit on its size. */
+    private static final int MAX_UNSTARTED = 100_000;
+
+    /**
+     * The groups of one peer that wait for a host.
+     *
+     * @param lost the number of groups with a voter on an earlier store of the host
+     * @param incomplete the number of other groups, which lack a voter and are adding the host, or may add it
+     * @param unstarted the groups that wait according to a replica that has not started, and may be outdated
+     */
+    record Answer(long lost, long incomplete, List<Long> unstarted) {
+        static final Answer NONE = new Answer(0, 0, List.of());
+    }
+
+    private static final ServiceCodec<List<Long>> GROUPS = ServiceCodec.LONG.repeated();
+
+    /** The request is the caller's host id. */
+    private static final HostService<String, Answer> SERVICE = new HostService<>(
             "flotilla.member.awaited",
             new ServiceCodec<>(hostId -> hostId.getBytes(UTF_8), in -> new String(ServiceCodec.remaining(in), UTF_8)),
-            ServiceCodec.LONG);
+            new ServiceCodec<>(
+                    answer -> ServiceCodec.concat(
+                            ServiceCodec.longs(answer.lost, answer.incomplete),
+                            GROUPS.encoder().apply(answer.unstarted)),
+                    in -> new Answer(
+                            in.getLong(), in.getLong(), GROUPS.decoder().apply(in))));
 
     private final RecoveryContext host;
 
@@ -37,7 +60,7 @@ final class AwaitedReplicas {
                         hostId -> CompletableFuture.supplyAsync(() -> count(hostId), host.engine()::runOnPool));
     }
 
-    CompletableFuture<Long> ask(String peer) {
+    CompletableFuture<Answer> ask(String peer) {
         return host.hostCalls()
                 .call(peer, SERVICE, host.hostId(), host.requests().attemptTimeout())
                 .exceptionallyCompose(
@@ -46,67 +69,127 @@ final class AwaitedReplicas {
                                 : CompletableFuture.failedFuture(cause));
     }
 
+    /** Whether the group waits for this host, according to its leader. Fails if no leader answers. */
+    CompletableFuture<Boolean> askLeader(long groupId) {
+        return host.calls()
+                .membershipOnLeader(groupId, host.requests().attemptTimeout())
+                .thenApply(current -> hasLostOwnVoter(groupId, current.membership())
+                        || isIncomplete(groupId, current.membership(), host.hostId()))
+                .exceptionallyCompose(
+                        cause -> Futures.toFlotillaException(cause) instanceof FlotillaException.GroupDestroyed
+                                ? CompletableFuture.completedFuture(false)
+                                : CompletableFuture.failedFuture(cause));
+    }
+
+    private boolean hasLostOwnVoter(long groupId, Membership membership) {
+        ReplicaCatalog.Entry own = host.lifecycle().slots.recorded(groupId);
+        return membership.members().entrySet().stream()
+                .anyMatch(member -> member.getValue().hostId().equals(host.hostId())
+                        && member.getValue().role() != MemberRole.LEARNER
+                        && (own == null || own.group.replicaId() != member.getKey()));
+    }
+
+    /** What an operator must do to end a wait, as a further sentence; empty for nothing. */
+    String remedy() {
+        if (host.copies().placement().get() == null) {
+            return ". Without placement, add this host to each group again";
+        }
+        PlacementConfig config = host.copies().config();
+        return config != null && config.balancing().maxMoves() == 0 ? ". Moves are paused; set maxMoves above 0" : "";
+    }
+
     /** A peer of release 0.6 reports its groups only to placement, and only once this host knows the configuration. */
-    private CompletableFuture<Long> countInView(String peer) {
+    private CompletableFuture<Answer> countInView(String peer) {
         Placement placement = host.copies().placement().get();
         if (placement == null) {
-            return CompletableFuture.completedFuture(0L);
+            return CompletableFuture.completedFuture(Answer.NONE);
         }
         Duration timeout = host.requests().attemptTimeout();
         return placement
                 .read(timeout)
                 .thenCompose(config -> config == null || !config.hosts().containsKey(peer)
-                        ? CompletableFuture.completedFuture(0L)
+                        ? CompletableFuture.completedFuture(Answer.NONE)
                         : placement.observe(timeout).thenApply(view -> count(view, config, peer)))
                 .exceptionallyCompose(
                         cause -> Futures.toFlotillaException(cause) instanceof FlotillaException.UnknownGroup
-                                ? CompletableFuture.completedFuture(0L)
+                                ? CompletableFuture.completedFuture(Answer.NONE)
                                 : CompletableFuture.failedFuture(cause));
     }
 
-    private long count(ClusterView view, PlacementConfig config, String peer) {
+    private Answer count(ClusterView view, PlacementConfig config, String peer) {
         ClusterView.Host reporter = view.hosts().get(peer);
         if (reporter == null || !reporter.up()) {
             throw Deadline.notYet(peer + " has not reported its groups");
         }
-        return view.groups().stream()
-                .filter(group -> group.replicas().stream()
-                        .filter(replica -> replica.hostId().equals(host.hostId()))
-                        .findFirst()
-                        .map(own -> own.lost() || own.isJoining())
-                        .orElseGet(() -> mayBePlaced(group.groupId(), host.hostId())
-                                && group.replicas().size() < config.replicasOf(group.groupId())))
-                .count();
+        long lost = 0;
+        long incomplete = 0;
+        for (ClusterView.Group group : view.groups()) {
+            ClusterView.Replica own = group.replicas().stream()
+                    .filter(replica -> replica.hostId().equals(host.hostId()))
+                    .findFirst()
+                    .orElse(null);
+            boolean mayBeAdded = mayBePlaced(group.groupId(), host.hostId())
+                    && group.replicas().size() < config.replicasOf(group.groupId());
+            if (own != null && own.lost()) {
+                lost++;
+            } else if (own == null ? mayBeAdded : own.isJoining()) {
+                incomplete++;
+            }
+        }
+        return new Answer(lost, incomplete, List.of());
     }
 
     /** Failed and stopped replicas do not count, because their memberships stay outdated. */
-    private long count(String hostId) {
-        long starting = host.lifecycle().slots.unstarted().stream()
-                .filter(entry -> awaits(entry.group.groupId(), CurrentMembers.ofStopped(entry), hostId))
-                .count();
-        return starting
-                + host.replicas().all().stream()
-                        .filter(handle -> !handle.isRemoved()
-                                && !handle.status().hasFailed()
-                                && awaits(handle.config().groupId(), CurrentMembers.ofRunning(handle), hostId))
-                        .count();
+    private Answer count(String hostId) {
+        // These come first, so that a replica that starts now is in one of the lists.
+        List<Long> unstarted = host.lifecycle().slots.unstarted().stream()
+                .filter(entry -> {
+                    List<Membership> stored = CurrentMembers.ofStopped(entry);
+                    return hasLostVoter(entry.group.groupId(), stored, hostId)
+                            || isIncomplete(entry.group.groupId(), stored, hostId);
+                })
+                .map(entry -> entry.group.groupId())
+                .limit(MAX_UNSTARTED)
+                .toList();
+        long lost = 0;
+        long incomplete = 0;
+        for (ReplicaHandle handle : host.replicas().all()) {
+            List<Membership> current =
+                    handle.isRemoved() || handle.status().hasFailed() ? List.of() : CurrentMembers.ofRunning(handle);
+            if (hasLostVoter(handle.config().groupId(), current, hostId)) {
+                lost++;
+            } else if (isIncomplete(handle.config().groupId(), current, hostId)) {
+                incomplete++;
+            }
+        }
+        return new Answer(lost, incomplete, unstarted);
     }
 
-    private boolean awaits(long groupId, List<Membership> memberships, String hostId) {
-        return memberships.stream().anyMatch(membership -> awaits(groupId, membership, hostId));
+    private boolean hasLostVoter(long groupId, List<Membership> memberships, String hostId) {
+        return memberships.stream()
+                .flatMap(membership -> membership.members().values().stream())
+                .anyMatch(member -> member.hostId().equals(hostId)
+                        && member.role() != MemberRole.LEARNER
+                        && host.copies().isLost(groupId, member));
     }
 
-    private boolean awaits(long groupId, Membership membership, String hostId) {
+    /** A replica that has left its group cannot tell whom the group may add. */
+    private boolean isIncomplete(long groupId, List<Membership> memberships, String hostId) {
+        return memberships.stream()
+                .filter(membership -> membership.hasHost(hostId) || membership.hasHost(host.hostId()))
+                .anyMatch(membership -> isIncomplete(groupId, membership, hostId));
+    }
+
+    private boolean isIncomplete(long groupId, Membership membership, String hostId) {
         Copies copies = host.copies();
         if (!membership.hasHost(hostId)) {
             return mayBeAdded(groupId, membership, hostId);
         }
         return membership.members().values().stream()
-                .filter(member -> member.hostId().equals(hostId))
-                .anyMatch(member -> member.role() != MemberRole.LEARNER
-                        ? copies.isLost(groupId, member)
-                        : member.target() != MemberRole.LEARNER
-                                && (!copies.isPlaced(groupId) || copies.missingVoters(groupId, membership) > 0));
+                        .anyMatch(member -> member.hostId().equals(hostId)
+                                && member.role() == MemberRole.LEARNER
+                                && member.target() != MemberRole.LEARNER)
+                && (!copies.isPlaced(groupId) || copies.missingVoters(groupId, membership) > 0);
     }
 
     /** Placement may remove a lost member in one change, and add its host again in the next. */
@@ -115,7 +198,6 @@ final class AwaitedReplicas {
         return config != null
                 && mayBePlaced(groupId, hostId)
                 && membership.voters().size() == membership.members().size()
-                && membership.voters().containsValue(host.hostId())
                 && membership.voters().size() < config.replicasOf(groupId);
     }
 

@@ -5,7 +5,9 @@ import io.flotilla.codec.StoredRecord;
 import io.flotilla.engine.identity.HostIdentity;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.engine.identity.RecordKeys;
-import io.flotilla.placement.PlacementConfig;
+import io.flotilla.engine.identity.RefusedHosts;
+import io.flotilla.host.recovery.AwaitedReplicas.Answer;
+import io.flotilla.request.Futures;
 import io.flotilla.spi.Transport.ConnectionInfo;
 import io.flotilla.spi.WriteBatch;
 import java.util.List;
@@ -13,47 +15,67 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a host that has lost its disk unready while groups count on its former replicas. An orchestrator would
- * otherwise stop the next host. Only the peers know of the loss, so each is asked until it waits for no replica. Thread
- * safe.
+ * otherwise stop the next host. Only the peers know of the loss, so each is asked until it waits for no replica.
+ *
+ * <p>A group that merely lacks a voter counts only during the wait, because placement may just have removed the lost
+ * one. Once the wait has ended, only a running replica that lists a lost voter begins another. Thread safe.
  */
 final class LostReplicas {
+    private static final int LEADERS_PER_POLL = 64;
+
     private final RecoveryContext host;
     private final AwaitedReplicas awaited;
     private final PeerIncarnations incarnations;
 
-    /** By peer: the number of groups in its last answer. */
-    private final Map<String, Long> answers = new ConcurrentSkipListMap<>();
+    /** By peer: its last answer. */
+    private final Map<String, Answer> answers = new ConcurrentSkipListMap<>();
+    /** The groups whose leader waits for nothing, whatever a peer's unstarted replica says. */
+    private final Set<Long> settled = new ConcurrentSkipListSet<>();
 
     private final Set<String> asking = new ConcurrentSkipListSet<>();
+    private CompletableFuture<?> askingLeaders = CompletableFuture.completedFuture(null);
     /** Whether a record says that the wait has begun, so that it continues after a restart. */
     private volatile boolean recorded;
+    /** Whether a record says that a wait has ended. */
+    private boolean endRecorded;
     /** Whether every configured peer has had its chance to reveal an earlier store. */
     private volatile boolean greeted;
-    /** Whether the wait has ended, so that only a peer's answer can begin another. */
+
     private volatile boolean ended;
 
-    LostReplicas(RecoveryContext host, Map<String, byte[]> records) {
+    LostReplicas(RecoveryContext host, AwaitedReplicas awaited, Map<String, byte[]> records) {
         this.host = host;
-        this.awaited = new AwaitedReplicas(host);
+        this.awaited = awaited;
         this.incarnations = host.engine().incarnations();
-        byte[] record = records.get(RecordKeys.lostReplicasKey());
-        this.recorded = record != null
-                && incarnations.isOwn(
-                        HostIdentity.decode(RecordKeys.lostReplicasKey(), record, StoredRecord.PinRecord.class)
-                                .storeIncarnation());
-        this.ended = !recorded && records.keySet().stream().anyMatch(RecordKeys::isGroupKey);
+        this.recorded = isOwnRecord(records, RecordKeys.lostReplicasKey());
+        this.endRecorded = isOwnRecord(records, RecordKeys.lostReplicasEndedKey());
+        this.ended = !recorded && (endRecorded || records.keySet().stream().anyMatch(RecordKeys::isGroupKey));
         this.greeted = ended;
+    }
+
+    private boolean isOwnRecord(Map<String, byte[]> records, String key) {
+        byte[] record = records.get(key);
+        return record != null
+                && incarnations.isOwn(HostIdentity.decode(key, record, StoredRecord.PinRecord.class)
+                        .storeIncarnation());
     }
 
     /** Why the host is not ready; null if no group is known or suspected to wait for it. */
     @Nullable
     String problem() {
+        List<String> refusing = refusingPeers();
+        if (!refusing.isEmpty()) {
+            return "this host has lost its disk, and hosts " + refusing + " refuse its new log store; start its"
+                    + " replicas with GroupConfig.joining, and add this host to each group again";
+        }
         List<String> unheard = greeted ? List.of() : unheardPeers();
         if (!unheard.isEmpty()) {
             return "this host has a new log store, and waits for " + unheard + " to tell whether it has lost replicas";
@@ -68,12 +90,12 @@ final class LostReplicas {
                 .map(Map.Entry::getKey)
                 .toList();
         long groups = reachable.stream()
-                .mapToLong(peer -> answers.getOrDefault(peer, 0L))
+                .mapToLong(peer -> waitingGroups(answers.getOrDefault(peer, Answer.NONE)))
                 .max()
                 .orElse(0);
         if (groups > 0) {
             return "this host has lost its disk, and at least " + groups
-                    + " groups lack a voter until its replicas are replaced; stop no other host" + remedy();
+                    + " groups lack a voter until its replicas are replaced; stop no other host" + awaited.remedy();
         }
         boolean known =
                 peers.isEmpty() || (!reachable.isEmpty() && answers.keySet().containsAll(reachable));
@@ -82,12 +104,29 @@ final class LostReplicas {
                 : "this host has lost its disk, and waits for its peers to tell which groups count on it";
     }
 
-    private String remedy() {
-        PlacementConfig config = host.copies().config();
-        if (config == null) {
-            return ". Without placement, add this host to each group again";
+    private long waitingGroups(Answer answer) {
+        return answer.lost()
+                + (ended ? 0 : answer.incomplete() + unsettled(answer).count());
+    }
+
+    private Stream<Long> unsettled(Answer answer) {
+        return answer.unstarted().stream().filter(groupId -> !settled.contains(groupId));
+    }
+
+    /**
+     * The peers that refuse this store, and so cannot be asked. They do not count once the store has replicas: it may
+     * then be a restored one, which the clients of the former cluster refuse.
+     */
+    private List<String> refusingPeers() {
+        if (!host.lifecycle().isEmpty()) {
+            return List.of();
         }
-        return config.balancing().maxMoves() == 0 ? ". Moves are paused; set maxMoves above 0" : "";
+        String refusal = RefusedHosts.describeNewStore(host.hostId(), incarnations.ownStore());
+        return new TreeMap<>(host.engine().links().transport().connections())
+                .entrySet().stream()
+                        .filter(peer -> peer.getValue().lastProblem().contains(refusal))
+                        .map(Map.Entry::getKey)
+                        .toList();
     }
 
     private List<String> unheardPeers() {
@@ -122,28 +161,55 @@ final class LostReplicas {
         if (!hadEarlierStore() || host.engine().failure() != null) {
             return false;
         }
-        List<String> open = peers().keySet().stream()
-                .filter(peer -> answers.getOrDefault(peer, 1L) > 0)
-                .toList();
+        List<String> open = peers().keySet().stream().filter(this::mayWait).toList();
         for (String peer : open) {
             if (asking.add(peer)) {
                 var unused = awaited.ask(peer)
-                        .thenAccept(groups -> answers.put(peer, groups))
+                        .thenAccept(answer -> answers.put(peer, answer))
                         .whenComplete((nothing, failure) -> asking.remove(peer));
             }
         }
+        if (!ended && askingLeaders.isDone()) {
+            askLeaders(open);
+        }
         boolean waits = problem() != null;
         ended = !waits;
+        if (ended && !endRecorded) {
+            endRecorded = true;
+            save(RecordKeys.lostReplicasEndedKey(), true);
+        }
         if (recorded != waits) {
             recorded = waits;
-            byte[] record = waits
-                    ? RecordCodec.encode(new StoredRecord.PinRecord(host.hostId(), incarnations.ownStore()))
-                    : null;
-            var unused = host.engine()
-                    .workers()
-                    .saveRecord(0, new WriteBatch.RecordWrite(RecordKeys.lostReplicasKey(), record));
+            save(RecordKeys.lostReplicasKey(), waits);
         }
         return waits || !open.isEmpty();
+    }
+
+    private boolean mayWait(String peer) {
+        Answer answer = answers.get(peer);
+        return answer == null
+                || waitingGroups(answer) > 0
+                || unsettled(answer).findAny().isPresent();
+    }
+
+    /** A group that has no leader stays unsettled, because all its hosts may just be starting. */
+    private void askLeaders(List<String> peers) {
+        askingLeaders = Futures.allSettled(peers.stream()
+                .flatMap(peer -> unsettled(answers.getOrDefault(peer, Answer.NONE)))
+                .distinct()
+                .limit(LEADERS_PER_POLL)
+                .map(groupId -> awaited.askLeader(groupId).thenAccept(waits -> {
+                    if (!waits) {
+                        settled.add(groupId);
+                    }
+                }))
+                .toList());
+    }
+
+    private void save(String key, boolean exists) {
+        byte[] record =
+                exists ? RecordCodec.encode(new StoredRecord.PinRecord(host.hostId(), incarnations.ownStore())) : null;
+        var unused = host.engine().workers().saveRecord(0, new WriteBatch.RecordWrite(key, record));
     }
 
     boolean isRecorded() {

@@ -36,7 +36,8 @@ public final class ReplicaRecovery implements EngineAgent {
         this.host = host;
         this.states = new MemberStates(host);
         this.silentPeers = new SilentPeers(host, states);
-        this.lost = new LostReplicas(host, records);
+        AwaitedReplicas awaited = new AwaitedReplicas(host);
+        this.lost = new LostReplicas(host, awaited, records);
         this.askAtNs = host.nowNs();
         CopyVerifier verifier = new CopyVerifier(host);
         this.failed = new FailedReplicas(host, verifier, this::wake);

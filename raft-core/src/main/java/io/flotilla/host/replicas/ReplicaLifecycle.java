@@ -154,6 +154,11 @@ public final class ReplicaLifecycle {
         return entry.settings;
     }
 
+    /** Whether this log store has no replica and no tombstone. */
+    public boolean isEmpty() {
+        return catalog.isEmpty();
+    }
+
     public boolean hasReplicaOrTombstone(long groupId) {
         return catalog.uidOf(groupId) != 0;
     }

@@ -122,7 +122,11 @@ class HostCallFormatsTest {
     void awaitedReplicas() {
         fleet.wipe(3);
         fleet.stage.runFor(2_000);
-        assertSeen("flotilla.member.awaited", text("h3"), i64(1));
+        assertSeen("flotilla.member.awaited", text("h3"), i64(1) + i64(0));
+        fleet.crash(2);
+        fleet.stage.start("h2");
+        fleet.stage.runFor(3_000);
+        assertSeen("flotilla.member.awaited", text("h3"), i64(0) + i64(0) + i64(GROUP));
     }
 
     @Test
