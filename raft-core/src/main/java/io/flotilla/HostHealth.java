@@ -16,7 +16,7 @@ import java.util.List;
  *     directory that was rolled back or replaced
  * @param unreadyGroups the groups whose running replica keeps the host from being ready, in ascending order
  * @param missingReplicas those of the problems that name replicas which groups wait for: they have not started yet, are
- *     being rebuilt, or were lost with a disk
+ *     being rebuilt or replaced, or were lost with a disk
  */
 public record HostHealth(
         boolean live,

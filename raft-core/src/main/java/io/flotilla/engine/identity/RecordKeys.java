@@ -18,6 +18,7 @@ public final class RecordKeys {
     static final String DESTROYED_PREFIX = "destroyed/";
     private static final String CLEANUP_PREFIX = "cleanup/";
     private static final String REBUILD_PREFIX = "rebuild/";
+    private static final String AWAITED_PREFIX = "awaited/";
     private static final String DIRECTORY_PREFIX = "directory/";
     static final String INITIAL_STORES_PREFIX = "initial-stores/";
 
@@ -181,6 +182,15 @@ public final class RecordKeys {
     /** Key of the record stating that this store has finished waiting for the replicas of an earlier one. */
     public static String lostReplicasEndedKey() {
         return "lost-replicas-ended";
+    }
+
+    /** Key of the record stating that a group may wait for the successor of a deleted replica. */
+    public static String awaitedKey(long groupId) {
+        return AWAITED_PREFIX + groupId;
+    }
+
+    public static boolean isAwaitedKey(String key) {
+        return key.startsWith(AWAITED_PREFIX);
     }
 
     /** Key of the record that disables a host. It names the peer that revealed the rollback or the earlier store. */

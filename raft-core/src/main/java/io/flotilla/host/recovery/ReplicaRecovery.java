@@ -3,6 +3,7 @@ package io.flotilla.host.recovery;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.EngineAgent;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -11,8 +12,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the {@link FailedReplicas}, the {@link Rebuilds} and the {@link LostReplicas} of a host, and repeats failed
- * cleanups. Its thread starts at the first need, so a healthy host has none. Thread safe.
+ * Runs the {@link FailedReplicas}, {@link Rebuilds}, {@link LostReplicas} and {@link DeletedReplicas} of a host, and
+ * repeats failed cleanups. Its thread starts at the first need, so a healthy host has none. Thread safe.
  */
 public final class ReplicaRecovery implements EngineAgent {
     private static final long FAILURE_TICK_NS = 500_000_000L;
@@ -25,6 +26,7 @@ public final class ReplicaRecovery implements EngineAgent {
     private final MemberStates states;
     private final SilentPeers silentPeers;
     private final LostReplicas lost;
+    private final DeletedReplicas deleted;
     private boolean asksPeers;
     private long askAtNs;
     /** Guarded by {@code this}, as is {@link #closed}. */
@@ -38,6 +40,7 @@ public final class ReplicaRecovery implements EngineAgent {
         this.silentPeers = new SilentPeers(host, states);
         AwaitedReplicas awaited = new AwaitedReplicas(host);
         this.lost = new LostReplicas(host, awaited, records);
+        this.deleted = new DeletedReplicas(host, awaited, records, this::wake);
         this.askAtNs = host.nowNs();
         CopyVerifier verifier = new CopyVerifier(host);
         this.failed = new FailedReplicas(host, verifier, this::wake);
@@ -50,7 +53,8 @@ public final class ReplicaRecovery implements EngineAgent {
     public void start() {
         host.lifecycle().cleanup.setFailureListener(this::wake);
         host.engine().incarnations().setFormerStoreListener(this::wake);
-        if (lost.isRecorded()) {
+        host.lifecycle().slots.setLossListener(deleted::onDeleted);
+        if (lost.isRecorded() || !deleted.isEmpty()) {
             wake();
         }
     }
@@ -60,10 +64,12 @@ public final class ReplicaRecovery implements EngineAgent {
         return StopCheck.run(host, states, silentPeers, timeout);
     }
 
-    /** Describes the replicas that are being rebuilt, or were lost with a disk. */
+    /** Describes the replicas that are being rebuilt, were deleted, or were lost with a disk. */
     public List<String> missingReplicas() {
-        return Stream.concat(Stream.ofNullable(lost.problem()), rebuilds.withoutRole().stream())
-                .toList();
+        List<String> lines = new ArrayList<>(rebuilds.withoutRole());
+        Stream.ofNullable(lost.problem()).forEach(lines::add);
+        Stream.ofNullable(deleted.problem(rebuilds.begunGroups())).forEach(lines::add);
+        return lines;
     }
 
     private synchronized void wake() {
@@ -78,6 +84,7 @@ public final class ReplicaRecovery implements EngineAgent {
     public int doWork() {
         failed.poll();
         rebuilds.poll();
+        deleted.poll();
         host.lifecycle().cleanup.retryFailed();
         if (!asksPeers || host.nowNs() - askAtNs >= 0) {
             askAtNs = host.nowNs() + FAILURE_TICK_NS;
@@ -90,6 +97,7 @@ public final class ReplicaRecovery implements EngineAgent {
     public long nextDeadlineNs() {
         if (rebuilds.isEmpty()
                 && failed.isEmpty()
+                && deleted.isEmpty()
                 && !asksPeers
                 && !host.lifecycle().cleanup.hasFailures()) {
             return Long.MAX_VALUE;

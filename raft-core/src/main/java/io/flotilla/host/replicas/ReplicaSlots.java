@@ -23,6 +23,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -63,6 +64,7 @@ public final class ReplicaSlots {
 
     private final Long2ObjectHashMap<ReplicaSlot> slots = new Long2ObjectHashMap<>();
     private volatile boolean closed;
+    private volatile Consumer<RemovedRecord> lossListener = replica -> {};
 
     ReplicaSlots(
             NodeHostConfig config,
@@ -377,6 +379,11 @@ public final class ReplicaSlots {
 
     // ---- stops and deletions ----------------------------------------------------------------------------------------
 
+    /** Sets the callback for the deletion of a failed, damaged or stopped replica. It runs under the lock. */
+    public void setLossListener(Consumer<RemovedRecord> listener) {
+        lossListener = listener;
+    }
+
     /** Releases a removed replica. Its handle stays registered, so that callers can still see the role "removed". */
     public void onRemoved(ReplicaKey key) {
         synchronized (lock) {
@@ -385,6 +392,9 @@ public final class ReplicaSlots {
             ReplicaSlot slot = slots.get(key.groupId());
             ReplicaHandle handle = replicas.get(key.groupId());
             if (!closed && slot != null && handle != null && handle.key().equals(key)) {
+                if (handle.isDamaged()) {
+                    lossListener.accept(new RemovedRecord(key.groupId(), key.replicaId(), handle.groupUid()));
+                }
                 // A replica that is removed before its first entry waits for a new invitation. This happens if a late
                 // invitation started it after the membership change was cancelled, or if it was rejected as an
                 // initial member and must join instead.
@@ -515,6 +525,7 @@ public final class ReplicaSlots {
         requireOpen();
         CompletableFuture<@Nullable Void> deleted;
         ReplicaCatalog.Entry entry;
+        RemovedRecord tombstone;
         synchronized (lock) {
             entry = catalog.get(groupId);
             ReplicaSlot before = slots.get(groupId);
@@ -522,6 +533,8 @@ public final class ReplicaSlots {
                 return CompletableFuture.failedFuture(
                         before != null ? occupiedError(groupId, before) : new FlotillaException.UnknownGroup(groupId));
             }
+            tombstone = new RemovedRecord(groupId, entry.group.replicaId(), entry.group.groupUid());
+            lossListener.accept(tombstone);
             // This slot never opens a state machine, so the factory is unused.
             ReplicaSlot slot = new ReplicaSlot(WitnessMachine.FACTORY, null);
             deleted = slot.beginStopping();
@@ -529,7 +542,6 @@ public final class ReplicaSlots {
             slots.put(groupId, slot);
         }
         CompletableFuture<@Nullable Void> durable = new CompletableFuture<>();
-        RemovedRecord tombstone = new RemovedRecord(groupId, entry.group.replicaId(), entry.group.groupUid());
         engine.workers().of(groupId).submit(new Control.Delete(tombstone, entry.snapshot, durable));
         return Futures.relay(
                 durable.thenRun(() -> catalog.onRemoved(entry.key()))
