@@ -288,7 +288,7 @@ final class InboundDispatcher implements TransportListener {
         } else if (message instanceof HostMessage.Leaving leaving) {
             records.onLeaving(from, leaving.processIncarnation());
         } else if (message instanceof HostMessage.Referral referral) {
-            engine.addresses().onReferral(referral.hostId(), referral.address());
+            engine.addresses().onReferral(from, referral.hostId(), referral.address());
         } else if (message instanceof HostMessage.StoreAt at) {
             engine.rollbackDetector().onStoreAt(from, at.point());
         } else if (message instanceof HostMessage.BootstrapConflict other) {

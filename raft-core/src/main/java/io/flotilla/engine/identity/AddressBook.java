@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  *   members     from the latest committed membership that has an address for it
  *   configured  through NodeHostConfig.addresses or NodeHost.setAddresses
  *   placed      from the placement configuration
- *   referred    from a peer, during a leader lookup; only for a host that has no other address
+ *   referred    from a peer, during a leader lookup, if it differs from all of the above
  * </pre>
  *
  * <p>A new address passed to {@link #setConfiguredAddresses} replaces the first three. A host is dialled only if it is
@@ -58,6 +58,9 @@ public final class AddressBook {
     private SortedMap<String, String> configured;
     private final TreeMap<String, String> placed = new TreeMap<>();
     private final TreeMap<String, String> referred = new TreeMap<>();
+    /** The connected hosts that have announced that they have replicas. */
+    private final TreeSet<String> servers = new TreeSet<>();
+
     private TreeMap<String, String> members = new TreeMap<>();
     private TreeMap<String, Advertised> advertised = new TreeMap<>();
     /** The process incarnation in the latest handshake of each host that has connected and was not forgotten. */
@@ -208,15 +211,33 @@ public final class AddressBook {
         publishLearned();
     }
 
-    /** Learns of a server from a peer. A host that has an address from another source keeps only that. */
-    public synchronized void onReferral(String hostId, String address) {
-        boolean wanted =
-                referred.containsKey(hostId) || (!published.containsKey(hostId) && referred.size() < MAX_UNKNOWN_HOSTS);
-        if (wanted
+    /** Whether a host is a member of a local group, or was one and has not been forgotten. */
+    public synchronized boolean isMember(String hostId) {
+        return members.containsKey(hostId);
+    }
+
+    /** Whether leader lookups should ask that host: this book {@link #contains} it, or it has announced replicas. */
+    public synchronized boolean isServer(String hostId) {
+        return contains(hostId) || servers.contains(hostId);
+    }
+
+    /**
+     * Learns of a server from a peer, which may name itself. The address is tried last, so it helps if the server has
+     * moved, and does no harm if it is outdated.
+     */
+    public synchronized void onReferral(String fromHost, String hostId, String address) {
+        if (hostId.equals(fromHost)) {
+            if (connected.containsKey(hostId)) {
+                servers.add(hostId);
+            }
+            return; // its handshake has brought the address
+        }
+        if (!published.getOrDefault(hostId, List.of()).contains(address)
+                && (referred.containsKey(hostId) || referred.size() < MAX_UNKNOWN_HOSTS)
                 && !hostId.equals(ownHostId)
                 && HostIds.problem(hostId) == null
-                && !usableOrEmpty(hostId, address).isEmpty()
-                && !address.equals(referred.put(hostId, address))) {
+                && !usableOrEmpty(hostId, address).isEmpty()) {
+            referred.put(hostId, address);
             publishLearned();
         }
     }
@@ -294,6 +315,7 @@ public final class AddressBook {
     public synchronized void forget(String hostId) {
         members.remove(hostId);
         referred.remove(hostId);
+        servers.remove(hostId);
         connected.remove(hostId);
         advertised.remove(hostId);
         ignoredHosts.remove(hostId);

@@ -39,7 +39,7 @@ public final class Referrals {
         Map<String, Transport.ConnectionInfo> connections = peers.transport().connections();
         peers.addresses().addresses().forEach((host, address) -> {
             if (!host.equals(toHost)
-                    && peers.addresses().contains(host)
+                    && peers.addresses().isServer(host)
                     && LeaderLookup.isConnected(connections.get(host))
                     && AdvertisedAddress.problem(address) == null) {
                 outbound.send(toHost, new HostMessage.Referral(host, address));

@@ -4,6 +4,7 @@ import io.flotilla.codec.HostMessage;
 import io.flotilla.engine.Engine;
 import io.flotilla.engine.flow.PeerLink;
 import io.flotilla.engine.flow.PeerLinks;
+import io.flotilla.engine.identity.AddressBook;
 import io.flotilla.engine.identity.PeerLoads;
 import io.flotilla.host.replicas.LocalReplicas;
 import io.flotilla.model.Membership;
@@ -15,13 +16,15 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Estimates how long this host's commits would take, compares that with its peers, and announces its
  * {@link HostMessage.Condition}. The estimate uses flush times and round trips, so it does not depend on which groups
- * the host leads. It also announces the bad links. An idle, healthy host sends nothing. Runs on its own thread.
+ * the host leads. It also announces the bad links, and that this host has replicas. An idle, healthy host sends nothing
+ * to the members of its groups. Runs on its own thread.
  */
 public final class ConditionReporter implements EngineAgent {
     private static final long PERIOD_NS = 1_000_000_000L;
@@ -96,7 +99,22 @@ public final class ConditionReporter implements EngineAgent {
         }
         linkReporter.report(peers, nowNs);
         engine.links().probe(peers);
+        announceReplicas();
         return 0;
+    }
+
+    /** A peer that shares no group with this host would otherwise take it for a client, and refer no lookup to it. */
+    private void announceReplicas() {
+        AddressBook addresses = engine.addresses();
+        if (replicas.sample(1).isEmpty() || addresses.ownAddress().isEmpty()) {
+            return;
+        }
+        HostMessage referral = new HostMessage.Referral(self, addresses.ownAddress());
+        new TreeMap<>(engine.links().transport().connections()).forEach((peer, connection) -> {
+            if (connection.connected() && !addresses.isMember(peer)) {
+                engine.workers().send(peer, referral);
+            }
+        });
     }
 
     private void announce(Estimate estimate, long nowNs) {

@@ -4,6 +4,7 @@ import static io.flotilla.fleet.Fleet.TIMEOUT;
 import static io.flotilla.statemachine.StateMachineKind.IN_MEMORY;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.config.GroupConfig;
 import io.flotilla.fleet.Fleet;
 import java.util.List;
 import java.util.Map;
@@ -55,5 +56,40 @@ class ReferralTest {
         fleet.crash(1);
         fleet.until(() -> !fleet.host(5).addresses().containsKey("h1"), 60_000);
         assertThat(fleet.write(5).value()).isEqualTo(2);
+    }
+
+    @Test
+    void findsTheLeaderOnASeedThatHasMoved() {
+        startClient("h2", "h3");
+        fleet.crash(3);
+        fleet.crash(5);
+        fleet.stage.setListenAddress("h3", "h3:9");
+        fleet.start(3);
+        fleet.stage.runFor(60_000); // the servers forget the client, and so do not dial it
+        fleet.await(fleet.host(1).transferLeadership(1, "h3", TIMEOUT));
+        fleet.start(5);
+
+        assertThat(fleet.write(5).value()).isOne();
+    }
+
+    @Test
+    void findsAServerThatSharesNoGroupWithTheSeeds() {
+        Map<String, String> all = fleet.host(1).addresses();
+        Map<String, String> seeds = new TreeMap<>(all);
+        seeds.keySet().retainAll(Fleet.HOSTS);
+        for (int host = 1; host <= 4; host++) {
+            fleet.stage.setPeerAddresses("h" + host, seeds);
+            fleet.restart(host);
+        }
+        fleet.stage.setPeerAddresses("h5", seeds);
+        fleet.start(5);
+        fleet.stage.runFor(5_000);
+        fleet.write(5);
+        assertThat(fleet.host(5).addresses()).as("a host without replicas").doesNotContainKey("h4");
+
+        fleet.host(4).startReplica(GroupConfig.founding(2, 1, Map.of(1L, "h4")), fleet.factory("h4", 2));
+        fleet.stage.runFor(3_000);
+        assertThat(fleet.await(fleet.host(5).propose(2, Fleet.COMMAND, TIMEOUT)).value())
+                .isOne();
     }
 }
