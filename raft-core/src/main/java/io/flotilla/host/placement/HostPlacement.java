@@ -119,7 +119,7 @@ public final class HostPlacement implements Placement {
             polledNs = host.engine().clock().nanoTime();
             outdated = version != version();
         }
-        return CompletableFuture.completedFuture(HostReport.encodePage(host, poll.firstGroup()));
+        return CompletableFuture.completedFuture(HostReport.encodePage(host, poll.firstGroup(), poll.pageBytes()));
     }
 
     @Override

@@ -35,8 +35,6 @@ import java.util.TreeSet;
  * {@link #slow} and {@link #lowSpace} and the {@link #damagedGroups} follow, as far as one of them is set.
  */
 final class HostReport {
-    /** All hosts answer at once, and pulses cannot overtake a page. */
-    private static final int PAGE_BYTES = 16 << 10;
     /** These two limits keep the problem list of a page below 400 KiB. */
     private static final int MAX_PROBLEMS = 256;
 
@@ -87,14 +85,14 @@ final class HostReport {
     private boolean listsAllProblems;
 
     /** Encodes the replicas from {@code firstGroup} on, as many as fit a page. */
-    static byte[] encodePage(PlacementContext host, long firstGroup) {
+    static byte[] encodePage(PlacementContext host, long firstGroup, int pageBytes) {
         Engine engine = host.engine();
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         KnownStores stores = engine.incarnations().stores();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
             out.writeBoolean(engine.acceptsLeaders());
             ReplicaHandle handle = host.replicas().next(firstGroup, true);
-            while (handle != null && out.size() < PAGE_BYTES) {
+            while (handle != null && out.size() < pageBytes) {
                 if (!handle.isRemoved()) {
                     out.writeBoolean(true);
                     writeRow(out, handle.info(), engine.incarnations(), stores);

@@ -3,6 +3,7 @@ package io.flotilla.host.placement;
 import io.flotilla.FlotillaException;
 import io.flotilla.ReplicaRole;
 import io.flotilla.engine.Engine;
+import io.flotilla.engine.flow.PeerLink;
 import io.flotilla.engine.identity.PeerLoads;
 import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.HostService;
@@ -29,14 +30,16 @@ import java.util.function.BinaryOperator;
 /** One poll of all hosts, merged into a {@link ClusterView}. Its stages run one after another. */
 final class Survey {
     /**
-     * The service that returns one page of a {@link HostReport}. The request holds the caller's configuration version
-     * and the group id at which the page starts.
+     * The service that returns one page of a {@link HostReport}. The request holds the caller's configuration
+     * version, the group id at which the page starts, and the page's size unless that is the smallest.
      */
     static final HostService<Poll, byte[]> SERVICE = new HostService<>(
             "flotilla.placement.report",
             new ServiceCodec<>(
-                    poll -> ServiceCodec.longs(poll.version, poll.firstGroup),
-                    in -> new Poll(in.getLong(), in.getLong())),
+                    poll -> poll.pageBytes == PageSize.MIN_BYTES
+                            ? ServiceCodec.longs(poll.version, poll.firstGroup)
+                            : ServiceCodec.longs(poll.version, poll.firstGroup, poll.pageBytes),
+                    in -> new Poll(in.getLong(), in.getLong(), PageSize.clamp(in.hasRemaining() ? in.getLong() : 0))),
             ServiceCodec.BYTES);
 
     /**
@@ -60,7 +63,7 @@ final class Survey {
             ServiceCodec.oneOf(List.of(Absence.TEMPORARY, Absence.DELETED, Absence.OVERDUE, Absence.FAILED))
                     .repeated());
 
-    record Poll(long version, long firstGroup) {}
+    record Poll(long version, long firstGroup, int pageBytes) {}
 
     enum Absence {
         TEMPORARY,
@@ -109,12 +112,12 @@ final class Survey {
      * {@link #pollHosts}.
      */
     void includeHosts(Collection<String> others) {
-        others.forEach(host -> asked.put(host, fetch(host, 0, new HostReport(), Long.MIN_VALUE)));
+        others.forEach(host -> asked.put(host, fetch(host, 0)));
     }
 
     /** Polls these hosts, and then any other hosts that have members of their groups. */
     CompletableFuture<ClusterView> pollHosts(Collection<String> hosts) {
-        hosts.forEach(host -> asked.put(host, fetch(host, version, new HostReport(), Long.MIN_VALUE)));
+        hosts.forEach(host -> asked.put(host, fetch(host, version)));
         return Futures.allSettled(asked.values())
                 .thenComposeAsync(
                         all -> {
@@ -137,15 +140,34 @@ final class Survey {
                         executor);
     }
 
-    private CompletableFuture<HostReport> fetch(
-            String host, long announcedVersion, HostReport report, long firstGroup) {
-        Poll request = new Poll(announcedVersion, firstGroup);
+    private CompletableFuture<HostReport> fetch(String host, long announcedVersion) {
+        return fetch(host, new Poll(announcedVersion, Long.MIN_VALUE, PageSize.MIN_BYTES), new HostReport());
+    }
+
+    private CompletableFuture<HostReport> fetch(String host, Poll request, HostReport report) {
+        long startNs = engine.clock().nanoTime();
         return calls.call(host, SERVICE, request, timeout)
                 .thenComposeAsync(
-                        page -> report.addPage(page)
-                                ? fetch(host, announcedVersion, report, report.rows.lastKey() + 1)
-                                : CompletableFuture.completedFuture(report),
+                        page -> {
+                            int nextBytes = nextPageBytes(host, request.pageBytes, startNs);
+                            return report.addPage(page)
+                                    ? fetch(
+                                            host,
+                                            new Poll(request.version, report.rows.lastKey() + 1, nextBytes),
+                                            report)
+                                    : CompletableFuture.completedFuture(report);
+                        },
                         executor);
+    }
+
+    private int nextPageBytes(String host, int lastBytes, long startNs) {
+        long nowNs = engine.clock().nanoTime();
+        PeerLink link = engine.links().liveLink(host, nowNs);
+        return PageSize.next(
+                lastBytes,
+                nowNs - startNs,
+                link == null ? 0 : link.roundTripNs(),
+                engine.links().timings().electionTimeoutNs());
     }
 
     /**

@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
 import io.flotilla.config.EngineConfig;
+import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.placement.PlacementConfig;
+import io.flotilla.sim.Setting;
+import io.flotilla.sim.Shape;
 import io.flotilla.sim.Stage;
 import io.flotilla.spi.FrameParts;
 import io.flotilla.spi.Transport;
@@ -28,8 +31,13 @@ class PollTrafficTest {
     private int largestResponseBytes;
 
     @Test
-    void hundredTransfersNeedOnlyAFewPollsInSmallPages() {
-        Stage stage = new Stage(3, 1, EngineConfig.DEFAULT);
+    void hundredTransfersNeedOnlyAFewPollsInSmallPagesOnThinLinks() {
+        Shape shape = Shape.plain()
+                .with(Setting.HOSTS, 3)
+                .with(Setting.ROUND_TRIP_US, 2_000)
+                .with(Setting.SOCKET_KB, 5_120)
+                .with(Setting.CPU_US, 0);
+        Stage stage = new Stage(shape, 1, EngineConfig.DEFAULT, InternalLimits.PRODUCTION);
         stage.wrapTransports(this::counting);
         stage.configure((host, config) ->
                 config.resolver(group -> CounterMachine.factory()).placement(true));
@@ -43,7 +51,11 @@ class PollTrafficTest {
         fleet.awaitReady();
         assertThat(fleet.await(fleet.host(3).drain(Fleet.TIMEOUT))).isEmpty();
         fleet.host(3).undrain();
+        for (int host = 1; host <= Fleet.HOSTS.size(); host++) {
+            stage.world().network().setBandwidth(host, 10_000);
+        }
         responseBytes = 0;
+        largestResponseBytes = 0;
 
         fleet.await(fleet.host(1).placement().update(PlacementConfig.of(1, GROUPS, 3, hosts), Fleet.TIMEOUT));
         fleet.poll(

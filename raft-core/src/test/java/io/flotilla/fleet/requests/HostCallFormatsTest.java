@@ -171,6 +171,11 @@ class HostCallFormatsTest {
                 "flotilla.placement.report",
                 i64(0) + i64(GROUP),
                 "01" + "01" + row + members + "0000" + noProblems);
+        assertAnswer(
+                "h1",
+                "flotilla.placement.report",
+                i64(0) + i64(GROUP) + i64(65_536),
+                "01" + "01" + row + members + "0000" + noProblems);
 
         enableRegistry();
         assertSeen("flotilla.placement.report", i64(1) + i64(Long.MIN_VALUE), "01.*0000" + noProblems);
