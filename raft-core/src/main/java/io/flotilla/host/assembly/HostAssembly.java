@@ -132,7 +132,7 @@ public final class HostAssembly {
             this.hostCalls = new HostCallRouter(engine, requests);
             this.inactiveMembers = new InactiveMembers(engine, replicas, catalog, lifecycle, calls, hostCalls);
             GroupCreator creator = createGroupCreator(resolver);
-            this.copies = new Copies(engine.incarnations(), replicas, this::placement);
+            this.copies = new Copies(engine.incarnations(), replicas, lifecycle, this::placement);
             this.recovery = createRecovery(events, resolver);
             this.groups = new HostGroups(
                     engine,
@@ -287,6 +287,7 @@ public final class HostAssembly {
         lines.addAll(stateDisks.problems());
         lines.addAll(lifecycle.cleanup.problems());
         lines.addAll(copies.problems());
+        lines.addAll(recovery.rebuilds.postponed());
         lines.addAll(placement == null ? List.of() : placement.problems());
         return lines;
     }

@@ -104,6 +104,13 @@ class HostCallFormatsTest {
     }
 
     @Test
+    void silentPeers() {
+        fleet.mute(1, 3);
+        fleet.crash(5);
+        assertAnswer("h1", "flotilla.member.silent", i64(500_000_000) + text("h2\nh3\nh5"), text("h3\nh5"));
+    }
+
+    @Test
     void verifiedMember() {
         assertAnswer("h1", "flotilla.member.verify", i64(GROUP) + i64(1), "00");
         fleet.stage.runFor(1_000);
@@ -115,7 +122,11 @@ class HostCallFormatsTest {
     void awaitedReplicas() {
         fleet.wipe(3);
         fleet.stage.runFor(2_000);
-        assertSeen("flotilla.member.awaited", text("h3"), i64(1));
+        assertSeen("flotilla.member.awaited", text("h3"), i64(1) + i64(0));
+        fleet.crash(2);
+        fleet.stage.start("h2");
+        fleet.stage.runFor(3_000);
+        assertSeen("flotilla.member.awaited", text("h3"), i64(0) + i64(0) + i64(GROUP));
     }
 
     @Test
@@ -159,6 +170,11 @@ class HostCallFormatsTest {
                 "h1",
                 "flotilla.placement.report",
                 i64(0) + i64(GROUP),
+                "01" + "01" + row + members + "0000" + noProblems);
+        assertAnswer(
+                "h1",
+                "flotilla.placement.report",
+                i64(0) + i64(GROUP) + i64(65_536),
                 "01" + "01" + row + members + "0000" + noProblems);
 
         enableRegistry();
