@@ -17,6 +17,7 @@
     <module>raft-core/bom</module>
     <module>raft-core/micrometer</module>
     <module>raft-core/testkit</module>
+    <module>raft-core/server</module>
     <module>raft-logdb</module>
     <module>raft-transport</module>
     <module>raft-transport/shaded</module>
@@ -95,6 +96,7 @@
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-logdb</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-transport</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-micrometer</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId><version>${project.version}</version></dependency>
       <!-- Agrona: buffers, queues, agents, primitive collections. -->
       <dependency><groupId>org.agrona</groupId><artifactId>agrona</artifactId><version>${agrona.version}</version></dependency>
       <!-- lz4-java: the maintained LZ4 library. Only its bounds-checked pure Java code is loaded. -->
@@ -111,7 +113,7 @@
       <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${micrometer.version}</version></dependency>
       <!-- HdrHistogram: latency percentiles in examples. -->
       <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>${hdrhistogram.version}</version></dependency>
-      <!-- Gson: JSON in examples. -->
+      <!-- Gson: the administrative calls and the files of flotilla-server, and JSON in examples. -->
       <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>${gson.version}</version></dependency>
       <!-- picocli: the command lines of the examples. -->
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>

@@ -17,6 +17,7 @@
     <!-- The generated Thrift types. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-kv-client</artifactId><version>${project.version}</version></dependency>
     <!-- /metrics. -->
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-micrometer</artifactId></dependency>
     <dependency>
       <groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><version>${micrometer.version}</version>

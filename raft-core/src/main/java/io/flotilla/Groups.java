@@ -97,6 +97,15 @@ public interface Groups {
         throw new UnsupportedOperationException();
     }
 
+    /**
+     * As {@link #list}, including the destroyed groups, whose ids cannot be used again.
+     *
+     * @since 0.7
+     */
+    default CompletableFuture<SortedMap<Long, GroupState>> listAll(Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
     /** Returns the replicas that are recorded on this host, ordered by group id. */
     List<RecordedReplica> recorded();
 

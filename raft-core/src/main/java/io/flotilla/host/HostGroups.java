@@ -115,6 +115,14 @@ public final class HostGroups implements Groups {
 
     @Override
     public CompletableFuture<SortedMap<Long, GroupState>> list(Duration timeout) {
+        return Futures.map(listAll(timeout), all -> {
+            all.values().removeIf(state -> state == GroupState.DESTROYED);
+            return all;
+        });
+    }
+
+    @Override
+    public CompletableFuture<SortedMap<Long, GroupState>> listAll(Duration timeout) {
         return catchIntoFuture(() -> requireRegistry().list(timeout));
     }
 

@@ -12,6 +12,7 @@ public interface GroupRegistry {
 
     CompletableFuture<GroupState> state(long groupId, Duration timeout);
 
+    /** Includes destroyed groups. The caller owns the map. */
     CompletableFuture<SortedMap<Long, GroupState>> list(Duration timeout);
 
     /** Destroys a group, and records that if the registry is on. */

@@ -97,9 +97,7 @@ record RegistryClient(PlacementContext host, Placement placement, RegistryReques
     private CompletableFuture<SortedMap<Long, GroupState>> listFrom(
             long firstGroup, SortedMap<Long, GroupState> found, Deadline deadline) {
         return registry.page(firstGroup, RegistryRecord.PAGE, deadline.step()).thenCompose(page -> {
-            page.stream()
-                    .filter(record -> record.state() != GroupState.DESTROYED)
-                    .forEach(record -> found.put(record.groupId(), record.state()));
+            page.forEach(record -> found.put(record.groupId(), record.state()));
             return page.size() < RegistryRecord.PAGE
                     ? CompletableFuture.completedFuture(found)
                     : listFrom(page.get(page.size() - 1).groupId() + 1, found, deadline);

@@ -2,6 +2,7 @@ package io.flotilla.example.kv.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.flotilla.server.TextFile;
 import com.google.gson.Gson;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
@@ -9,7 +10,6 @@ import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
 import io.flotilla.example.kv.api.HostPort;
-import io.flotilla.example.kv.config.TextFile;
 import io.flotilla.example.kv.security.NodeHttpClient;
 import java.io.IOException;
 import java.net.ConnectException;

@@ -2,6 +2,8 @@ package io.flotilla.example.kv.cluster;
 
 import static java.util.Objects.requireNonNull;
 
+import io.flotilla.placement.GroupCondition;
+import io.flotilla.placement.MoveProgress;
 import io.flotilla.FlotillaException;
 import io.flotilla.ReplicaRole;
 import io.flotilla.example.kv.api.AdminService;
@@ -43,35 +45,35 @@ record ClusterState(
         Map<String, CompletableFuture<NodeReport>> reports,
         Map<String, String> addresses,
         Set<String> connected) {
-    private static final long LAGGING_ENTRIES = 10_000;
-    private static final int NAMED_GROUPS = 8;
-
     List<ClusterStatus.Group> groups() {
-        ClusterStatus.Group[] groups = new ClusterStatus.Group[settings.groups()];
-        Arrays.setAll(groups, id -> new ClusterStatus.Group(id, "", 0, 0, List.of()));
-        view.groups().stream()
-                .filter(group -> group.groupId() < groups.length)
-                .forEach(group -> groups[(int) group.groupId()] = new ClusterStatus.Group(
+        return allGroups().stream()
+                .map(group -> new ClusterStatus.Group(
                         group.groupId(),
                         group.leader(),
                         group.term(),
                         group.commitIndex(),
                         group.replicas().stream()
                                 .map(replica -> replica(group, replica))
-                                .toList()));
+                                .toList()))
+                .toList();
+    }
+
+    /** The groups of the store, including those that no node has reported. */
+    private List<ClusterView.Group> allGroups() {
+        ClusterView.Group[] groups = new ClusterView.Group[settings.groups()];
+        Arrays.setAll(groups, id -> new ClusterView.Group(id, "", 0, 0, 0, List.of()));
+        view.groups().stream()
+                .filter(group -> group.groupId() < groups.length)
+                .forEach(group -> groups[(int) group.groupId()] = group);
         return List.of(groups);
     }
 
     private ClusterStatus.Replica replica(ClusterView.Group group, ClusterView.Replica replica) {
-        ReplicaRole role = replica.state();
-        String state = role != null
-                ? role.name().toLowerCase(Locale.ROOT)
-                : replica.lost() ? "lost" : isUp(replica.hostId()) ? "missing" : "down";
         return new ClusterStatus.Replica(
                 replica.hostId(),
-                state,
+                GroupCondition.stateOf(replica, view),
                 !replica.isMoving() ? "" : replica.target() == MemberRole.LEAVING ? "leaving" : "joining",
-                role == null ? 0 : Math.max(0, group.commitIndex() - replica.appliedIndex()));
+                GroupCondition.lagOf(replica, group));
     }
 
     private boolean isOutdated(String id) {
@@ -115,7 +117,7 @@ record ClusterState(
         List<ClusterStatus.Problem> problems = new ArrayList<>();
         // Nodes of release 0.2 or earlier do not report which groups they lead.
         if (reports.keySet().stream().noneMatch(this::isOutdated)) {
-            groupProblems(groups, problems);
+            groupProblems(problems);
         }
         nodes.forEach(node -> nodeProblems(node, problems));
         String obstacle = MoveProgress.obstacle(view);
@@ -200,51 +202,14 @@ record ClusterState(
         }
     }
 
-    private void groupProblems(List<ClusterStatus.Group> groups, List<ClusterStatus.Problem> problems) {
-        describe(
-                        groups,
-                        group -> group.leader().isEmpty() && hasMajorityUp(group),
-                        "have no leader, or one that did not answer")
-                .ifPresent(
-                        text -> problems.add(
-                                new ClusterStatus.Problem(
-                                        "error",
-                                        text,
-                                        "wait for an election; if this lasts, check the network between their nodes, and read their logs")));
-        describe(
-                        groups,
-                        group -> group.leader().isEmpty() && !hasMajorityUp(group) && !hasLostMajority(group),
-                        "have no leader")
-                .ifPresent(text -> problems.add(new ClusterStatus.Problem(
-                        "error",
-                        text,
-                        "bring back a majority of their nodes, or the network to them, because they may be serving without "
-                                + settings.hostId()
-                                + "; if they are gone for good, see \"Recover from quorum loss\" in operations.md")));
-        describe(
-                        groups,
-                        group -> group.leader().isEmpty() && hasLostMajority(group),
-                        "have no leader, and have lost their majority with its disks")
-                .ifPresent(text -> problems.add(new ClusterStatus.Problem(
-                        "error", text, "restore a backup, or see: flotilla-kv repair --help")));
-        describe(groups, anyReplica(replica -> replica.state().equals("quarantined")), "have a quarantined replica")
-                .ifPresent(text -> problems.add(new ClusterStatus.Problem(
-                        "error", text, "fix the cause in that node's log, then send it POST /raft/resume?group=N")));
-        describe(
-                        groups,
-                        anyReplica(replica -> replica.state().equals("missing")
-                                && replica.move().isEmpty()),
-                        "have a replica that its node does not run")
-                .ifPresent(text -> problems.add(new ClusterStatus.Problem(
-                        "warning", text, "flotilla-kv status --groups names the node; if this lasts, read its log")));
-        describe(groups, anyReplica(replica -> replica.state().equals("lost")), "have lost a replica with its disk")
-                .ifPresent(text -> problems.add(new ClusterStatus.Problem("warning", text, rebuildRemedy())));
-        describe(
-                        groups,
-                        anyReplica(replica -> replica.move().isEmpty() && replica.lag() > LAGGING_ENTRIES),
-                        "have a lagging replica")
-                .ifPresent(text -> problems.add(new ClusterStatus.Problem(
-                        "warning", text, "check that node's disk and network; flotilla-kv status --groups names it")));
+    private void groupProblems(List<ClusterStatus.Problem> problems) {
+        List<ClusterView.Group> groups = allGroups();
+        for (GroupCondition condition : GroupCondition.values()) {
+            String severity = condition.compareTo(GroupCondition.QUARANTINED) <= 0 ? "error" : "warning";
+            condition
+                    .describe(groups, view, this::isAlive)
+                    .ifPresent(text -> problems.add(new ClusterStatus.Problem(severity, text, remedy(condition))));
+        }
         if (config != null
                 && view.groups().stream()
                         .noneMatch(group -> group.groupId() == Placement.METADATA_GROUP
@@ -256,27 +221,20 @@ record ClusterState(
         }
     }
 
-    /**
-     * Whether a majority of the group's voters is up with its data. For a group that no node reports, all nodes count.
-     */
-    private boolean hasMajorityUp(ClusterStatus.Group group) {
-        List<Boolean> voters = group.replicas().isEmpty()
-                ? view.hosts().keySet().stream().map(this::isAlive).toList()
-                : group.replicas().stream()
-                        .filter(replica -> !replica.move().equals("joining"))
-                        .map(replica -> isAlive(replica.node())
-                                && !Set.of("lost", "removed").contains(replica.state()))
-                        .toList();
-        return 2 * Collections.frequency(voters, true) > voters.size();
-    }
-
-    /** Whether too many voters are known to have lost their data. A silent node may only be cut off from this one. */
-    private static boolean hasLostMajority(ClusterStatus.Group group) {
-        List<Boolean> lost = group.replicas().stream()
-                .filter(replica -> !replica.move().equals("joining"))
-                .map(replica -> replica.state().equals("lost"))
-                .toList();
-        return !lost.isEmpty() && 2 * Collections.frequency(lost, false) <= lost.size();
+    private String remedy(GroupCondition condition) {
+        return switch (condition) {
+            case ELECTING ->
+                "wait for an election; if this lasts, check the network between their nodes, and read their logs";
+            case NO_QUORUM ->
+                "bring back a majority of their nodes, or the network to them, because they may be serving without "
+                        + settings.hostId()
+                        + "; if they are gone for good, see \"Recover from quorum loss\" in operations.md";
+            case LOST_QUORUM -> "restore a backup, or see: flotilla-kv repair --help";
+            case QUARANTINED -> "fix the cause in that node's log, then send it POST /raft/resume?group=N";
+            case MISSING_REPLICA -> "flotilla-kv status --groups names the node; if this lasts, read its log";
+            case LOST_REPLICA -> rebuildRemedy();
+            case LAGGING -> "check that node's disk and network; flotilla-kv status --groups names it";
+        };
     }
 
     /** Whether a node has answered, or is only too slow to answer in time: its connection still makes progress. */
@@ -289,22 +247,5 @@ record ClusterState(
                 ? "no rebuild can start, because " + MoveProgress.PAUSED
                 : "wait while it is rebuilt";
         return next + "; the node must run with --join";
-    }
-
-    private static Predicate<ClusterStatus.Group> anyReplica(Predicate<ClusterStatus.Replica> condition) {
-        return group -> group.replicas().stream().anyMatch(condition);
-    }
-
-    private static Optional<String> describe(
-            List<ClusterStatus.Group> groups, Predicate<ClusterStatus.Group> condition, String what) {
-        List<String> ids = groups.stream()
-                .filter(condition)
-                .map(group -> Long.toString(group.id()))
-                .toList();
-        return ids.isEmpty()
-                ? Optional.empty()
-                : Optional.of(ids.size() + " of " + groups.size() + " groups " + what + ": "
-                        + String.join(", ", ids.subList(0, Math.min(NAMED_GROUPS, ids.size())))
-                        + (ids.size() > NAMED_GROUPS ? ", ..." : ""));
     }
 }

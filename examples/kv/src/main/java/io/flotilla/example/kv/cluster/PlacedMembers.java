@@ -1,5 +1,6 @@
 package io.flotilla.example.kv.cluster;
 
+import io.flotilla.placement.MoveProgress;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostInfo;
 import io.flotilla.NodeHost;

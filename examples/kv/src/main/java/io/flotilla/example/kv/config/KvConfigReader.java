@@ -1,5 +1,6 @@
 package io.flotilla.example.kv.config;
 
+import io.flotilla.server.TextFile;
 import io.flotilla.example.kv.api.HostPort;
 import java.io.IOException;
 import java.nio.file.Files;

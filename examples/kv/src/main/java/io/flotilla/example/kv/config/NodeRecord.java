@@ -2,6 +2,7 @@ package io.flotilla.example.kv.config;
 
 import static java.util.Objects.requireNonNull;
 
+import io.flotilla.server.TextFile;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.example.kv.api.Durations;
 import io.flotilla.example.kv.api.HostPort;

@@ -1,5 +1,6 @@
 package io.flotilla.example.kv.config;
 
+import io.flotilla.server.TextFile;
 import io.flotilla.FlotillaException;
 import io.flotilla.example.kv.api.Durations;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package io.flotilla.example.kv.node;
 
+import io.flotilla.placement.MoveProgress;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
@@ -16,7 +17,6 @@ import io.flotilla.example.kv.api.Swap;
 import io.flotilla.example.kv.api.TxnResult;
 import io.flotilla.example.kv.api.Watch;
 import io.flotilla.example.kv.api.WatchCursor;
-import io.flotilla.example.kv.cluster.MoveProgress;
 import io.flotilla.example.kv.store.KeyFilter;
 import io.flotilla.example.kv.store.KvBatch;
 import io.flotilla.example.kv.store.KvCommand;

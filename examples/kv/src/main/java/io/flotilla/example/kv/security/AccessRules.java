@@ -2,9 +2,9 @@ package io.flotilla.example.kv.security;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.flotilla.server.TextFile;
 import io.flotilla.example.kv.api.Caller;
 import io.flotilla.example.kv.api.Role;
-import io.flotilla.example.kv.config.TextFile;
 import io.flotilla.example.kv.store.Sha256;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,20 +1,22 @@
-package io.flotilla.example.kv.cluster;
+package io.flotilla.placement;
 
-import io.flotilla.placement.ClusterView;
-import io.flotilla.placement.Move;
-import io.flotilla.placement.Placement;
-import io.flotilla.placement.PlacementConfig;
-import io.flotilla.placement.Planner;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Describes replica moves from what the nodes have reported: whether they are in progress, and what blocks them. */
+/**
+ * Describes replica moves for operators, from a {@link ClusterView}: whether they are in progress, and what blocks
+ * them. The texts may change.
+ *
+ * @since 0.7
+ */
 public final class MoveProgress {
-    static final String PAUSED = "new moves are paused; set balancing.maxMoves above 0 with flotilla-kv config --file";
+    /** The obstacle while {@link #isPaused} holds. */
+    public static final String PAUSED = "new moves are paused; set balancing.maxMoves above 0 in the configuration";
 
     private MoveProgress() {}
 
-    static boolean isPaused(PlacementConfig config) {
+    /** Whether the configuration lets no move start. */
+    public static boolean isPaused(PlacementConfig config) {
         return config.balancing().maxMoves() == 0;
     }
 
@@ -48,28 +50,28 @@ public final class MoveProgress {
     private static String obstacle(ClusterView.Group group) {
         String name = group.groupId() == Placement.METADATA_GROUP ? "the metadata group" : "group " + group.groupId();
         if (group.leader().isEmpty()) {
-            return name + " has no leader; bring back a majority of its nodes";
+            return name + " has no leader; bring back a majority of its hosts";
         }
         if (!group.leaderProblem().isEmpty()) {
-            return name + " waits for its leader " + group.leader() + ": " + group.leaderProblem() + "; fix that node";
+            return name + " waits for its leader " + group.leader() + ": " + group.leaderProblem() + "; fix that host";
         }
         for (ClusterView.Replica replica : group.replicas()) {
             if (replica.isJoining() && !replica.problem().isEmpty()) {
                 return name + " waits for " + replica.hostId() + ": " + replica.problem()
-                        + "; if this lasts, fix or remove that node";
+                        + "; if this lasts, fix or remove that host";
             }
             if (replica.isJoining() && replica.state() == null) {
                 return name + " waits for " + replica.hostId()
-                        + ", which reports no replica of it; check that the node is up";
+                        + ", which reports no replica of it; check that the host is up";
             }
         }
         return "";
     }
 
-    /** Describes the moves away from a node that is leaving. */
-    static String describeLeaving(PlacementConfig config, ClusterView view, String node) {
+    /** Describes the moves away from a host that is leaving. */
+    public static String describeLeaving(PlacementConfig config, ClusterView view, String host) {
         List<ClusterView.Group> held =
-                groupsWith(view, replica -> replica.hostId().equals(node));
+                groupsWith(view, replica -> replica.hostId().equals(host));
         if (held.isEmpty()) {
             return "no group reports a replica on it; waiting for the metadata group to remove it from the configuration";
         }
@@ -78,19 +80,19 @@ public final class MoveProgress {
         long moving = held.stream().filter(ClusterView.Group::isMoving).count();
         if (moving == 0
                 && obstacle.isEmpty()
-                && !isPlanned(config, view, node)
+                && !isPlanned(config, view, host)
                 && view.groups().stream().noneMatch(ClusterView.Group::isMoving)) {
             return left
-                    + "no other node can take its replicas; bring back the nodes that are down, free disk space or add a node";
+                    + "no other host can take its replicas; bring back the hosts that are down, free disk space or add a host";
         }
         return left + progress(moving, obstacle);
     }
 
-    /** Describes the moves to a node that is joining; empty if none is in progress or planned. */
-    static String describeJoining(PlacementConfig config, ClusterView view, String node) {
+    /** Describes the moves to a host that is joining; empty if none is in progress or planned. */
+    public static String describeJoining(PlacementConfig config, ClusterView view, String host) {
         List<ClusterView.Group> changing =
-                groupsWith(view, replica -> replica.hostId().equals(node) && (replica.isMoving() || replica.lost()));
-        if (changing.isEmpty() && !isPlanned(config, view, node)) {
+                groupsWith(view, replica -> replica.hostId().equals(host) && (replica.isMoving() || replica.lost()));
+        if (changing.isEmpty() && !isPlanned(config, view, host)) {
             return "";
         }
         return progress(changing.stream().filter(ClusterView.Group::isMoving).count(), obstacle(config, changing));
@@ -101,10 +103,10 @@ public final class MoveProgress {
         return obstacle.isEmpty() ? state : state + "; " + obstacle;
     }
 
-    private static boolean isPlanned(PlacementConfig config, ClusterView view, String node) {
+    private static boolean isPlanned(PlacementConfig config, ClusterView view, String host) {
         return Planner.plan(config, view).stream()
                 .anyMatch(move -> move.reason() != Move.Reason.LEADER
-                        && move.changedHosts().contains(node));
+                        && move.changedHosts().contains(host));
     }
 
     private static List<ClusterView.Group> groupsWith(ClusterView view, Predicate<ClusterView.Replica> condition) {

@@ -1,4 +1,4 @@
-package io.flotilla.example.kv.config;
+package io.flotilla.server;
 
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -12,10 +12,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Reads a UTF-8 or UTF-16 text file, with or without a byte-order mark. */
+/**
+ * Reads a UTF-8 or UTF-16 text file, with or without a byte-order mark.
+ *
+ * @since 0.7
+ */
 public final class TextFile {
     /** Far above any file of settings, rules or certificates, and small enough for the smallest heap. */
-    static final int MAX_BYTES = 4 << 20;
+    public static final int MAX_BYTES = 4 << 20;
 
     private static final char BYTE_ORDER_MARK = '\ufeff';
 
@@ -62,7 +66,8 @@ public final class TextFile {
         }
     }
 
-    static String tooLarge(Path file) {
+    /** The message for a file above {@link #MAX_BYTES}. */
+    public static String tooLarge(Path file) {
         return file + " is larger than " + MAX_BYTES + " bytes; check that it is the right file";
     }
 

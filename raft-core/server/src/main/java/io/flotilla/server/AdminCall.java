@@ -1,0 +1,148 @@
+package io.flotilla.server;
+
+import static io.flotilla.ClientAccess.Role.ADMIN;
+import static io.flotilla.ClientAccess.Role.READER;
+
+import io.flotilla.GroupState;
+import io.flotilla.ClientAccess;
+import io.flotilla.ConsistencyReport;
+import io.flotilla.FlotillaException;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
+
+/**
+ * The calls of {@link ClusterAdmin}. Each is a host call whose request is a {@link Request} in JSON, and whose answer is
+ * JSON in gzip, or plain bytes. Names and fields are part of the protocol: a change needs a new name.
+ */
+record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
+    static final AdminCall<Done> PING = of("ping", READER, Done.class);
+    static final AdminCall<ClusterStatus.Report> REPORT = of("report", READER, ClusterStatus.Report.class);
+    static final AdminCall<ClusterStatus> STATUS = of("status", READER, ClusterStatus.class);
+    /** {@code number} is the first group id, and {@code limit} the most groups. */
+    static final AdminCall<Groups> GROUPS = of("groups", READER, Groups.class);
+
+    /** {@code number} is the group. */
+    static final AdminCall<GroupState> GROUP_STATE = of("group-state", READER, GroupState.class);
+
+    static final AdminCall<Reasons> CHECK_STOP = of("check-stop", READER, Reasons.class);
+    static final AdminCall<Ids> DRAIN = of("drain", ADMIN, Ids.class);
+    static final AdminCall<Done> UNDRAIN = of("undrain", ADMIN, Done.class);
+    /** {@code text} is the server. Answers the risk if there is one and {@code force} is not set. */
+    static final AdminCall<Risk> REMOVE = of("remove", ADMIN, Risk.class);
+    /** {@code number} is the group. */
+    static final AdminCall<ConsistencyReport> CHECK = of("check", ADMIN, ConsistencyReport.class);
+    /** {@code text} is a group id, or empty for all. */
+    static final AdminCall<Rebuilds> REBUILD = of("rebuild", ADMIN, Rebuilds.class);
+
+    static final AdminCall<Rebuilds> REBUILDS = of("rebuilds", ADMIN, Rebuilds.class);
+    static final AdminCall<Resumed> RESUME = of("resume", ADMIN, Resumed.class);
+    /** {@code number} is the version. */
+    static final AdminCall<Done> REQUIRE_VERSION = of("require-version", ADMIN, Done.class);
+
+    static final AdminCall<BackupPlan> BEGIN_BACKUP = of("begin-backup", ADMIN, BackupPlan.class);
+    /** {@code texts} are the tokens of the plan. */
+    static final AdminCall<Finished> FINISH_BACKUP = of("finish-backup", ADMIN, Finished.class);
+    /** {@code text} names the export, and {@code number} is its group. Repeat it until the export is done. */
+    static final AdminCall<Export> EXPORT = of("export", ADMIN, Export.class);
+    /** {@code text} names the export, and {@code number} is the offset. */
+    static final AdminCall<byte[]> READ_EXPORT = of("read-export", ADMIN, byte[].class);
+
+    static final AdminCall<Done> END_EXPORT = of("end-export", ADMIN, Done.class);
+
+    /**
+     * The arguments of every call.
+     *
+     * @param server the one that must serve it, to which another passes it on; empty for any
+     */
+    record Request(
+            String server, long timeoutMs, long number, int limit, String text, List<String> texts, boolean force) {
+        static final Request NONE = new Request("", 1, 0, 0, "", List.of(), false);
+
+        Request {
+            Objects.requireNonNull(server, "server");
+            Objects.requireNonNull(text, "text");
+            texts = List.copyOf(texts);
+        }
+
+        static Request of(long number, String text) {
+            return new Request("", 1, number, 0, text, List.of(), false);
+        }
+
+        Request to(String target, Duration timeout) {
+            return new Request(target, timeout.toMillis(), number, limit, text, texts, force);
+        }
+
+        /** The time for the server's own work, which leaves some for the answer. */
+        Duration timeout() {
+            long capped = Math.min(timeoutMs, Duration.ofDays(1).toMillis());
+            return Duration.ofMillis(Math.max(1, capped - Math.min(1_000, capped / 5)));
+        }
+    }
+
+    record Done() {}
+
+    record Groups(List<GroupStatus> groups) {}
+
+    record Ids(List<Long> groups) {}
+
+    record Reasons(SortedMap<Long, String> byGroup) {}
+
+    /** @param text empty if the operation was carried out */
+    record Risk(String text) {}
+
+    /**
+     * The rebuilds that one run of a server was asked for.
+     *
+     * @param job changes when the server restarts, or begins anew after all were done
+     * @param obstacle what the current ones last waited for
+     */
+    record Rebuilds(String job, int pending, int done, SortedMap<Long, String> failures, String obstacle) {}
+
+    record Resumed(List<Long> started, SortedMap<Long, String> failures) {}
+
+    /** @param tokens one of each {@link ServerExtension} */
+    record BackupPlan(String deployment, int replicas, List<Long> groups, List<Long> destroyed, List<String> tokens) {}
+
+    /** @param requiredVersion read after the exports, so that it is no lower than theirs */
+    record Finished(int requiredVersion) {}
+
+    record Export(boolean done, long index, long bytes) {}
+
+    private static <R> AdminCall<R> of(String name, ClientAccess.Role role, Class<R> answer) {
+        return new AdminCall<>("flotilla.admin.v1." + name, role, answer);
+    }
+
+    byte[] encode(R value) {
+        if (value instanceof byte[] plain) {
+            return plain;
+        }
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (OutputStream out = new GZIPOutputStream(bytes)) {
+            out.write(Json.encode(value));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.toByteArray();
+    }
+
+    R decode(byte[] bytes) {
+        if (answer.equals(byte[].class)) {
+            return answer.cast(bytes);
+        }
+        try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
+            return Json.decode(in.readAllBytes(), answer);
+        } catch (IOException e) {
+            throw new FlotillaException.InvalidRequest("malformed answer to " + name + ": " + e, e);
+        }
+    }
+}

@@ -1,0 +1,219 @@
+package io.flotilla.server;
+
+import io.flotilla.ClientAccess;
+import io.flotilla.FlotillaException;
+import io.flotilla.GroupState;
+import io.flotilla.NodeHost;
+import io.flotilla.Outcome;
+import io.flotilla.placement.PlacementConfig;
+import io.flotilla.server.AdminCall.Done;
+import io.flotilla.server.AdminCall.Request;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * Serves each {@link AdminCall}, or passes it to the server that it names. Handlers run on a few threads of their own,
+ * where they may block. Those that wait for long return a future instead.
+ */
+final class AdminServer {
+    private static final int THREADS = 4;
+    private static final int QUEUED_CALLS = 64;
+
+    private final ServerParts server;
+    private final NodeHost host;
+    private final ServerAgent agent;
+    /** For calls that any reader can make, so that those cannot keep an administrator waiting. */
+    private final ThreadPoolExecutor readers;
+
+    private final ThreadPoolExecutor administrators;
+    private final LocalReport report;
+    private final StatusPoll status;
+    private final LocalRepairs repairs;
+    private final Exports exports;
+
+    AdminServer(ServerParts server, ServerAgent agent) {
+        this.server = server;
+        this.host = server.host();
+        this.agent = agent;
+        this.readers = newPool("status");
+        this.administrators = newPool("admin");
+        this.report = new LocalReport(server, agent);
+        this.status = new StatusPoll(server, report);
+        this.repairs = new LocalRepairs(server);
+        this.exports = new Exports(server);
+    }
+
+    void register() {
+        host.calls()
+                .register(
+                        Bootstrap.SERVICE,
+                        request -> CompletableFuture.completedFuture(Json.encode(agent.bootstrap.hello())));
+        serveAsync(AdminCall.PING, request -> CompletableFuture.completedFuture(new Done()));
+        // A report does not queue behind the polls that wait for it.
+        serveAsync(AdminCall.REPORT, request -> CompletableFuture.supplyAsync(report::get, administrators));
+        serve(AdminCall.STATUS, request -> status.cluster());
+        serve(AdminCall.GROUPS, request -> status.groups(request.number(), request.limit()));
+        serveAsync(AdminCall.GROUP_STATE, request -> host.groups().state(request.number(), request.timeout()));
+        serveAsync(AdminCall.CHECK_STOP, request -> host.checkStop(request.timeout())
+                .thenApply(AdminCall.Reasons::new));
+        serveAsync(AdminCall.DRAIN, request -> {
+            report.setDraining(true);
+            return host.drain(request.timeout()).thenApply(AdminCall.Ids::new);
+        });
+        serve(AdminCall.UNDRAIN, request -> {
+            host.undrain();
+            report.setDraining(false);
+            return new Done();
+        });
+        serve(AdminCall.REMOVE, request -> remove(request.text(), request.force(), request.timeout()));
+        serveAsync(AdminCall.CHECK, request -> host.groups().checkConsistency(request.number(), request.timeout()));
+        serve(AdminCall.REBUILD, request -> repairs.rebuild(request.text()));
+        serve(AdminCall.REBUILDS, request -> repairs.progress());
+        serveAsync(AdminCall.RESUME, request -> CompletableFuture.supplyAsync(repairs::resume, administrators)
+                .thenCompose(Function.identity()));
+        serve(AdminCall.REQUIRE_VERSION, request -> requireVersion(request.number(), request.timeout()));
+        serve(AdminCall.BEGIN_BACKUP, request -> beginBackup(request.timeout()));
+        serve(AdminCall.FINISH_BACKUP, request -> finishBackup(request.texts(), request.timeout()));
+        serveAsync(AdminCall.EXPORT, request -> exports.export(request.text(), request.number(), request.timeout()));
+        serve(AdminCall.READ_EXPORT, request -> exports.read(request.text(), request.number()));
+        serve(AdminCall.END_EXPORT, request -> exports.end(request.text()));
+    }
+
+    void close() {
+        readers.shutdownNow();
+        administrators.shutdownNow();
+        repairs.close();
+        exports.close();
+    }
+
+    private <R> void serve(AdminCall<R> call, Function<Request, R> handler) {
+        serveAsync(call, request -> CompletableFuture.supplyAsync(() -> handler.apply(request), poolOf(call)));
+    }
+
+    private <R> void serveAsync(AdminCall<R> call, Function<Request, CompletableFuture<R>> handler) {
+        host.calls().register(call.name(), call.role(), bytes -> {
+            Request request = Json.decode(bytes, Request.class);
+            if (!request.server().isEmpty() && !request.server().equals(server.id())) {
+                byte[] passed = Json.encode(request.to("", request.timeout()));
+                return host.calls().call(request.server(), call.name(), passed, request.timeout());
+            }
+            try {
+                return handler.apply(request).thenApply(call::encode);
+            } catch (RejectedExecutionException e) {
+                throw poolOf(call).isShutdown()
+                        ? new FlotillaException.Stopped(Outcome.NOT_APPLIED, "server " + server.id() + " is closing")
+                        : new FlotillaException.Busy("server " + server.id() + " has too many such calls; back off");
+            }
+        });
+    }
+
+    private ThreadPoolExecutor poolOf(AdminCall<?> call) {
+        return call.role().includes(ClientAccess.Role.ADMIN) ? administrators : readers;
+    }
+
+    private ThreadPoolExecutor newPool(String job) {
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(
+                THREADS,
+                THREADS,
+                10,
+                TimeUnit.SECONDS,
+                new ArrayBlockingQueue<>(QUEUED_CALLS),
+                task -> server.newThread(job, task));
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
+    }
+
+    /** The state is stored first, so that the server does not add itself again, and any server can finish the work. */
+    private AdminCall.Risk remove(String id, boolean force, Duration timeout) {
+        PlacementConfig config = readConfig(timeout);
+        List<String> removed =
+                new ArrayList<>(Await.get(ServiceState.read(host, timeout)).removed());
+        if (removed.contains(id)) {
+            return new AdminCall.Risk("");
+        }
+        if (!config.hosts().containsKey(id)) {
+            throw new FlotillaException.InvalidRequest(
+                    "there is no server " + id + "; the servers are " + config.hosts().keySet());
+        }
+        removed.add(id);
+        PlacementConfig next = ServerAgent.withRemovals(config, removed);
+        if (!next.hosts().getOrDefault(id, ServerAgent.ownEntry(server)).leaving()) {
+            throw new FlotillaException.InvalidRequest("server " + id + " is the last one, and cannot be removed");
+        }
+        if (next.replicas() < config.replicas() && !force) {
+            return new AdminCall.Risk("without " + id + ", each group has " + next.replicas() + " copies in place of "
+                    + config.replicas() + ", and survives fewer failures; add a server first");
+        }
+        Await.get(ServiceState.removing(id).store(host, timeout));
+        return new AdminCall.Risk("");
+    }
+
+    private Done requireVersion(long version, Duration timeout) {
+        if (version < 1 || version > Integer.MAX_VALUE) {
+            throw new FlotillaException.InvalidRequest("the version must be at least 1, not " + version);
+        }
+        if (Await.get(ServiceState.read(host, timeout)).requiredVersion() >= version) {
+            return new Done();
+        }
+        List<String> behind = new ArrayList<>();
+        status.reports(readConfig(timeout).hosts().keySet()).forEach((id, answer) -> {
+            ClusterStatus.Report found = Await.get(answer);
+            if (found == null || found.applicationVersion() < version) {
+                behind.add(id + (found == null ? " does not answer" : " has version " + found.applicationVersion()));
+            }
+        });
+        if (!behind.isEmpty()) {
+            throw new FlotillaException.Unsupported("every server must run a build with application version " + version
+                    + ", but " + String.join(", ", behind) + "; upgrade, start or remove them first");
+        }
+        Await.get(ServiceState.requiring((int) version).store(host, timeout));
+        return new Done();
+    }
+
+    private AdminCall.BackupPlan beginBackup(Duration timeout) {
+        if (!Await.get(ServiceState.read(host, timeout)).complete()) {
+            throw new FlotillaException.Busy("the cluster has not created its first groups");
+        }
+        List<String> tokens = server.extensions().stream()
+                .map(extension -> extension.beginBackup(timeout))
+                .toList();
+        SortedMap<Long, GroupState> groups = Await.get(host.groups().listAll(timeout));
+        groups.remove(ClusterServer.SERVER_GROUP);
+        List<Long> live = new ArrayList<>();
+        List<Long> destroyed = new ArrayList<>();
+        groups.forEach(
+                (id, state) -> (state == GroupState.DESTROYED || state == GroupState.FAILED ? destroyed : live).add(id));
+        int replicas = Math.max(readConfig(timeout).replicas(), server.settings().replicas());
+        return new AdminCall.BackupPlan(server.settings().deployment(), replicas, live, destroyed, tokens);
+    }
+
+    private AdminCall.Finished finishBackup(List<String> tokens, Duration timeout) {
+        if (tokens.size() != server.extensions().size()) {
+            throw new FlotillaException.InvalidRequest("the servers have different extensions; give all the same");
+        }
+        for (int i = 0; i < tokens.size(); i++) {
+            try {
+                server.extensions().get(i).finishBackup(tokens.get(i), timeout);
+            } catch (RuntimeException e) { // as an error that the caller does not retry
+                throw new FlotillaException.InvalidRequest("the backup is not valid: " + e.getMessage(), e);
+            }
+        }
+        return new AdminCall.Finished(Await.get(ServiceState.read(host, timeout)).requiredVersion());
+    }
+
+    private PlacementConfig readConfig(Duration timeout) {
+        PlacementConfig config = Await.get(host.placement().read(timeout));
+        if (config == null) {
+            throw new FlotillaException.Busy("the cluster has no configuration yet");
+        }
+        return config;
+    }
+}

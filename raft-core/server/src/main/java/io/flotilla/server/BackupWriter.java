@@ -1,0 +1,289 @@
+package io.flotilla.server;
+
+import static io.flotilla.server.AdminCaller.ATTEMPT;
+import static io.flotilla.server.AdminCaller.retry;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.flotilla.GroupState;
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.server.AdminCall.BackupPlan;
+import io.flotilla.server.AdminCall.Request;
+import io.flotilla.server.AdminCaller.Deadline;
+import io.flotilla.spi.LockFile;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Takes one backup: it streams a linearizable export of each group into a directory, and writes the manifest last. */
+final class BackupWriter {
+    /** Marks the directory as that of an unfinished backup, and keeps a second backup out. */
+    private static final String MARKER = "incomplete";
+
+    private static final String OWN_FILES = "(group--?[0-9]+\\.snapshot|manifest\\.sha256|" + MARKER + "|manifest\\.json\\.tmp)(\\.tmp)?";
+    private static final int GROUPS_AT_ONCE = 3;
+    private static final int CHUNKS_IN_FLIGHT = 3;
+    private static final Duration GIVE_UP = Duration.ofMinutes(1);
+    private static final Duration PAUSE = Duration.ofMillis(500);
+    private static final long VIEW_AGE_NS = 1_000_000_000L;
+
+    private final AdminCaller caller;
+    private final Path directory;
+    private final Deadline deadline;
+    private final Consumer<String> lines;
+    private final Supplier<List<GroupStatus>> groups;
+    /** Guarded by {@code this}, as is {@link #viewNs}. */
+    private final Map<Long, GroupStatus> view = new TreeMap<>();
+
+    private long viewNs;
+
+    BackupWriter(
+            AdminCaller caller,
+            Path directory,
+            Deadline deadline,
+            Consumer<String> lines,
+            Supplier<List<GroupStatus>> groups) {
+        this.caller = caller;
+        this.directory = directory;
+        this.deadline = deadline;
+        this.lines = lines;
+        this.groups = groups;
+    }
+
+    Backup run() {
+        try {
+            requireUnused();
+            String startedAt = Instant.now().toString();
+            BackupPlan plan = retry(soon(), () -> caller.onAny(AdminCall.BEGIN_BACKUP, Request.NONE, ATTEMPT));
+            DurableFiles.createDirectories(directory);
+            try (LockFile lock = LockFile.tryLock(directory.resolve(MARKER))) {
+                if (lock == null) {
+                    throw new FlotillaException.BadDirectory("another backup is writing to " + directory, null);
+                }
+                for (String leftover : requireUnused()) {
+                    if (!leftover.equals(MARKER)) {
+                        Files.delete(directory.resolve(leftover));
+                    }
+                }
+                Backup backup = take(plan, startedAt);
+                byte[] manifest = Json.encodeForFile(backup);
+                DurableFiles.write(directory.resolve(Backup.CHECKSUM), Backup.checksumOf(manifest));
+                DurableFiles.write(directory.resolve(Backup.MANIFEST), manifest);
+                Files.delete(directory.resolve(MARKER));
+                return backup;
+            }
+        } catch (IOException e) {
+            throw cannotWrite(e);
+        }
+    }
+
+    /** Returns the files of an unfinished backup, if any. */
+    private List<String> requireUnused() throws IOException {
+        List<String> names = DurableFiles.namesIn(directory);
+        if (!names.isEmpty() && !(names.contains(MARKER) && names.stream().allMatch(name -> name.matches(OWN_FILES)))) {
+            throw new FlotillaException.BadDirectory(
+                    directory + " is not empty, and a backup overwrites nothing; name a new directory", null);
+        }
+        return names;
+    }
+
+    private Backup take(BackupPlan plan, String startedAt) {
+        Progress progress = new Progress("copied", plan.groups().size(), lines);
+        refreshView();
+        List<Backup.Group> copied = new ArrayList<>();
+        List<Long> destroyed = new ArrayList<>(plan.destroyed());
+        ExecutorService threads = Executors.newFixedThreadPool(GROUPS_AT_ONCE, task -> {
+            Thread thread = new Thread(task, "flotilla-backup");
+            thread.setDaemon(true);
+            return thread;
+        });
+        try {
+            Map<Long, CompletableFuture<Backup.@Nullable Group>> copies = new TreeMap<>();
+            plan.groups().forEach(id -> copies.put(id, CompletableFuture.supplyAsync(() -> copy(id, progress), threads)));
+            copies.forEach((id, copy) -> {
+                Backup.Group group = Await.get(copy);
+                if (group == null) {
+                    destroyed.add(id);
+                } else {
+                    copied.add(group);
+                }
+            });
+        } finally {
+            stop(threads);
+        }
+        Request finish = new Request("", 1, 0, 0, "", plan.tokens(), false);
+        int version = retry(soon(), () -> caller.onAny(AdminCall.FINISH_BACKUP, finish, ATTEMPT))
+                .requiredVersion();
+        String id = UUID.randomUUID().toString();
+        return new Backup(Backup.FORMAT, id, plan.deployment(), startedAt, plan.replicas(), version, copied, destroyed);
+    }
+
+    /** No thread may still write when the directory is unlocked. */
+    private static void stop(ExecutorService threads) {
+        threads.shutdownNow();
+        boolean interrupted = Thread.interrupted();
+        try {
+            threads.awaitTermination(ATTEMPT.toSeconds(), TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            interrupted = true;
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /** Tries the group's servers in turn. Returns null if the group was destroyed meanwhile. */
+    private Backup.@Nullable Group copy(long groupId, Progress progress) {
+        Deadline giveUp = null;
+        for (int round = 0; ; round++) {
+            List<String> servers = serversOf(groupId);
+            String problem = "no server that answers has a working replica";
+            if (!servers.isEmpty()) {
+                try {
+                    return copyFrom(servers.get(round % servers.size()), groupId, progress);
+                } catch (FlotillaException.BadDirectory e) {
+                    throw e;
+                } catch (FlotillaException e) {
+                    if (!Await.isTransient(e) && !(e instanceof FlotillaException.Unsupported)) {
+                        throw e;
+                    }
+                    problem = String.valueOf(e.getMessage());
+                }
+            } else if (isDestroyed(groupId)) {
+                return null;
+            }
+            giveUp = giveUp == null ? soon() : giveUp;
+            if ((giveUp.hasPassed() && round >= servers.size() - 1) || deadline.hasPassed()) {
+                throw new FlotillaException.Unavailable(
+                        Outcome.NOT_APPLIED, "the backup failed at group " + groupId + ": " + problem, null);
+            }
+            progress.say("group " + groupId + " is tried again: " + problem);
+            Await.pause(PAUSE);
+            refreshView();
+        }
+    }
+
+    private Backup.Group copyFrom(String server, long groupId, Progress progress) {
+        String name = UUID.randomUUID().toString();
+        try {
+            AdminCall.Export export;
+            do {
+                requireTimeLeft();
+                progress.add(0, 0);
+                export = Await.get(caller.on(server, AdminCall.EXPORT, Request.of(groupId, name), ATTEMPT));
+            } while (!export.done());
+            String file = Backup.fileOf(groupId);
+            String sha256 = download(server, name, export.bytes(), directory.resolve(file), progress);
+            progress.add(1, 0);
+            return new Backup.Group(groupId, export.index(), file, export.bytes(), sha256);
+        } catch (IOException e) {
+            throw cannotWrite(e);
+        } finally {
+            // Waits for the answer, so that the server has room for the next export.
+            caller.on(server, AdminCall.END_EXPORT, Request.of(0, name), Duration.ofSeconds(2))
+                    .exceptionally(failure -> new AdminCall.Done())
+                    .join();
+        }
+    }
+
+    private String download(String server, String name, long bytes, Path file, Progress progress) throws IOException {
+        MessageDigest digest = Backup.newDigest();
+        Queue<CompletableFuture<byte[]>> chunks = new ArrayDeque<>();
+        try (FileChannel out = FileChannel.open(file, CREATE, WRITE, TRUNCATE_EXISTING)) {
+            for (long asked = 0, written = 0; written < bytes; ) {
+                for (; asked < bytes && chunks.size() < CHUNKS_IN_FLIGHT; asked += Exports.CHUNK_BYTES) {
+                    chunks.add(read(server, name, asked));
+                }
+                byte[] chunk = awaitChunk(chunks.remove(), server, name, written);
+                if (chunk.length != Math.min(Exports.CHUNK_BYTES, bytes - written)) {
+                    throw new FlotillaException.Unavailable(Outcome.NOT_APPLIED, "the export changed its size", null);
+                }
+                digest.update(chunk);
+                DurableFiles.writeFully(out, chunk);
+                written += chunk.length;
+                progress.add(0, chunk.length);
+                requireTimeLeft();
+            }
+            out.force(true);
+        }
+        return HexFormat.of().formatHex(digest.digest());
+    }
+
+    /** One lost chunk does not cost the whole export. */
+    private byte[] awaitChunk(CompletableFuture<byte[]> chunk, String server, String name, long offset) {
+        try {
+            return Await.get(chunk);
+        } catch (FlotillaException e) {
+            return retry(Deadline.after(Duration.ofSeconds(3)), () -> read(server, name, offset));
+        }
+    }
+
+    private CompletableFuture<byte[]> read(String server, String name, long offset) {
+        return caller.on(server, AdminCall.READ_EXPORT, Request.of(offset, name), ATTEMPT.multipliedBy(2));
+    }
+
+    /** The servers with a working replica. Followers come first, because the leader has most to do. */
+    private synchronized List<String> serversOf(long groupId) {
+        GroupStatus group = view.get(groupId);
+        List<GroupStatus.Replica> replicas = new ArrayList<>(group == null ? List.of() : group.replicas());
+        replicas.removeIf(replica -> !replica.state().matches("leader|follower|candidate|pre_candidate|learner"));
+        replicas.sort(Comparator.comparing((GroupStatus.Replica replica) ->
+                        !replica.problem().isEmpty() || !replica.move().isEmpty())
+                .thenComparing(replica -> replica.state().equals("leader"))
+                .thenComparingLong(replica -> (replica.server().hashCode() ^ groupId) % 7));
+        return replicas.stream().map(GroupStatus.Replica::server).toList();
+    }
+
+    private synchronized void refreshView() {
+        if (view.isEmpty() || System.nanoTime() - viewNs > VIEW_AGE_NS) {
+            List<GroupStatus> found = groups.get();
+            view.clear();
+            found.forEach(group -> view.put(group.id(), group));
+            viewNs = System.nanoTime();
+        }
+    }
+
+    private boolean isDestroyed(long groupId) {
+        return Await.get(caller.onAny(AdminCall.GROUP_STATE, Request.of(groupId, ""), ATTEMPT)
+                .handle((state, failure) -> state == GroupState.DESTROYED || state == GroupState.FAILED));
+    }
+
+    private void requireTimeLeft() {
+        if (deadline.hasPassed()) {
+            throw new FlotillaException.DeadlineExceeded(Outcome.NOT_APPLIED, "the backup timed out; allow more time");
+        }
+    }
+
+    private Deadline soon() {
+        Deadline limit = Deadline.after(GIVE_UP);
+        return limit.atNs() - deadline.atNs() < 0 ? limit : deadline;
+    }
+
+    private FlotillaException cannotWrite(IOException cause) {
+        return new FlotillaException.BadDirectory(
+                "cannot write the backup to " + directory + ": " + cause + "; check its permissions and space", cause);
+    }
+}

@@ -1,0 +1,297 @@
+package io.flotilla.server;
+
+import static io.flotilla.server.AdminCaller.retry;
+
+import io.flotilla.ClusterClient;
+import io.flotilla.ConsistencyReport;
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.server.AdminCall.Request;
+import io.flotilla.server.AdminCaller.Deadline;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * Operates a cluster of {@link ClusterServer}s through any of them. The tool {@code flotilla} is built on it.
+ *
+ * <p>Thread safe. Every method blocks, repeats its calls while servers fail or elect leaders, and throws a {@link
+ * FlotillaException}; {@link FlotillaException.Unsupported} also if the hosts are not such servers. A timeout below five
+ * seconds may be exceeded by one attempt. Long operations pass lines about their progress to a consumer, one at a time.
+ * Those that change the cluster continue after a timeout, and another call resumes the wait.
+ *
+ * <p>{@link #status}, {@link #groups}, {@link #group} and {@link #checkStop} need the role reader, and the others
+ * administrator.
+ *
+ * @since 0.7
+ */
+public final class ClusterAdmin {
+    private static final Duration POLL = Duration.ofMillis(500);
+    private static final Duration CHECK_STOP = Duration.ofSeconds(5);
+    private static final int PAGE = 20_000;
+
+    private final AdminCaller caller;
+
+    /**
+     * The result of {@link #resume} on one server.
+     *
+     * @param started the groups whose replica was started again. It may fail again if the cause remains
+     * @param failures why the others did not start, by group
+     */
+    public record Resumed(List<Long> started, SortedMap<Long, String> failures) {}
+
+    private ClusterAdmin(ClusterClient client) {
+        this.caller = new AdminCaller(client);
+    }
+
+    /** The caller still owns {@code client}. */
+    public static ClusterAdmin of(ClusterClient client) {
+        return new ClusterAdmin(client);
+    }
+
+    /**
+     * Returns what the servers that answer know. It needs no quorum, and wakes none of the application's groups. If the
+     * first server reaches only a minority, the status of one that reaches more is returned.
+     */
+    public ClusterStatus status(Duration timeout) {
+        Deadline deadline = Deadline.after(timeout);
+        ClusterStatus status = retry(deadline, () -> caller.onAny(AdminCall.STATUS, Request.NONE, deadline.attempt()));
+        if (2 * countUp(status) > status.servers().size()) {
+            return status;
+        }
+        List<String> down = status.servers().stream()
+                .filter(server -> !server.up())
+                .map(ClusterStatus.Server::id)
+                .toList();
+        List<CompletableFuture<Boolean>> direct = down.stream().map(caller::isDirect).toList();
+        for (int i = 0; i < down.size(); i++) {
+            if (Await.get(direct.get(i))) {
+                ClusterStatus other = Await.get(caller.on(down.get(i), AdminCall.STATUS, Request.NONE, deadline.attempt())
+                        .exceptionally(failure -> status));
+                return countUp(other) > countUp(status) ? other : status;
+            }
+        }
+        return status;
+    }
+
+    /** Returns the application's groups, by id. It needs no quorum, but may then miss groups whose servers are down. */
+    public List<GroupStatus> groups(Duration timeout) {
+        Deadline deadline = Deadline.after(timeout);
+        List<GroupStatus> all = new ArrayList<>();
+        List<GroupStatus> page;
+        do {
+            page = page(all.isEmpty() ? Long.MIN_VALUE : all.get(all.size() - 1).id() + 1, PAGE, deadline);
+            all.addAll(page);
+        } while (page.size() == PAGE);
+        return all;
+    }
+
+    /** As {@link #groups}, for one; empty if neither the registry nor a server that answers knows it. */
+    public Optional<GroupStatus> group(long groupId, Duration timeout) {
+        return page(groupId, 1, Deadline.after(timeout)).stream()
+                .filter(group -> group.id() == groupId)
+                .findFirst();
+    }
+
+    /**
+     * Returns why each group would lose its quorum without this server; empty if it may stop. Drain it first. See
+     * {@link io.flotilla.NodeHost#checkStop}. Throws if the server does not answer.
+     */
+    public SortedMap<Long, String> checkStop(String server, Duration timeout) {
+        return onServer(server, timeout, deadline -> caller.on(server, AdminCall.CHECK_STOP, Request.NONE, CHECK_STOP))
+                .byGroup();
+    }
+
+    /**
+     * Moves the leaders off a server, until {@link #undrain} or its restart.
+     *
+     * @return the groups that no other server has taken over within the timeout
+     */
+    public List<Long> drain(String server, Duration timeout) {
+        Deadline deadline = Deadline.after(timeout);
+        List<Long> led;
+        do {
+            led = onServer(server, timeout, any -> caller.on(server, AdminCall.DRAIN, Request.NONE, deadline.attempt()))
+                    .groups();
+            Await.pause(led.isEmpty() ? Duration.ZERO : POLL);
+        } while (!led.isEmpty() && !deadline.hasPassed());
+        return led;
+    }
+
+    /** Lets a drained server lead again. */
+    public void undrain(String server, Duration timeout) {
+        onServer(server, timeout, deadline -> caller.on(server, AdminCall.UNDRAIN, Request.NONE, deadline.attempt()));
+    }
+
+    /**
+     * Retires a live or dead server, and returns when its replicas have moved. Its id cannot be used again. Each new
+     * replica catches up before the old one is dropped.
+     *
+     * @param force also if that leaves fewer servers than a group has copies, and so lowers that number
+     * @return empty once the server is removed; otherwise what {@code force} would put at risk, and nothing has changed
+     * @throws FlotillaException.InvalidRequest if there is no such server, or it is the last
+     */
+    public Optional<String> remove(String server, boolean force, Duration timeout, Consumer<String> progress) {
+        Deadline deadline = Deadline.after(timeout);
+        Request request = new Request("", 1, 0, 0, server, List.of(), force);
+        String risk = retry(deadline, () -> caller.onAny(AdminCall.REMOVE, request, deadline.attempt()))
+                .text();
+        if (!risk.isEmpty()) {
+            return Optional.of(risk);
+        }
+        await(deadline, progress, status -> status.servers().stream()
+                .filter(each -> each.id().equals(server))
+                .map(each -> server + (each.leaving() ? " is leaving: " + each.moves() : " is about to leave"))
+                .findFirst());
+        return Optional.empty();
+    }
+
+    /**
+     * Compares the replicas of one group; see {@link io.flotilla.Groups#checkConsistency}.
+     *
+     * @param timeout must cover the time to hash the group's state
+     */
+    public ConsistencyReport check(long groupId, Duration timeout) {
+        Deadline deadline = Deadline.after(timeout.compareTo(AdminCaller.ATTEMPT) < 0 ? timeout : AdminCaller.ATTEMPT);
+        return retry(deadline, () -> caller.onAny(AdminCall.CHECK, Request.of(groupId, ""), timeout));
+    }
+
+    /**
+     * Replaces one replica of a server with a fresh copy, or all of the application's, a few at a time. See {@link
+     * io.flotilla.Groups#rebuild}, which deletes nothing that a group needs. A rebuild that cannot begin within ten
+     * minutes fails.
+     *
+     * @return why rebuilds have failed, by group; empty if all succeeded
+     * @throws FlotillaException.Unavailable if the server has restarted, which drops the rebuilds that had not begun
+     */
+    public SortedMap<Long, String> rebuild(
+            String server, OptionalLong groupId, Duration timeout, Consumer<String> progress) {
+        Deadline deadline = Deadline.after(timeout);
+        requireKnown(server, deadline);
+        Request request = Request.of(0, groupId.isPresent() ? Long.toString(groupId.getAsLong()) : "");
+        AdminCall.Rebuilds state = Await.get(caller.on(server, AdminCall.REBUILD, request, deadline.attempt()));
+        String job = state.job();
+        Consumer<String> changes = distinct(progress);
+        while (state.pending() > 0) {
+            String line = state.done() + " replicas are rebuilt, and " + state.pending() + " remain"
+                    + (state.obstacle().isEmpty() ? "" : ": " + state.obstacle());
+            changes.accept(line);
+            deadline.check(line);
+            Await.pause(POLL);
+            state = retry(deadline, () -> caller.on(server, AdminCall.REBUILDS, Request.NONE, deadline.attempt()));
+            if (!state.job().equals(job)) {
+                throw new FlotillaException.Unavailable(
+                        Outcome.UNKNOWN, "server " + server + " has restarted or begun another rebuild; repeat it", null);
+            }
+        }
+        return state.failures();
+    }
+
+    /** Starts a server's quarantined replicas again, and those that have failed to start. Fix the cause first. */
+    public Resumed resume(String server, Duration timeout) {
+        AdminCall.Resumed answer =
+                onServer(server, timeout, deadline -> caller.on(server, AdminCall.RESUME, Request.NONE, timeout));
+        return new Resumed(answer.started(), answer.failures());
+    }
+
+    /**
+     * Makes all groups require an application version, including later ones, and returns when the present ones do.
+     * <b>It cannot be undone:</b> builds with a lower version no longer serve.
+     *
+     * @throws FlotillaException.Unsupported if a server is down or has a lower version; nothing has changed then
+     */
+    public void requireVersion(int version, Duration timeout, Consumer<String> progress) {
+        Deadline deadline = Deadline.after(timeout);
+        retry(deadline, () -> caller.onAny(AdminCall.REQUIRE_VERSION, Request.of(version, ""), deadline.attempt()));
+        await(deadline, progress, status -> {
+            List<String> waiting = status.servers().stream()
+                    .filter(server -> server.up()
+                            && (server.report().requiredVersion() < version
+                                    || server.report().groupsBelowVersion() > 0))
+                    .map(server -> server.id() + " (" + server.report().groupsBelowVersion() + " groups)")
+                    .toList();
+            if (status.leaderless() > 0) {
+                return Optional.of(status.leaderless() + " groups have no leader");
+            }
+            return waiting.isEmpty() ? Optional.empty() : Optional.of("waiting for " + String.join(", ", waiting));
+        });
+    }
+
+    /**
+     * Writes a backup of all groups while the service runs. It has every write that was acknowledged before this call.
+     * Each group is consistent in itself, but not with the others. It fails after a minute, or {@code timeout} if that
+     * is shorter, in which some group could not be exported.
+     *
+     * @param directory absent, empty, or left by a backup that did not finish
+     * @throws FlotillaException.BadDirectory if it has other files, or cannot be written
+     */
+    public Backup backup(Path directory, Duration timeout, Consumer<String> progress) {
+        return new BackupWriter(caller, directory, Deadline.after(timeout), progress, () -> groups(Duration.ofMinutes(1))).run();
+    }
+
+    private List<GroupStatus> page(long firstId, int limit, Deadline deadline) {
+        Request request = new Request("", 1, firstId, limit, "", List.of(), false);
+        return retry(deadline, () -> caller.onAny(AdminCall.GROUPS, request, deadline.attempt()))
+                .groups();
+    }
+
+    /** Calls a named server. One that is down fails the call within seconds, whatever the timeout. */
+    private <R> R onServer(String server, Duration timeout, Function<Deadline, CompletableFuture<R>> call) {
+        Deadline deadline = Deadline.after(timeout);
+        try {
+            return retry(Deadline.after(Duration.ofSeconds(2)), () -> call.apply(deadline));
+        } catch (FlotillaException.Unavailable e) {
+            requireKnown(server, deadline);
+            throw e;
+        }
+    }
+
+    private void requireKnown(String server, Deadline deadline) {
+        List<String> ids = retry(deadline, () -> caller.onAny(AdminCall.STATUS, Request.NONE, deadline.attempt()))
+                .servers()
+                .stream()
+                .map(ClusterStatus.Server::id)
+                .toList();
+        if (!ids.contains(server)) {
+            throw new FlotillaException.InvalidRequest("there is no server " + server + "; the servers are " + ids);
+        }
+    }
+
+    /** Polls the status until {@code remaining} finds nothing in it. */
+    private void await(Deadline deadline, Consumer<String> progress, Function<ClusterStatus, Optional<String>> remaining) {
+        Consumer<String> changes = distinct(progress);
+        while (true) {
+            ClusterStatus status = retry(deadline, () -> CompletableFuture.completedFuture(status(AdminCaller.ATTEMPT)));
+            Optional<String> line = status.replicas() == 0 && status.groups() == 0
+                    ? Optional.of("server " + status.answeredBy() + " knows no cluster")
+                    : remaining.apply(status);
+            if (line.isEmpty()) {
+                return;
+            }
+            changes.accept(line.get());
+            deadline.check(line.get());
+            Await.pause(POLL);
+        }
+    }
+
+    private static Consumer<String> distinct(Consumer<String> progress) {
+        String[] last = {""};
+        return line -> {
+            if (!line.equals(last[0])) {
+                last[0] = line;
+                progress.accept(line);
+            }
+        };
+    }
+
+    private static long countUp(ClusterStatus status) {
+        return status.servers().stream().filter(ClusterStatus.Server::up).count();
+    }
+}

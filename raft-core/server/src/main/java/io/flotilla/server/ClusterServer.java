@@ -1,0 +1,355 @@
+package io.flotilla.server;
+
+import io.flotilla.ClientAccess;
+import io.flotilla.FlotillaException;
+import io.flotilla.HostHealth;
+import io.flotilla.NodeHost;
+import io.flotilla.Outcome;
+import io.flotilla.ReplicaResolver;
+import io.flotilla.config.NodeHostConfig;
+import io.flotilla.placement.Placement;
+import io.flotilla.placement.PlacementConfig;
+import io.flotilla.server.ServerRecord.Origin;
+import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StateMachineKind;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One server of a service: a {@link NodeHost} with the log store, transport, group registry and placement, and the
+ * calls of {@link ClusterAdmin}. The same start bootstraps a cluster, joins one, restarts, and recovers from a lost
+ * disk.
+ *
+ * <pre>{@code
+ * try (var server = ClusterServer.builder(ServerSettings.load(file, "ORDERS_"), factory).groups(16).start()) {
+ *     server.awaitShutdown();
+ * }
+ * }</pre>
+ *
+ * <p>Thread safe.
+ *
+ * @since 0.7
+ */
+public final class ClusterServer implements AutoCloseable {
+    /** The id of the group in which the servers keep their own state. It is closed to clients. */
+    public static final long SERVER_GROUP = Long.MAX_VALUE - 2;
+
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterServer.class);
+    private static final Duration DRAIN_ROUND = Duration.ofSeconds(2);
+    private static final long READY_POLL_MS = 50;
+    private static final long EXIT_WAIT_MS = 10_000;
+
+    private final ServerParts parts;
+    private final ServerAgent agent;
+    private final AdminServer admin;
+    private final List<ServerExtension> started = new ArrayList<>();
+    private final CountDownLatch shutdown = new CountDownLatch(1);
+    private final CountDownLatch closed = new CountDownLatch(1);
+
+    private ClusterServer(ServerParts parts, ServerRecord record, int firstGroups) {
+        this.parts = parts;
+        this.agent = new ServerAgent(parts, record, firstGroups);
+        this.admin = new AdminServer(parts, agent);
+    }
+
+    /**
+     * Returns a builder for a service whose groups all have this kind of state machine.
+     *
+     * @throws FlotillaException.InvalidRequest for an {@code OnDiskStateMachine}, whose files the server cannot delete
+     *     when a replica moves; pass a resolver with {@code deleteState} instead
+     */
+    public static Builder builder(ServerSettings settings, StateMachineFactory factory) {
+        if (factory.kind() == StateMachineKind.ON_DISK && factory.directoryRoot() == null) {
+            throw new FlotillaException.InvalidRequest("an OnDiskStateMachine keeps files that must be deleted when its"
+                    + " replica moves; pass a ReplicaResolver that implements deleteState in place of the factory");
+        }
+        return new Builder(settings, group -> factory);
+    }
+
+    /** Returns a builder for a service that chooses the state machine and the settings of each group. */
+    public static Builder builder(ServerSettings settings, ReplicaResolver replicas) {
+        return new Builder(settings, replicas);
+    }
+
+    /** Whether this is the id of the metadata group or the {@link #SERVER_GROUP}. */
+    public static boolean isReserved(long groupId) {
+        return groupId == SERVER_GROUP || groupId == Placement.METADATA_GROUP;
+    }
+
+    /** The host, for calls to the groups. The server closes it. */
+    public NodeHost host() {
+        return parts.host();
+    }
+
+    public ServerSettings settings() {
+        return parts.settings();
+    }
+
+    /** The host's health. The server is ready only once it is a member and the first groups exist. Does not block. */
+    public HostHealth health() {
+        return agent.health();
+    }
+
+    /**
+     * Completes when {@link #health} is ready.
+     *
+     * @return fails with {@link FlotillaException.DeadlineExceeded}, which names the problems, or with {@link
+     *     FlotillaException.Stopped} if the server closes first
+     */
+    public CompletableFuture<@Nullable Void> ready(Duration timeout) {
+        CompletableFuture<@Nullable Void> ready = new CompletableFuture<>();
+        pollReady(ready, System.nanoTime() + Math.min(timeout.toMillis(), TimeUnit.DAYS.toMillis(1)) * 1_000_000);
+        return ready;
+    }
+
+    /**
+     * Creates a group, as {@link io.flotilla.Groups#create(long, Duration)} does, and completes when it also requires
+     * the service's application version. A group that is created in another way gets that version some seconds later.
+     *
+     * @param timeout for each of the three steps
+     */
+    public CompletableFuture<@Nullable Void> createGroup(long groupId, Duration timeout) {
+        if (isReserved(groupId)) {
+            return CompletableFuture.failedFuture(
+                    new FlotillaException.InvalidRequest("group id " + groupId + " is reserved; use another"));
+        }
+        return host().groups()
+                .create(groupId, timeout)
+                .thenCompose(created -> ServiceState.read(host(), timeout))
+                .thenCompose(state -> state.requiredVersion() == 0
+                        ? CompletableFuture.<@Nullable Void>completedFuture(null)
+                        : host().groups().requireVersion(groupId, state.requiredVersion(), timeout));
+    }
+
+    /**
+     * Blocks until the JVM is asked to exit, as by SIGTERM or Ctrl-C, or another thread closes the server. The JVM then
+     * waits until the server is closed, and up to 10 s more for the calling thread to end.
+     *
+     * @throws FlotillaException.Unavailable if the log store or an engine thread has failed, so that a supervisor can
+     *     restart the process
+     */
+    public void awaitShutdown() throws InterruptedException {
+        Thread caller = Thread.currentThread();
+        Thread hook = new Thread(() -> delayExit(caller), "flotilla-server-exit");
+        Runtime.getRuntime().addShutdownHook(hook);
+        try {
+            while (!shutdown.await(1, TimeUnit.SECONDS)) {
+                String breakdown = host().health().breakdown();
+                if (!breakdown.isEmpty()) {
+                    throw new FlotillaException.Unavailable(Outcome.UNKNOWN, "the server failed: " + breakdown, null);
+                }
+            }
+        } finally {
+            try {
+                Runtime.getRuntime().removeShutdownHook(hook);
+            } catch (IllegalStateException e) {
+                // the JVM is exiting, and the hook runs
+            }
+        }
+    }
+
+    /**
+     * Hands over this server's leaderships for as long as that makes progress, and closes the host. Blocks. Idempotent:
+     * a concurrent call waits for the first one.
+     */
+    @Override
+    public synchronized void close() {
+        if (closed.getCount() == 0) {
+            return;
+        }
+        shutdown.countDown();
+        try {
+            agent.close();
+            admin.close();
+            drain();
+            for (int i = started.size() - 1; i >= 0; i--) {
+                started.get(i).stop();
+            }
+        } finally {
+            host().close();
+            closed.countDown();
+        }
+    }
+
+    private synchronized void start() {
+        admin.register();
+        for (ServerExtension extension : parts.extensions()) {
+            extension.start(this);
+            started.add(extension);
+        }
+        var unused = host().groups()
+                .startAllAsync(parts.resolver()::factory)
+                .thenAccept(failures ->
+                        failures.forEach((group, cause) -> LOG.error("group {} cannot start: {}", group, cause.getMessage())));
+        agent.start();
+    }
+
+    /** A round that hands over nothing ends the drain, because the other servers may be stopping too. */
+    private void drain() {
+        long led = host().info().groups().stream()
+                .filter(group -> group.membership().voters().size() > 1
+                        && group.leader().hostId().equals(settings().id()))
+                .count();
+        try {
+            for (long before = Long.MAX_VALUE; led > 0 && led < before; ) {
+                before = led;
+                led = Await.get(host().drain(DRAIN_ROUND)).size();
+            }
+        } catch (FlotillaException e) {
+            LOG.warn("the server closes without a full drain: {}", e.getMessage());
+        }
+    }
+
+    private void delayExit(Thread caller) {
+        shutdown.countDown();
+        try {
+            if (!closed.await(1, TimeUnit.SECONDS)) {
+                close(); // waits for the caller's close, or replaces it
+            }
+            caller.join(EXIT_WAIT_MS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void pollReady(CompletableFuture<@Nullable Void> ready, long deadlineNs) {
+        HostHealth health = health();
+        if (shutdown.getCount() == 0) {
+            ready.completeExceptionally(new FlotillaException.Stopped(Outcome.NOT_APPLIED, "the server is closing"));
+        } else if (health.ready()) {
+            ready.complete(null);
+        } else if (System.nanoTime() - deadlineNs >= 0) {
+            ready.completeExceptionally(new FlotillaException.DeadlineExceeded(
+                    Outcome.NOT_APPLIED,
+                    "server " + settings().id() + " is not ready: " + String.join("; ", health.problems())));
+        } else if (!ready.isDone()) {
+            CompletableFuture.delayedExecutor(READY_POLL_MS, TimeUnit.MILLISECONDS)
+                    .execute(() -> pollReady(ready, deadlineNs));
+        }
+    }
+
+    /** Collects what a server runs. Give all servers of a cluster the same. */
+    public static final class Builder {
+        private final ServerSettings settings;
+        private final ReplicaResolver replicas;
+        private final List<ServerExtension> extensions = new ArrayList<>();
+        private Consumer<NodeHostConfig.Builder> hostSettings = config -> {};
+        private ClientAccess access;
+        private int groups = 1;
+
+        private Builder(ServerSettings settings, ReplicaResolver replicas) {
+            this.settings = settings;
+            this.replicas = Objects.requireNonNull(replicas, "replicas");
+            this.access = settings.roles();
+        }
+
+        /**
+         * Makes a new cluster create the groups 1 to {@code count}; the default is 1. It has no effect on a cluster
+         * that exists, or was restored. {@link ClusterServer#createGroup} adds groups later.
+         *
+         * @throws FlotillaException.InvalidRequest unless it is 0 to 1,000,000
+         */
+        public Builder groups(int count) {
+            if (count < 0 || count > 1_000_000) {
+                throw new FlotillaException.InvalidRequest("groups must be within 0..1000000, not " + count);
+            }
+            groups = count;
+            return this;
+        }
+
+        /**
+         * Adjusts the host's configuration, such as its metrics or its application version. The server then sets the
+         * resolver, placement and the clients' access itself.
+         */
+        public Builder host(Consumer<NodeHostConfig.Builder> adjust) {
+            hostSettings = hostSettings.andThen(adjust);
+            return this;
+        }
+
+        /** Adds a check of clients' requests, which runs after that of their roles. */
+        public Builder access(ClientAccess check) {
+            access = access.and(check);
+            return this;
+        }
+
+        /** Adds a layer. */
+        public Builder extension(ServerExtension extension) {
+            extensions.add(Objects.requireNonNull(extension, "extension"));
+            return this;
+        }
+
+        /**
+         * Opens the directory, and starts listening. Waits for no peer and no replica; {@link ClusterServer#ready}
+         * does.
+         *
+         * @throws FlotillaException.BadDirectory if the directory is in use, belongs to another server, has an
+         *     unfinished restore, or is that of a host without the group registry
+         * @throws FlotillaException.InvalidRequest as {@link NodeHost#open} does
+         */
+        public ClusterServer start() {
+            List<ServerExtension> layers = List.copyOf(extensions);
+            ServerResolver resolver = ServerResolver.of(replicas, layers);
+            NodeHostConfig.Builder builder = settings.hostConfig();
+            hostSettings.accept(builder);
+            NodeHostConfig config = builder.resolver(resolver)
+                    .placement(true)
+                    .clients(fullAccess(layers))
+                    .build();
+            ServerRecord record = ServerRecord.read(settings);
+            if (record != null && record.origin() == Origin.RESTORING) {
+                throw new FlotillaException.BadDirectory(
+                        "directory " + settings.directory() + " has an unfinished restore; repeat it", null);
+            }
+            if (record == null && !ServerRecord.hasLog(settings)) {
+                record = ServerRecord.of(settings, Origin.NEW, null).write(settings);
+            }
+            NodeHost host = NodeHost.open(config);
+            ClusterServer server = null;
+            try {
+                ServerParts parts = new ServerParts(settings, config, host, resolver, layers);
+                server = new ClusterServer(parts, record != null ? record : adopt(host), groups);
+                server.start();
+                return server;
+            } catch (RuntimeException | Error e) {
+                if (server != null) {
+                    server.close();
+                }
+                host.close();
+                throw e;
+            }
+        }
+
+        private ServerRecord adopt(NodeHost host) {
+            PlacementConfig config = host.placement().cached();
+            if (config == null || !config.registry()) {
+                throw new FlotillaException.BadDirectory(
+                        "directory " + settings.directory() + " is that of a host without the group registry; turn the"
+                                + " registry on with PlacementConfig.withRegistry first, or use an empty directory",
+                        null);
+            }
+            return ServerRecord.of(settings, Origin.ADOPTED, null).write(settings);
+        }
+
+        private ClientAccess fullAccess(List<ServerExtension> layers) {
+            ClientAccess all = access;
+            for (ServerExtension layer : layers) {
+                all = layer.access(all);
+            }
+            ClientAccess reserved = request -> {
+                if (request.groupId() == SERVER_GROUP) {
+                    throw new FlotillaException.PermissionDenied("group " + SERVER_GROUP + " is closed to clients");
+                }
+            };
+            return reserved.and(all);
+        }
+    }
+}

@@ -1,0 +1,26 @@
+package io.flotilla.server;
+
+import java.util.List;
+
+/**
+ * One group, according to its leader, or else to the replica with the newest membership.
+ *
+ * @param leader the leader's server; empty if no server has reported that it leads
+ * @param replicas empty if the registry lists the group, and no server that answered has a replica
+ * @since 0.7
+ */
+public record GroupStatus(long id, String leader, long term, long commitIndex, List<Replica> replicas) {
+    public GroupStatus {
+        replicas = List.copyOf(replicas);
+    }
+
+    /**
+     * One member.
+     *
+     * @param state as {@link io.flotilla.placement.GroupCondition#stateOf}, such as "follower", "lost" or "down"
+     * @param move "joining", "leaving" or empty
+     * @param lag the committed entries that it has not applied
+     * @param problem why it makes no progress, or that it is damaged; empty if nothing is known
+     */
+    public record Replica(String server, String state, String move, long lag, String problem) {}
+}

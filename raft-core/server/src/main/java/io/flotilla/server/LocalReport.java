@@ -1,0 +1,68 @@
+package io.flotilla.server;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.flotilla.HostHealth;
+import io.flotilla.HostInfo;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Makes the {@link ClusterStatus.Report} of this server. Thread safe. */
+final class LocalReport {
+    private static final String RELEASE = readRelease();
+    private static final int MAX_PROBLEMS = 20;
+
+    private final ServerParts server;
+    private final ServerAgent agent;
+    private volatile boolean draining;
+
+    LocalReport(ServerParts server, ServerAgent agent) {
+        this.server = server;
+        this.agent = agent;
+    }
+
+    void setDraining(boolean value) {
+        draining = value;
+    }
+
+    /** May block on the disk. */
+    ClusterStatus.Report get() {
+        HostHealth health = agent.health();
+        HostInfo info = server.host().info();
+        List<String> problems = new ArrayList<>(health.problems().stream().limit(MAX_PROBLEMS).toList());
+        if (health.problems().size() > MAX_PROBLEMS) {
+            problems.add((health.problems().size() - MAX_PROBLEMS) + " more problems; see this server's log");
+        }
+        problems.addAll(server.host().warnings());
+        int required = agent.state().requiredVersion();
+        return new ClusterStatus.Report(
+                health.ready(),
+                draining,
+                RELEASE,
+                server.config().applicationVersion(),
+                required,
+                ServerAgent.below(required, info.groups()).size(),
+                logFreeBytes(),
+                info.state().freeBytes(),
+                problems);
+    }
+
+    private long logFreeBytes() {
+        try {
+            return Files.getFileStore(server.settings().directory()).getUsableSpace();
+        } catch (IOException e) {
+            return -1;
+        }
+    }
+
+    private static String readRelease() {
+        try (InputStream in = LocalReport.class.getResourceAsStream("release.txt")) {
+            return in == null ? "unknown" : new String(in.readAllBytes(), UTF_8).strip();
+        } catch (IOException e) {
+            return "unknown";
+        }
+    }
+}

@@ -1,0 +1,239 @@
+package io.flotilla.server;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.GroupInfo;
+import io.flotilla.HostHealth;
+import io.flotilla.NodeHost;
+import io.flotilla.ReplicaRole;
+import io.flotilla.placement.Placement;
+import io.flotilla.placement.PlacementConfig;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The thread that makes a server a member, and then carries out what the {@link ServiceState} asks for. Every step is
+ * idempotent and keeps nothing in memory, so an operation continues after its caller or any server has stopped.
+ */
+final class ServerAgent {
+    private static final Logger LOG = LoggerFactory.getLogger(ServerAgent.class);
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration STARTING_PAUSE = Duration.ofMillis(200);
+    private static final Duration PAUSE = Duration.ofSeconds(2);
+    private static final long LOG_INTERVAL_NS = 10_000_000_000L;
+    /** A member reports a failing step only after this many, because an election or a restart fails one or two. */
+    private static final int QUIET_FAILURES = 3;
+
+    private static final int VERSIONS_AT_ONCE = 256;
+
+    final Bootstrap bootstrap;
+
+    private final ServerParts server;
+    private final NodeHost host;
+    private final Thread thread;
+    private volatile ServerRecord record;
+    private volatile ServiceState state = ServiceState.EMPTY;
+    private volatile String problem = "the server is starting";
+    private volatile boolean closed;
+    private Map<String, String> configuredPeers;
+    private int failures;
+    private long loggedNs = System.nanoTime();
+
+    ServerAgent(ServerParts server, ServerRecord record, int firstGroups) {
+        this.server = server;
+        this.host = server.host();
+        this.record = record;
+        this.configuredPeers = server.settings().peers();
+        this.bootstrap = new Bootstrap(server, record, firstGroups);
+        this.thread = server.newThread("server", this::run);
+        this.problem = record.joined() ? "" : problem;
+    }
+
+    static PlacementConfig.Host ownEntry(ServerParts server) {
+        String address = server.host().addresses().getOrDefault(server.id(), "");
+        return new PlacementConfig.Host(address, server.settings().zone(), false);
+    }
+
+    /** The application groups of these replicas that do not require {@code version} yet. */
+    static List<GroupInfo> below(int version, List<GroupInfo> replicas) {
+        return replicas.stream()
+                .filter(group -> !ClusterServer.isReserved(group.groupId())
+                        && group.replicaRole() != ReplicaRole.REMOVED
+                        && group.membership().features().applicationVersion() < version)
+                .toList();
+    }
+
+    void start() {
+        thread.start();
+    }
+
+    /** The state as of the last step. */
+    ServiceState state() {
+        return state;
+    }
+
+    HostHealth health() {
+        HostHealth health = host.health();
+        PlacementConfig config = host.placement().cached();
+        boolean member = record.joined() && config != null && config.hosts().containsKey(server.id());
+        List<String> problems = new ArrayList<>(health.problems());
+        if (!problem.isEmpty() || !member) {
+            problems.add(0, problem.isEmpty() ? "the server is not in the cluster's configuration" : problem);
+        }
+        return new HostHealth(
+                health.live(),
+                health.ready() && member,
+                problems,
+                health.breakdown(),
+                health.unreadyGroups(),
+                health.missingReplicas());
+    }
+
+    void close() {
+        closed = true;
+        thread.interrupt();
+        try {
+            thread.join(TIMEOUT.toMillis());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void run() {
+        while (!closed) {
+            try {
+                step();
+                failures = 0;
+            } catch (FlotillaException.ConfigChanged e) {
+                continue; // another server was first
+            } catch (RuntimeException e) {
+                onFailure(e);
+            }
+            try {
+                Thread.sleep((record.joined() ? PAUSE : STARTING_PAUSE).toMillis());
+            } catch (InterruptedException e) {
+                return;
+            }
+        }
+    }
+
+    private void onFailure(RuntimeException cause) {
+        if (closed || (record.joined() && ++failures < QUIET_FAILURES)) {
+            return;
+        }
+        problem = cause instanceof FlotillaException ? String.valueOf(cause.getMessage()) : cause.toString();
+        if (System.nanoTime() - loggedNs > LOG_INTERVAL_NS) {
+            loggedNs = System.nanoTime();
+            LOG.warn("server {}: {}", server.id(), problem);
+        }
+    }
+
+    private void step() {
+        if (host.placement().cached() == null) {
+            bootstrap.obtainConfig();
+        }
+        // The configuration is read first: a server that it lacks after a removal is then in the state's list.
+        PlacementConfig config = Objects.requireNonNull(Await.get(host.placement().read(TIMEOUT)));
+        state = readCompleteState(config);
+        forgetRemovedPeers();
+        boolean removed = state.removed().contains(server.id());
+        PlacementConfig next = removed ? config : withThisServer(config);
+        if (isMetadataLeader()) {
+            next = withWantedReplicas(withRemovals(next, state.removed()));
+        }
+        if (!next.equals(config)) {
+            Await.get(host.placement().update(next, TIMEOUT));
+        }
+        if (!record.joined() && !removed) {
+            record = record.asJoined().write(server.settings());
+            LOG.info("server {} is a member of {}", server.id(), server.settings().deployment());
+        }
+        problem = removed && !config.hosts().containsKey(server.id())
+                ? "this server was removed; stop it. To use the machine again, give it a new id and an empty directory"
+                : "";
+        requireVersion();
+    }
+
+    private ServiceState readCompleteState(PlacementConfig config) {
+        ServiceState found = ServiceState.EMPTY;
+        try {
+            found = Await.get(ServiceState.read(host, TIMEOUT));
+        } catch (FlotillaException.Unavailable e) {
+            if (state.complete() || !(e.getCause() instanceof FlotillaException.UnknownGroup)) {
+                throw e;
+            }
+        }
+        if (found.complete()) {
+            return found;
+        }
+        if (!config.hosts().containsKey(server.id())) {
+            throw new FlotillaException.Busy("the cluster has not created its first groups; see flotilla status");
+        }
+        return bootstrap.createFirstGroups(config);
+    }
+
+    private PlacementConfig withThisServer(PlacementConfig config) {
+        PlacementConfig.Host known = config.hosts().get(server.id());
+        return config.withHost(server.id(), ownEntry(server).withLeaving(known != null && known.leaving()));
+    }
+
+    /** Marks the removed servers as leaving. If fewer servers stay than a group has replicas, it lowers that number. */
+    static PlacementConfig withRemovals(PlacementConfig config, List<String> removed) {
+        Map<String, PlacementConfig.Host> hosts = new TreeMap<>(config.hosts());
+        hosts.replaceAll((id, each) -> removed.contains(id) ? each.withLeaving(true) : each);
+        int staying = staying(hosts);
+        return staying == 0
+                ? config
+                : config.withReplicas(Math.min(config.replicas(), staying)).withHosts(hosts);
+    }
+
+    static int staying(Map<String, PlacementConfig.Host> hosts) {
+        return (int) hosts.values().stream().filter(each -> !each.leaving()).count();
+    }
+
+    private PlacementConfig withWantedReplicas(PlacementConfig config) {
+        int wanted = Math.min(server.settings().replicas(), staying(config.hosts()));
+        return config.replicas() != 0 && config.replicas() < wanted ? config.withReplicas(wanted) : config;
+    }
+
+    private boolean isMetadataLeader() {
+        try {
+            return host.info(Placement.METADATA_GROUP).replicaRole() == ReplicaRole.LEADER;
+        } catch (FlotillaException.UnknownGroup e) {
+            return false;
+        }
+    }
+
+    /** Otherwise a removed initial member would be dialled, and reported as down, for ever. */
+    private void forgetRemovedPeers() {
+        Map<String, String> peers = server.settings().peers();
+        if (peers.keySet().removeAll(state.removed()) && !peers.equals(configuredPeers)) {
+            host.setAddresses(peers);
+            configuredPeers = peers;
+        }
+    }
+
+    private void requireVersion() {
+        int version = state.requiredVersion();
+        if (version == 0) {
+            return;
+        }
+        List<CompletableFuture<?>> calls = new ArrayList<>();
+        for (GroupInfo group : below(version, host.info().groups())) {
+            if (calls.size() == VERSIONS_AT_ONCE) {
+                Await.get(CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new)));
+                calls.clear();
+            }
+            if (group.replicaRole() == ReplicaRole.LEADER) {
+                calls.add(host.groups().requireVersion(group.groupId(), version, TIMEOUT));
+            }
+        }
+        Await.get(CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new)));
+    }
+}

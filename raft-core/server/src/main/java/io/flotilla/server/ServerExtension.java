@@ -1,0 +1,46 @@
+package io.flotilla.server;
+
+import io.flotilla.ClientAccess;
+import io.flotilla.statemachine.StateMachineFactory;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A layer on a {@link ClusterServer} that has groups, access rules or calls of its own, or a say in backups. Give every
+ * server the same extensions, in the same order. Its methods may be called concurrently.
+ *
+ * @since 0.7
+ */
+public interface ServerExtension {
+    /** Returns the state machines of a group of this layer, or null for any other group. */
+    default @Nullable StateMachineFactory factory(long groupId) {
+        return null;
+    }
+
+    /** Returns the check for clients' requests, given the server's. It must not block. */
+    default ClientAccess access(ClientAccess server) {
+        return server;
+    }
+
+    /** Called once when the host is open, before any replica starts. Register calls here. */
+    default void start(ClusterServer server) {}
+
+    /** Called once before the host closes, if {@link #start} has returned. */
+    default void stop() {}
+
+    /**
+     * Called on any one server before a backup lists the groups. May block for {@code timeout}. An exception fails the
+     * backup.
+     *
+     * @return a text for {@link #finishBackup}
+     */
+    default String beginBackup(Duration timeout) {
+        return "";
+    }
+
+    /**
+     * Called on any one server after the last group was exported, but not if the backup has failed. Throw a {@link
+     * io.flotilla.FlotillaException} if the exports may not fit together; the backup then gets no manifest.
+     */
+    default void finishBackup(String begun, Duration timeout) {}
+}

@@ -1,0 +1,70 @@
+package io.flotilla.server;
+
+import io.flotilla.ReplicaResolver;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.statemachine.StateMachineFactory;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Adds the server's own group, and those of the extensions, to the application's resolver. */
+class ServerResolver implements ReplicaResolver {
+    private final ReplicaResolver application;
+    private final List<ServerExtension> extensions;
+
+    private ServerResolver(ReplicaResolver application, List<ServerExtension> extensions) {
+        this.application = application;
+        this.extensions = extensions;
+    }
+
+    /** The host rebuilds an on-disk state only if its resolver implements {@code deleteState}, so neither may claim it. */
+    static ServerResolver of(ReplicaResolver application, List<ServerExtension> extensions) {
+        if (!deletesState(application)) {
+            return new ServerResolver(application, extensions);
+        }
+        return new ServerResolver(application, extensions) {
+            @Override
+            public void deleteState(long groupId, long replicaId) throws Exception {
+                if (ownFactory(groupId) == null) {
+                    application.deleteState(groupId, replicaId);
+                }
+            }
+        };
+    }
+
+    @Override
+    public @Nullable StateMachineFactory factory(long groupId) {
+        StateMachineFactory own = ownFactory(groupId);
+        return own != null ? own : application.factory(groupId);
+    }
+
+    @Override
+    public int placementElectionTimeoutMs() {
+        return application.placementElectionTimeoutMs();
+    }
+
+    @Override
+    public GroupConfig settings(GroupConfig defaults) {
+        return defaults.groupId() == ClusterServer.SERVER_GROUP
+                ? defaults.withElectionTimeoutMs(Math.max(defaults.electionTimeoutMs(), placementElectionTimeoutMs()))
+                : application.settings(defaults);
+    }
+
+    final @Nullable StateMachineFactory ownFactory(long groupId) {
+        StateMachineFactory found = groupId == ClusterServer.SERVER_GROUP ? ServiceState.FACTORY : null;
+        for (int i = 0; found == null && i < extensions.size(); i++) {
+            found = extensions.get(i).factory(groupId);
+        }
+        return found;
+    }
+
+    private static boolean deletesState(ReplicaResolver resolver) {
+        try {
+            return !resolver.getClass()
+                    .getMethod("deleteState", long.class, long.class)
+                    .getDeclaringClass()
+                    .equals(ReplicaResolver.class);
+        } catch (NoSuchMethodException e) {
+            throw new LinkageError("ReplicaResolver has no deleteState", e);
+        }
+    }
+}

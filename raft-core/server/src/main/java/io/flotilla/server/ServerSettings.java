@@ -1,0 +1,316 @@
+package io.flotilla.server;
+
+import io.flotilla.ClientAccess;
+import io.flotilla.FlotillaException;
+import io.flotilla.config.NodeHostConfig;
+import io.flotilla.logdb.LmdbLogDb;
+import io.flotilla.placement.PlacementConfig;
+import io.flotilla.transport.NettyTransport;
+import io.flotilla.transport.NettyTransportConfig;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The immutable settings of a {@link ClusterServer}. All servers of a cluster have the same ones, except for their id,
+ * addresses, zone and certificate. The methods of {@link Builder} describe each, and give its name in a file.
+ *
+ * @since 0.7
+ */
+public final class ServerSettings {
+    private static final String LOOPBACK = "(?i)(localhost|127\\.[0-9]+\\.[0-9]+\\.[0-9]+|\\[::1]):[0-9]+";
+
+    private final String deployment;
+    private final String id;
+    private final Path directory;
+    private final Path stateDirectory;
+    private final String listenAddress;
+    private final String advertisedAddress;
+    private final SortedMap<String, String> initialMembers;
+    private final SortedMap<String, String> seeds;
+    private final int replicas;
+    private final String zone;
+    private final NettyTransportConfig transport;
+    private final ClientAccess.Roles roles;
+
+    private ServerSettings(Builder values) {
+        this.deployment = Objects.requireNonNullElse(values.deployment, "flotilla");
+        this.id = Objects.requireNonNullElse(values.id, "s1");
+        this.directory = values.directory.toAbsolutePath().normalize();
+        this.stateDirectory = values.stateDirectory == null
+                ? directory.resolve("state")
+                : values.stateDirectory.toAbsolutePath().normalize();
+        this.initialMembers = Collections.unmodifiableSortedMap(new TreeMap<>(values.initialMembers));
+        this.seeds = Collections.unmodifiableSortedMap(new TreeMap<>(values.seeds));
+        String listed = initialMembers.getOrDefault(id, seeds.get(id));
+        this.advertisedAddress = firstOf(values.advertisedAddress, listed, values.listenAddress);
+        this.listenAddress = firstOf(values.listenAddress, advertisedAddress, null);
+        this.replicas = values.replicas;
+        this.zone = values.zone;
+        this.transport = values.transport;
+        boolean plaintextLoopback = transport.tls() == null && transport.tlsManagers() == null && !transport.insecure();
+        this.roles = values.roles.byClient().isEmpty() && plaintextLoopback
+                ? ClientAccess.admins(ClientAccess.ANY_CLIENT)
+                : values.roles;
+    }
+
+    /**
+     * Returns a builder. With no other setting, the server runs alone on {@code 127.0.0.1:7001}, and accepts no joins.
+     *
+     * @param directory {@code directory}: where the server keeps its log and snapshots
+     */
+    public static Builder builder(Path directory) {
+        return new Builder(directory);
+    }
+
+    /**
+     * Reads settings from a file of {@code name = value} lines, in which {@code #} begins a comment line. Lists are
+     * separated by commas, and relative paths start at the file's directory. The environment overrides the file: with
+     * the prefix {@code ORDERS_}, {@code initial.members} is {@code ORDERS_INITIAL_MEMBERS}.
+     *
+     * @param environmentPrefix empty to ignore the environment
+     * @throws FlotillaException.InvalidRequest if the file cannot be read, or a setting is unknown, repeated or
+     *     invalid; the message names it and the remedy
+     */
+    public static ServerSettings load(Path file, String environmentPrefix) {
+        return SettingsFile.read(file, environmentPrefix, System.getenv()).build();
+    }
+
+    public String deployment() {
+        return deployment;
+    }
+
+    public String id() {
+        return id;
+    }
+
+    /** An absolute path. */
+    public Path directory() {
+        return directory;
+    }
+
+    /** An absolute path, under which the state machines should keep their files. */
+    public Path stateDirectory() {
+        return stateDirectory;
+    }
+
+    public String listenAddress() {
+        return listenAddress;
+    }
+
+    public String advertisedAddress() {
+        return advertisedAddress;
+    }
+
+    /** Addresses by id. */
+    public SortedMap<String, String> initialMembers() {
+        return initialMembers;
+    }
+
+    /** Addresses by id. */
+    public SortedMap<String, String> seeds() {
+        return seeds;
+    }
+
+    public int replicas() {
+        return replicas;
+    }
+
+    public String zone() {
+        return zone;
+    }
+
+    public NettyTransportConfig transport() {
+        return transport;
+    }
+
+    public ClientAccess.Roles roles() {
+        return roles;
+    }
+
+    /** The addresses at which a client can find the cluster: this server's, the seeds and the initial members. */
+    public List<String> clientSeeds() {
+        SortedMap<String, String> all = peers();
+        all.put(id, advertisedAddress);
+        return all.values().stream().distinct().toList();
+    }
+
+    /** Whether the server runs alone, because it has neither initial members nor seeds. */
+    boolean isStandalone() {
+        return initialMembers.isEmpty() && seeds.isEmpty();
+    }
+
+    /** The servers that bootstrap the cluster. */
+    SortedMap<String, String> founders() {
+        return isStandalone() ? new TreeMap<>(Map.of(id, advertisedAddress)) : initialMembers;
+    }
+
+    /** A new map of the other servers that the settings name. */
+    SortedMap<String, String> peers() {
+        SortedMap<String, String> all = new TreeMap<>(initialMembers);
+        // A seed may have taken over the address of an initial member that is gone.
+        all.values().removeAll(seeds.values());
+        all.putAll(seeds);
+        all.remove(id);
+        all.values().remove(advertisedAddress);
+        return all;
+    }
+
+    NodeHostConfig.Builder hostConfig() {
+        boolean anyPort = advertisedAddress.endsWith(":0");
+        NodeHostConfig.Builder config = NodeHostConfig.builder(
+                        deployment, id, directory, LmdbLogDb.factory(), NettyTransport.factory(transport))
+                .listenAddress(listenAddress)
+                .addresses(peers())
+                .stateDirectory(stateDirectory);
+        return anyPort ? config : config.advertisedAddress(advertisedAddress);
+    }
+
+    private static String firstOf(@Nullable String first, @Nullable String second, @Nullable String third) {
+        return first != null ? first : second != null ? second : third != null ? third : "127.0.0.1:7001";
+    }
+
+    /** Collects the settings; {@link #build} checks them together. */
+    public static final class Builder {
+        private final Path directory;
+        private @Nullable String deployment;
+        private @Nullable String id;
+        private @Nullable Path stateDirectory;
+        private @Nullable String listenAddress;
+        private @Nullable String advertisedAddress;
+        private Map<String, String> initialMembers = Map.of();
+        private Map<String, String> seeds = Map.of();
+        private int replicas = 3;
+        private String zone = "";
+        private NettyTransportConfig transport = NettyTransportConfig.loopback();
+        private ClientAccess.Roles roles = ClientAccess.readers();
+
+        private Builder(Path directory) {
+            this.directory = Objects.requireNonNull(directory, "directory");
+        }
+
+        /** {@code deployment}: the name of the cluster, fixed at the first start. The default is {@code flotilla}. */
+        public Builder deployment(String name) {
+            deployment = Objects.requireNonNull(name, "name");
+            return this;
+        }
+
+        /** {@code id}: this server's name, fixed at the first start. Only a server that runs alone may omit it. */
+        public Builder id(String name) {
+            id = Objects.requireNonNull(name, "name");
+            return this;
+        }
+
+        /** {@code state.directory}: the default is {@code state} in the directory. */
+        public Builder stateDirectory(Path path) {
+            stateDirectory = Objects.requireNonNull(path, "path");
+            return this;
+        }
+
+        /** {@code listen}: the {@code host:port} to bind. The default is the advertised address. */
+        public Builder listenAddress(String address) {
+            listenAddress = Objects.requireNonNull(address, "address");
+            return this;
+        }
+
+        /**
+         * {@code advertise}: the {@code host:port} that servers and clients dial. The default is this server's entry in
+         * the initial members or the seeds, or else the listen address.
+         */
+        public Builder advertisedAddress(String address) {
+            advertisedAddress = Objects.requireNonNull(address, "address");
+            return this;
+        }
+
+        /**
+         * {@code initial.members}, as {@code id=host:port,...}: the servers that bootstrap the cluster. All must be up
+         * for the first start. Any other server joins through them. Leave this unchanged afterwards.
+         */
+        public Builder initialMembers(Map<String, String> addressById) {
+            initialMembers = Map.copyOf(addressById);
+            return this;
+        }
+
+        /** {@code seeds}, as {@code id=host:port,...}: further servers to join through, once the first ones are gone. */
+        public Builder seeds(Map<String, String> addressById) {
+            seeds = Map.copyOf(addressById);
+            return this;
+        }
+
+        /**
+         * {@code replicas}: the copies of each group, 1 to 31, and 3 by default. A smaller cluster has one on each
+         * server. A higher value takes effect as servers restart with it; a lower one never does.
+         */
+        public Builder replicas(int count) {
+            replicas = count;
+            return this;
+        }
+
+        /** {@code zone}: placement spreads each group over as many zones as it can. Empty by default. */
+        public Builder zone(String name) {
+            zone = Objects.requireNonNull(name, "name");
+            return this;
+        }
+
+        /**
+         * {@code tls.ca}, {@code tls.certificate} and {@code tls.key} for mutual TLS, or {@code insecure = true} for
+         * plaintext on any address. The default is plaintext on loopback only.
+         */
+        public Builder transport(NettyTransportConfig config) {
+            transport = Objects.requireNonNull(config, "config");
+            return this;
+        }
+
+        /**
+         * {@code clients.readers}, {@code clients.writers} and {@code clients.admins}: lists of client names. Without
+         * any, every client is an administrator on plaintext loopback, and is refused otherwise.
+         */
+        public Builder roles(ClientAccess.Roles clients) {
+            roles = Objects.requireNonNull(clients, "clients");
+            return this;
+        }
+
+        /**
+         * Validates and builds the settings.
+         *
+         * @throws FlotillaException.InvalidRequest if settings are invalid or conflict
+         */
+        public ServerSettings build() {
+            ServerSettings settings = new ServerSettings(this);
+            List<String> problems = new ArrayList<>();
+            if (settings.isStandalone() && !settings.listenAddress.matches(LOOPBACK)) {
+                problems.add("initial.members is not set, so the server would run alone, which needs a loopback address"
+                        + " and not " + settings.listenAddress + "; set initial.members, or seeds to join a cluster");
+            }
+            if (!settings.isStandalone() && id == null) {
+                problems.add("id is not set; give each server its own");
+            } else if (!settings.isStandalone()
+                    && listenAddress == null
+                    && advertisedAddress == null
+                    && !initialMembers.containsKey(settings.id)
+                    && !seeds.containsKey(settings.id)) {
+                problems.add("server " + id + " is not in initial.members " + settings.initialMembers.keySet()
+                        + "; correct its id, or set listen so that it joins them");
+            }
+            if (replicas < 1 || replicas > 31) {
+                problems.add("replicas must be within 1..31, not " + replicas);
+            }
+            if (!problems.isEmpty()) {
+                throw new FlotillaException.InvalidRequest(String.join("; ", problems));
+            }
+            NodeHostConfig.addressBook(initialMembers);
+            NodeHostConfig.addressBook(seeds);
+            PlacementConfig.Host anyHost = new PlacementConfig.Host("", zone, false);
+            PlacementConfig.ofRegistry(1, Map.of(settings.id, anyHost));
+            settings.peers().keySet().forEach(peer -> PlacementConfig.ofRegistry(1, Map.of(peer, anyHost)));
+            settings.hostConfig().build();
+            return settings;
+        }
+    }
+}

@@ -1,0 +1,111 @@
+package io.flotilla.server;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.NodeHost;
+import io.flotilla.Outcome;
+import io.flotilla.statemachine.Command;
+import io.flotilla.statemachine.Result;
+import io.flotilla.statemachine.SnapshotFile;
+import io.flotilla.statemachine.SnapshotFiles;
+import io.flotilla.statemachine.StateMachine;
+import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StopSignal;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * What the servers of a cluster store in their own group. A command is another such state, which is merged in. So all
+ * commands are idempotent, and need no session.
+ *
+ * @param firstGroups the number of groups to create at first; the first value of at least 0 stays
+ * @param complete whether those groups were created, and the destroyed ids of a backup recorded
+ * @param backupId the backup from which the cluster was restored; empty for none
+ * @param requiredVersion the application version that every group must require
+ * @param removed the servers that may not add themselves again
+ */
+record ServiceState(int firstGroups, boolean complete, String backupId, int requiredVersion, List<String> removed) {
+    static final ServiceState EMPTY = new ServiceState(-1, false, "", 0, List.of());
+    static final StateMachineFactory FACTORY = StateMachineFactory.inMemory((group, replica) -> new Machine());
+
+    ServiceState {
+        Objects.requireNonNull(backupId, "backupId");
+        removed = List.copyOf(removed);
+    }
+
+    static ServiceState requiring(int version) {
+        return new ServiceState(-1, false, "", version, List.of());
+    }
+
+    static ServiceState removing(String id) {
+        return new ServiceState(-1, false, "", 0, List.of(id));
+    }
+
+    /** A linearizable read. Fails with {@code Unavailable} while the group does not exist. */
+    static CompletableFuture<ServiceState> read(NodeHost host, Duration timeout) {
+        return decoded(host.query(ClusterServer.SERVER_GROUP, new byte[0], timeout));
+    }
+
+    /** Merges this state into the stored one, and returns the result. */
+    CompletableFuture<ServiceState> store(NodeHost host, Duration timeout) {
+        return decoded(host.propose(ClusterServer.SERVER_GROUP, Json.encode(this), timeout)
+                .thenApply(result -> Objects.requireNonNull(result.data())));
+    }
+
+    private static CompletableFuture<ServiceState> decoded(CompletableFuture<byte[]> answer) {
+        return answer.handle((bytes, cause) -> {
+            if (cause != null) {
+                FlotillaException failure = Await.unwrap(cause);
+                throw new FlotillaException.Unavailable(
+                        Outcome.UNKNOWN, "the servers' own group does not answer: " + failure.getMessage(), failure);
+            }
+            return Json.decode(bytes, ServiceState.class);
+        });
+    }
+
+    private ServiceState merge(ServiceState other) {
+        return new ServiceState(
+                firstGroups >= 0 ? firstGroups : other.firstGroups,
+                complete || other.complete,
+                firstGroups >= 0 ? backupId : other.backupId,
+                Math.max(requiredVersion, other.requiredVersion),
+                Stream.concat(removed.stream(), other.removed.stream())
+                        .distinct()
+                        .sorted()
+                        .toList());
+    }
+
+    private static final class Machine implements StateMachine {
+        private ServiceState state = EMPTY;
+
+        @Override
+        public Result update(Command command) {
+            try {
+                state = state.merge(Json.decode(command.copyBytes(), ServiceState.class));
+            } catch (FlotillaException.InvalidRequest e) {
+                // Only a stray proposal of the application is malformed, and every replica ignores it alike.
+            }
+            return Result.of(Json.encode(state));
+        }
+
+        @Override
+        public Object lookup(Object query) {
+            return Json.encode(state);
+        }
+
+        @Override
+        public void saveSnapshot(OutputStream out, SnapshotFiles files, StopSignal stop) throws IOException {
+            out.write(Json.encode(state));
+        }
+
+        @Override
+        public void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) throws IOException {
+            state = Json.decode(in.readAllBytes(), ServiceState.class);
+        }
+    }
+}

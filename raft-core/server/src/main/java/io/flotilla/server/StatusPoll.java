@@ -1,0 +1,222 @@
+package io.flotilla.server;
+
+import io.flotilla.GroupState;
+import io.flotilla.NodeHost;
+import io.flotilla.model.MemberRole;
+import io.flotilla.placement.ClusterView;
+import io.flotilla.placement.GroupCondition;
+import io.flotilla.placement.Move;
+import io.flotilla.placement.MoveProgress;
+import io.flotilla.placement.PlacementConfig;
+import io.flotilla.placement.Planner;
+import io.flotilla.server.ClusterStatus.Report;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Asks all servers for their state. It needs no quorum, and wakes none of the application's groups. Blocks. */
+record StatusPoll(ServerParts server, LocalReport local) {
+    private static final Duration ASK = Duration.ofSeconds(2);
+    private static final int MAX_PAGE = 20_000;
+
+    /** @param groups the application's, including those that only the registry knows */
+    private record Found(ClusterView view, List<ClusterView.Group> groups, boolean registryAnswered) {}
+
+    ClusterStatus cluster() {
+        NodeHost host = server.host();
+        PlacementConfig cached = host.placement().cached();
+        SortedSet<String> ids =
+                new TreeSet<>(cached != null ? cached.hosts().keySet() : server.settings().peers().keySet());
+        ids.add(server.id());
+        Map<String, CompletableFuture<@Nullable Report>> asked = reports(ids);
+        var fresh = host.placement().read(ASK).exceptionally(noQuorum -> null);
+        Found found = find();
+        Await.get(fresh);
+        PlacementConfig config = host.placement().cached();
+        SortedSet<String> all = new TreeSet<>(config == null ? ids : config.hosts().keySet());
+        found.view.groups().forEach(group -> group.replicas().forEach(replica -> all.add(replica.hostId())));
+        asked.putAll(reports(all.stream().filter(id -> !asked.containsKey(id)).toList()));
+        List<ClusterStatus.Server> servers = new ArrayList<>();
+        for (String id : all) {
+            servers.add(serverOf(id, config, found, Await.get(asked.getOrDefault(id, none()))));
+        }
+        return new ClusterStatus(
+                server.settings().deployment(),
+                server.id(),
+                config == null ? 0 : config.replicas(),
+                found.groups.size(),
+                (int) found.groups.stream().filter(group -> group.leader().isEmpty()).count(),
+                (int) found.view.groups().stream().filter(ClusterView.Group::isMoving).count(),
+                config == null ? 0 : plannedMoves(config, found.view),
+                servers.stream().mapToInt(each -> each.report().requiredVersion()).max().orElse(0),
+                servers,
+                problems(config, found, servers));
+    }
+
+    AdminCall.Groups groups(long firstId, int limit) {
+        Found found = find();
+        return new AdminCall.Groups(found.groups.stream()
+                .filter(group -> group.groupId() >= firstId)
+                .limit(Math.max(1, Math.min(limit, MAX_PAGE)))
+                .map(group -> new GroupStatus(
+                        group.groupId(),
+                        group.leader(),
+                        group.term(),
+                        group.commitIndex(),
+                        group.replicas().stream()
+                                .map(replica -> replicaOf(replica, group, found.view))
+                                .toList()))
+                .toList());
+    }
+
+    /** A new map of the servers' reports. A future has null if its server does not answer. */
+    Map<String, CompletableFuture<@Nullable Report>> reports(Collection<String> ids) {
+        Map<String, CompletableFuture<@Nullable Report>> reports = new TreeMap<>();
+        byte[] request = Json.encode(AdminCall.Request.NONE.to("", ASK));
+        for (String id : ids) {
+            reports.put(
+                    id,
+                    id.equals(server.id())
+                            ? CompletableFuture.completedFuture(local.get())
+                            : server.host()
+                                    .calls()
+                                    .call(id, AdminCall.REPORT.name(), request, ASK)
+                                    .handle((bytes, cause) -> cause == null ? AdminCall.REPORT.decode(bytes) : null));
+        }
+        return reports;
+    }
+
+    private static CompletableFuture<@Nullable Report> none() {
+        return CompletableFuture.completedFuture(null);
+    }
+
+    private Found find() {
+        CompletableFuture<@Nullable SortedMap<Long, GroupState>> listed =
+                server.host().groups().listAll(ASK).handle((groups, noQuorum) -> groups);
+        ClusterView view = Await.get(server.host().placement().observe(ASK));
+        SortedMap<Long, GroupState> registry = Await.get(listed);
+        SortedMap<Long, ClusterView.Group> groups = new TreeMap<>();
+        view.groups().forEach(group -> groups.put(group.groupId(), group));
+        if (registry != null) {
+            registry.forEach((id, state) -> {
+                if (state == GroupState.DESTROYED) {
+                    groups.remove(id);
+                } else {
+                    groups.putIfAbsent(id, new ClusterView.Group(id, "", 0, 0, 0, List.of()));
+                }
+            });
+        }
+        groups.keySet().removeIf(ClusterServer::isReserved);
+        return new Found(view, List.copyOf(groups.values()), registry != null);
+    }
+
+    private ClusterStatus.Server serverOf(
+            String id, @Nullable PlacementConfig config, Found found, @Nullable Report report) {
+        int replicas = 0;
+        int leaders = 0;
+        long maxLag = 0;
+        for (ClusterView.Group group : found.groups) {
+            leaders += group.leader().equals(id) ? 1 : 0;
+            for (ClusterView.Replica replica : group.replicas()) {
+                if (replica.hostId().equals(id)) {
+                    replicas++;
+                    maxLag = Math.max(maxLag, GroupCondition.lagOf(replica, group));
+                }
+            }
+        }
+        PlacementConfig.Host entry = config == null ? null : config.hosts().get(id);
+        boolean leaving = config != null && (entry == null || entry.leaving());
+        String moves = "";
+        if (config != null && leaving) {
+            moves = MoveProgress.describeLeaving(config, found.view, id);
+        } else if (config != null && isChanging(id, found.view)) {
+            moves = MoveProgress.describeJoining(config, found.view, id);
+        }
+        String address = server.host().addresses().getOrDefault(id, entry == null ? "" : entry.address());
+        return new ClusterStatus.Server(
+                id,
+                address,
+                entry == null ? "" : entry.zone(),
+                report != null,
+                leaving,
+                replicas,
+                leaders,
+                maxLag,
+                moves,
+                report == null ? Report.NONE : report);
+    }
+
+    private static boolean isChanging(String id, ClusterView view) {
+        return view.groups().stream()
+                .flatMap(group -> group.replicas().stream())
+                .anyMatch(replica -> replica.hostId().equals(id) && (replica.isJoining() || replica.lost()));
+    }
+
+    private static int plannedMoves(PlacementConfig config, ClusterView view) {
+        return (int) Planner.plan(config, view).stream()
+                .filter(move -> move.reason() != Move.Reason.LEADER)
+                .count();
+    }
+
+    private static GroupStatus.Replica replicaOf(ClusterView.Replica replica, ClusterView.Group group, ClusterView view) {
+        boolean damaged = replica.damage() != ClusterView.Damage.NONE && replica.problem().isEmpty();
+        return new GroupStatus.Replica(
+                replica.hostId(),
+                GroupCondition.stateOf(replica, view),
+                !replica.isMoving() ? "" : replica.target() == MemberRole.LEAVING ? "leaving" : "joining",
+                GroupCondition.lagOf(replica, group),
+                damaged ? "its state is damaged" : replica.problem());
+    }
+
+    private List<String> problems(@Nullable PlacementConfig config, Found found, List<ClusterStatus.Server> servers) {
+        List<String> problems = new ArrayList<>();
+        Predicate<String> isUp = id -> found.view.hosts().containsKey(id)
+                && found.view.hosts().getOrDefault(id, ClusterView.Host.UP).up();
+        List<ClusterStatus.Server> down = servers.stream().filter(each -> !each.up()).toList();
+        if (servers.size() > 2 && down.size() == servers.size() - 1) {
+            problems.add(server.id() + " reaches no other server, so this status may show only its own isolation");
+        }
+        for (ClusterStatus.Server each : down) {
+            problems.add(
+                    isUp.test(each.id())
+                            ? "host " + each.id() + " is up, but does not answer as a server; upgrade it if this lasts"
+                            : "server " + each.id() + " is down or unreachable, with " + each.replicas()
+                                    + " replicas; start it, with an empty directory if its disk is lost, or remove it");
+        }
+        if (config != null && !found.registryAnswered) {
+            problems.add("the metadata group does not answer, so no replica can move, and groups may be missing from"
+                    + " this status; bring back the servers that are down");
+        }
+        for (GroupCondition condition : GroupCondition.values()) {
+            condition
+                    .describe(found.groups, found.view, isUp)
+                    .ifPresent(text -> problems.add(text + "; " + remedy(condition)));
+        }
+        String obstacle = MoveProgress.obstacle(found.view);
+        if (!obstacle.isEmpty()) {
+            problems.add("a move is waiting: " + obstacle);
+        }
+        return problems;
+    }
+
+    private static String remedy(GroupCondition condition) {
+        return switch (condition) {
+            case ELECTING -> "wait for an election; if this lasts, check the network and the servers' logs";
+            case NO_QUORUM -> "bring back a majority of their servers; if those are gone, restore a backup or repair";
+            case LOST_QUORUM -> "restore a backup, or see flotilla repair";
+            case QUARANTINED -> "fix the cause in that server's log, then run flotilla resume or flotilla rebuild";
+            case MISSING_REPLICA -> "flotilla groups names the server; if this lasts, read its log";
+            case LOST_REPLICA -> "wait while placement rebuilds it";
+            case LAGGING -> "check that server's disk and network; flotilla groups names it";
+        };
+    }
+}

@@ -1,0 +1,167 @@
+package io.flotilla.server;
+
+import static io.flotilla.server.TestCluster.GROUPS;
+import static io.flotilla.server.TestCluster.TIMEOUT;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.GroupState;
+import io.flotilla.Outcome;
+import io.flotilla.StoppedHost;
+import io.flotilla.config.GroupConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class BackupTest {
+    private static final Consumer<String> QUIET = line -> {};
+
+    private final Path root;
+    private final Path backup;
+
+    BackupTest(@TempDir Path root) {
+        this.root = root;
+        this.backup = root.resolve("backup");
+    }
+
+    @Test
+    @Tag("long")
+    void serviceIsRestoredOntoMoreServersWithItsVersionAndUsedIds() {
+        Consumer<ClusterServer.Builder> build = builder -> builder.host(host -> host.applicationVersion(3));
+        try (TestCluster old = new TestCluster(root, "old", "a", "b", "c")) {
+            old.adjust = build;
+            old.startReady("a", "b", "c");
+            old.write(1);
+            old.write(1);
+            old.server("a").host().groups().destroy(2, TIMEOUT).join();
+            old.admin().requireVersion(3, TIMEOUT, QUIET);
+            old.stop("b");
+            assertThat(old.admin().backup(backup, TIMEOUT, QUIET).groups()).hasSize(GROUPS - 1);
+            old.write(1);
+        }
+        try (TestCluster restored = new TestCluster(root, "new", "p", "q", "r", "s")) {
+            restored.adjust = build.andThen(builder -> builder.groups(9));
+            List.of("p", "q", "r").forEach(id -> restore(restored, id));
+            List.of("q", "r", "s").forEach(restored::start);
+            ServerStartTest.awaitProblem(restored.start("p"), "but s has no backup");
+            restored.wipe("s");
+            restore(restored, "s");
+            restored.startReady("s");
+
+            ClusterStatus status = restored.awaitSettled();
+            assertThat(status.groups()).isEqualTo(GROUPS - 1);
+            assertThat(status.requiredVersion()).isEqualTo(3);
+            assertThat(restored.write(1)).isEqualTo(3);
+            assertThat(restored.count(3)).isZero();
+            assertThat(restored.server("p").host().groups().state(2, TIMEOUT).join())
+                    .isEqualTo(GroupState.DESTROYED);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void vetoedBackupIsNotWholeAndItsDirectoryCanBeUsedAgain() {
+        AtomicBoolean veto = new AtomicBoolean(true);
+        try (TestCluster alone = new TestCluster(root, "old")) {
+            alone.adjust = builder -> builder.extension(new ServerExtension() {
+                @Override
+                public String beginBackup(Duration timeout) {
+                    return "token";
+                }
+
+                @Override
+                public void finishBackup(String begun, Duration timeout) {
+                    if (veto.getAndSet(false)) {
+                        throw new FlotillaException.Unavailable(Outcome.NOT_APPLIED, "changed since " + begun, null);
+                    }
+                }
+            });
+            ClusterAdmin admin = alone.startReady("a").admin();
+
+            assertThatThrownBy(() -> admin.backup(backup, TIMEOUT, QUIET)).hasMessageContaining("changed since token");
+            assertThatThrownBy(() -> Backup.verify(backup, QUIET)).hasMessageContaining("it was interrupted");
+
+            assertThat(admin.backup(backup, TIMEOUT, QUIET)).isEqualTo(Backup.verify(backup, QUIET));
+            assertThatThrownBy(() -> admin.backup(backup, TIMEOUT, QUIET)).hasMessageContaining("overwrites nothing");
+            assertThat(alone.directory("a").resolve("exports")).isEmptyDirectory();
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void badBackupIsRefusedBeforeAnythingIsWritten() throws IOException {
+        takeBackup();
+        Path manifest = backup.resolve(Backup.MANIFEST);
+        String text = Files.readString(manifest);
+        Path file = backup.resolve(Backup.fileOf(GROUPS));
+        byte[] bytes = Files.readAllBytes(file);
+        TestCluster next = new TestCluster(root, "new");
+
+        assertThatThrownBy(() -> restore(new TestCluster(root, "old"), "b")).hasMessageContaining("a new name");
+        Files.writeString(manifest, text.replace("\"replicas\": 3", "\"replicas\": 1"));
+        assertRefused(next, "does not match manifest.sha256");
+        String outside = text.replace("\"group-1.snapshot", "\"../group-1.snapshot");
+        Files.writeString(manifest, outside);
+        Files.write(backup.resolve(Backup.CHECKSUM), Backup.checksumOf(outside.getBytes(UTF_8)));
+        assertRefused(next, "with the file ../group-1.snapshot");
+        Files.writeString(manifest, text);
+        Files.write(backup.resolve(Backup.CHECKSUM), Backup.checksumOf(text.getBytes(UTF_8)));
+        Files.delete(file);
+        Files.createSymbolicLink(file, Files.write(root.resolve("copy"), bytes));
+        assertRefused(next, "is a link");
+        Files.delete(file);
+        bytes[bytes.length / 2] ^= 1;
+        Files.write(file, bytes);
+        assertRefused(next, "does not have the size and checksum");
+    }
+
+    @Test
+    @Tag("slow")
+    void interruptedRestoreBlocksTheStartAndIsContinued() {
+        Backup taken = takeBackup();
+        try (TestCluster next = new TestCluster(root, "new")) {
+            ServerSettings settings = next.settings("a").build();
+            var begun = new ServerRecord.Restore(taken.id(), List.of("a"), 0, List.of());
+            ServerRecord.of(settings, ServerRecord.Origin.RESTORING, begun).write(settings);
+            try (StoppedHost host = StoppedHost.open(settings.hostConfig().build())) {
+                host.importSnapshot(GroupConfig.founding(1, 1, Map.of(1L, "a")), backup.resolve(Backup.fileOf(1)));
+            }
+            assertThatThrownBy(() -> next.start("a")).hasMessageContaining("unfinished restore; repeat it");
+
+            restore(next, "a");
+            restore(next, "a");
+
+            assertThat(next.startReady("a").write(GROUPS)).isEqualTo(2);
+            next.stop("a");
+            assertThatThrownBy(() -> restore(next, "a")).hasMessageContaining("overwrites nothing");
+        }
+    }
+
+    private Backup takeBackup() {
+        try (TestCluster alone = new TestCluster(root, "old").startReady("a")) {
+            alone.write(GROUPS);
+            return alone.admin().backup(backup, TIMEOUT, QUIET);
+        }
+    }
+
+    private void restore(TestCluster cluster, String id) {
+        StoppedServer.restore(cluster.settings(id).build(), backup, QUIET);
+    }
+
+    private void assertRefused(TestCluster cluster, String message) {
+        assertThatThrownBy(() -> restore(cluster, "a"))
+                .isInstanceOf(FlotillaException.BadSnapshot.class)
+                .hasMessageContaining(message);
+        assertThat(cluster.directory("a")).doesNotExist();
+    }
+}

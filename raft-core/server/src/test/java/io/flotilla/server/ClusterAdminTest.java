@@ -1,0 +1,135 @@
+package io.flotilla.server;
+
+import static io.flotilla.server.TestCluster.GROUPS;
+import static io.flotilla.server.TestCluster.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.GroupInfo;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("long")
+class ClusterAdminTest {
+    private static final Consumer<String> QUIET = line -> {};
+
+    private final TestCluster cluster;
+    private final ClusterAdmin admin;
+
+    ClusterAdminTest(@TempDir Path root) {
+        cluster = new TestCluster(root, "orders", "a", "b", "c").startReady("a", "b", "c");
+        admin = cluster.admin();
+    }
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    @Test
+    void restartIsCheckedAndStatusNeedsNoQuorum() {
+        cluster.awaitSettled();
+        assertThat(admin.drain("a", TIMEOUT)).isEmpty();
+        assertThat(admin.checkStop("a", TIMEOUT)).isEmpty();
+        assertThat(admin.checkStop("b", TIMEOUT)).containsKey(1L);
+        assertThat(admin.status(TIMEOUT).servers().get(0))
+                .matches(server -> server.leaders() == 0 && server.report().draining());
+        assertThatThrownBy(() -> admin.drain("z", TIMEOUT)).hasMessageContaining("the servers are [a, b, c]");
+
+        cluster.stop("a", "b");
+
+        ClusterStatus status = cluster.awaitStatus(found -> found.leaderless() == GROUPS);
+        assertThat(status.problems()).anyMatch(line -> line.startsWith("4 of 4 groups have no leader"));
+        assertThat(admin.group(1, TIMEOUT).orElseThrow().replicas())
+                .filteredOn(replica -> replica.state().equals("down"))
+                .hasSize(2);
+        assertThat(admin.group(99, TIMEOUT)).isEmpty();
+        assertThatThrownBy(() -> admin.checkStop("a", TIMEOUT)).isInstanceOf(FlotillaException.Unavailable.class);
+    }
+
+    @Test
+    void liveAndDeadServersAreRetiredAndStayOut() {
+        cluster.write(1);
+        assertThat(admin.remove("a", false, TIMEOUT, QUIET).orElseThrow()).contains("2 copies in place of 3");
+        cluster.startReady("d");
+        assertThat(admin.remove("a", false, TIMEOUT, QUIET)).isEmpty();
+        ServerStartTest.awaitProblem(cluster.server("a"), "this server was removed");
+        cluster.wipe("a");
+        ServerStartTest.awaitProblem(cluster.start("a"), "this server was removed");
+        cluster.stop("a");
+        cluster.awaitSettled();
+
+        cluster.stop("b");
+        assertThat(admin.remove("b", true, TIMEOUT, QUIET)).isEmpty();
+
+        ClusterStatus status = cluster.awaitSettled();
+        assertThat(status.servers()).extracting(ClusterStatus.Server::id).containsExactly("c", "d");
+        assertThat(status.replicas()).isEqualTo(2);
+        assertThat(cluster.write(1)).isEqualTo(2);
+    }
+
+    @Test
+    void divergedReplicaIsFoundAndRebuilt() {
+        cluster.miscounting.add("c");
+        cluster.write(2);
+        assertThat(admin.check(2, TIMEOUT).divergent()).containsExactly("c");
+        cluster.miscounting.clear();
+
+        assertThat(admin.rebuild("c", OptionalLong.of(2), TIMEOUT, QUIET)).isEmpty();
+        assertThat(admin.check(2, TIMEOUT).isConsistent()).isTrue();
+
+        assertThat(admin.rebuild("b", OptionalLong.empty(), TIMEOUT, QUIET)).isEmpty();
+        assertThat(cluster.server("b").host().info(GROUPS).replicaId()).isGreaterThan(3);
+        assertThatThrownBy(() -> admin.rebuild("b", OptionalLong.of(99), TIMEOUT, QUIET))
+                .hasMessageContaining("no replica of group 99");
+    }
+
+    @Test
+    void quarantinedReplicaIsResumed() {
+        admin.drain("c", TIMEOUT);
+        cluster.throwing.add("c");
+        cluster.write(3);
+        cluster.awaitStatus(status -> status.problems().stream().anyMatch(line -> line.contains("quarantined replica: 3")));
+        cluster.throwing.clear();
+
+        assertThat(admin.resume("c", TIMEOUT).started()).containsExactly(3L);
+
+        admin.undrain("c", TIMEOUT);
+        cluster.awaitSettled();
+        assertThat(admin.check(3, TIMEOUT).isConsistent()).isTrue();
+    }
+
+    @Test
+    void versionIsRequiredOfAllGroupsOnceAllServersHaveIt() {
+        cluster.adjust = builder -> builder.host(host -> host.applicationVersion(2));
+        for (String id : new String[] {"a", "b", "c"}) {
+            assertThatThrownBy(() -> admin.requireVersion(2, TIMEOUT, QUIET))
+                    .isInstanceOf(FlotillaException.Unsupported.class)
+                    .hasMessageContaining("c has version 0");
+            cluster.stop(id);
+            cluster.startReady(id);
+        }
+
+        admin.requireVersion(2, TIMEOUT, QUIET);
+
+        assertThat(versionOf(GROUPS)).isEqualTo(2);
+        cluster.server("a").createGroup(50, TIMEOUT).join();
+        assertThat(cluster.server("a").host().membership(50, TIMEOUT).join().membership().features().applicationVersion())
+                .isEqualTo(2);
+        cluster.server("a").host().groups().create(51, TIMEOUT).join();
+        await().atMost(Duration.ofSeconds(30)).ignoreExceptions().until(() -> versionOf(51) == 2);
+    }
+
+    private int versionOf(long group) {
+        GroupInfo info = cluster.server("b").host().info(group);
+        return info.membership().features().applicationVersion();
+    }
+}

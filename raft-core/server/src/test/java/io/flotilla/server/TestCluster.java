@@ -1,0 +1,213 @@
+package io.flotilla.server;
+
+import static org.awaitility.Awaitility.await;
+
+import io.flotilla.ClusterClient;
+import io.flotilla.StateHash;
+import io.flotilla.statemachine.Command;
+import io.flotilla.statemachine.Result;
+import io.flotilla.statemachine.SnapshotFile;
+import io.flotilla.statemachine.SnapshotFiles;
+import io.flotilla.statemachine.StateMachine;
+import io.flotilla.statemachine.StateMachineFactory;
+import io.flotilla.statemachine.StopSignal;
+import io.flotilla.transport.NettyTransport;
+import io.flotilla.transport.NettyTransportConfig;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.agrona.IoUtil;
+
+/** Servers on loopback whose groups count commands. Public for the tests of the tool. */
+public final class TestCluster implements AutoCloseable {
+    public static final Duration TIMEOUT = Duration.ofSeconds(60);
+    public static final int GROUPS = 4;
+
+    /** Below the ephemeral range, so that no outgoing connection takes a port before its server. */
+    private static final AtomicInteger NEXT_PORT =
+            new AtomicInteger(12_000 + (int) (ProcessHandle.current().pid() % 100) * 100);
+
+    /** The servers whose state machines throw, and those that count twice. */
+    public final Set<String> throwing = ConcurrentHashMap.newKeySet();
+
+    public final Set<String> miscounting = ConcurrentHashMap.newKeySet();
+    public Consumer<ClusterServer.Builder> adjust = builder -> {};
+
+    private final Path root;
+    private final String deployment;
+    private final List<String> members;
+    private final Map<String, String> addresses = new TreeMap<>();
+    private final Map<String, ClusterServer> running = new TreeMap<>();
+    private final List<ClusterClient> clients = new ArrayList<>();
+
+    public TestCluster(Path root, String deployment, String... initialMembers) {
+        this.root = root;
+        this.deployment = deployment;
+        this.members = List.of(initialMembers);
+    }
+
+    /** Starts these servers, and waits until they are ready. */
+    public TestCluster startReady(String... ids) {
+        List<ClusterServer> started = List.of(ids).stream().map(this::start).toList();
+        started.forEach(server -> server.ready(TIMEOUT).join());
+        return this;
+    }
+
+    public ClusterServer start(String id) {
+        return start(settings(id).build());
+    }
+
+    public ClusterServer start(ServerSettings settings) {
+        ClusterServer.Builder builder =
+                ClusterServer.builder(settings, factory(settings.id())).groups(GROUPS);
+        adjust.accept(builder);
+        ClusterServer server = builder.start();
+        running.put(settings.id(), server);
+        return server;
+    }
+
+    public StateMachineFactory factory(String id) {
+        return StateMachineFactory.inMemory((group, replica) -> new Counter(id));
+    }
+
+    public ServerSettings.Builder settings(String id) {
+        Map<String, String> initial = new TreeMap<>();
+        members.forEach(member -> initial.put(member, address(member)));
+        return ServerSettings.builder(directory(id))
+                .deployment(deployment)
+                .id(id)
+                .listenAddress(address(id))
+                .initialMembers(initial);
+    }
+
+    public Path directory(String id) {
+        return root.resolve(deployment + "-" + id);
+    }
+
+    public String address(String id) {
+        return addresses.computeIfAbsent(id, unused -> "127.0.0.1:" + freePort());
+    }
+
+    public ClusterServer server(String id) {
+        return Objects.requireNonNull(running.get(id), id);
+    }
+
+    public void stop(String... ids) {
+        for (String id : ids) {
+            Objects.requireNonNull(running.remove(id), id).close();
+        }
+    }
+
+    public void wipe(String id) {
+        stop(id);
+        IoUtil.delete(directory(id).toFile(), false);
+    }
+
+    /** The shared client, whose seeds are the servers that were named before its first use. */
+    public ClusterClient client() {
+        if (clients.isEmpty()) {
+            var transport = NettyTransport.factory(NettyTransportConfig.loopback());
+            clients.add(ClusterClient.connect(deployment, List.copyOf(addresses.values()), transport));
+        }
+        return clients.get(0);
+    }
+
+    public ClusterAdmin admin() {
+        return ClusterAdmin.of(client());
+    }
+
+    public long write(long group) {
+        return client().sessions().propose(group, new byte[1], TIMEOUT).join().value();
+    }
+
+    public long count(long group) {
+        return ByteBuffer.wrap(Objects.requireNonNull(
+                        client().query(group, new byte[0], TIMEOUT).join()))
+                .getLong();
+    }
+
+    /** Waits for a status with this property, and returns it. */
+    public ClusterStatus awaitStatus(Predicate<ClusterStatus> condition) {
+        return await().atMost(TIMEOUT).until(() -> admin().status(TIMEOUT), condition);
+    }
+
+    /** Waits until the cluster is healthy, and nothing moves. */
+    public ClusterStatus awaitSettled() {
+        return awaitStatus(status -> status.isHealthy() && status.moving() + status.plannedMoves() == 0);
+    }
+
+    @Override
+    public void close() {
+        clients.forEach(ClusterClient::close);
+        running.values().parallelStream().forEach(ClusterServer::close);
+    }
+
+    private static int freePort() {
+        while (true) {
+            int port = NEXT_PORT.getAndIncrement();
+            try (ServerSocket probe = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+                return probe.getLocalPort();
+            } catch (IOException e) {
+                // taken; the next one is tried
+            }
+        }
+    }
+
+    private final class Counter implements StateMachine {
+        /** Makes an export longer than one chunk. */
+        private static final int PADDING_BYTES = 1_200_000;
+
+        private final String server;
+        private long count;
+
+        Counter(String server) {
+            this.server = server;
+        }
+
+        @Override
+        public Result update(Command command) {
+            if (throwing.contains(server)) {
+                throw new IllegalStateException("a bug");
+            }
+            count += miscounting.contains(server) ? 2 : 1;
+            return Result.of(count);
+        }
+
+        @Override
+        public Object lookup(Object query) {
+            if (!(query instanceof byte[]) && !query.equals(StateHash.QUERY)) {
+                throw new IllegalArgumentException("unknown query");
+            }
+            return ByteBuffer.allocate(Long.BYTES).putLong(count).array();
+        }
+
+        @Override
+        public void saveSnapshot(OutputStream out, SnapshotFiles files, StopSignal stop) throws IOException {
+            new DataOutputStream(out).writeLong(count);
+            out.write(new byte[PADDING_BYTES]);
+        }
+
+        @Override
+        public void recoverFromSnapshot(InputStream in, List<SnapshotFile> files, StopSignal stop) throws IOException {
+            count = new DataInputStream(in).readLong();
+            in.skipNBytes(PADDING_BYTES);
+        }
+    }
+}
