@@ -146,8 +146,10 @@ class ClientTransportTest {
     @Test
     void everyAddressOfANameIsTried() throws Exception {
         int port = HostAddress.parse(rig.server(PLAIN).localAddress()).port();
-        ClientTransport client = rig.client(PLAIN, name ->
-                new InetAddress[] {InetAddress.getByName("127.0.0.2"), InetAddress.getByName("127.0.0.1")});
+        ClientTransport client =
+                rig.client(PLAIN, name -> new InetAddress[] {
+                    InetAddress.getByAddress(new byte[] {127, 0, 0, 2}), InetAddress.getLoopbackAddress()
+                });
         ClientEnd.dial(client, "localhost:" + port).awaitFrames(1);
     }
 
