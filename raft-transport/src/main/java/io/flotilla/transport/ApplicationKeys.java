@@ -6,7 +6,6 @@ import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -29,19 +28,12 @@ final class ApplicationKeys extends X509ExtendedKeyManager {
     private final OwnCertificate own;
     private final ApplicationTrust trust;
     private final ManagerCalls calls;
-    private final InstantSource time;
 
-    ApplicationKeys(
-            X509ExtendedKeyManager manager,
-            OwnCertificate own,
-            ApplicationTrust trust,
-            ManagerCalls calls,
-            InstantSource time) {
+    ApplicationKeys(X509ExtendedKeyManager manager, OwnCertificate own, ApplicationTrust trust, ManagerCalls calls) {
         this.manager = manager;
         this.own = own;
         this.trust = trust;
         this.calls = calls;
-        this.time = time;
     }
 
     /**
@@ -102,7 +94,7 @@ final class ApplicationKeys extends X509ExtendedKeyManager {
         } catch (SSLPeerUnverifiedException e) {
             return String.valueOf(e.getMessage());
         }
-        Instant now = time.instant();
+        Instant now = Instant.now();
         String problem = own.usageProblem(chain[0], server);
         for (int i = 0; problem == null && i < chain.length; i++) {
             problem = OwnCertificate.validityProblem(chain[i], now);

@@ -3,6 +3,7 @@ package io.flotilla.transport;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
@@ -50,7 +51,8 @@ record OwnCertificate(PeerCertificate.Rule rule, @Nullable String hostId) {
             return null;
         }
         return "the certificate of " + certificate.getSubjectX500Principal()
-                + (now.isAfter(end) ? " expired at " + end : " is not valid before " + begin) + ", and it is " + now
+                + (now.isAfter(end) ? " expired at " + end : " is not valid before " + begin) + ", and it is "
+                + now.truncatedTo(ChronoUnit.SECONDS)
                 + " now: renew it, or correct the clock";
     }
 

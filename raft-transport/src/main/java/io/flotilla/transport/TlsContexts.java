@@ -91,7 +91,7 @@ final class TlsContexts implements AutoCloseable {
         this.steps = steps;
         try {
             ApplicationTrust trust = new ApplicationTrust(managers.trustManager(), managerCalls);
-            keys = new ApplicationKeys(managers.keyManager(), own, trust, managerCalls, InstantSource.system());
+            keys = new ApplicationKeys(managers.keyManager(), own, trust, managerCalls);
             trust.probe(keys.requireOwnChain(), own);
             replaceEndpoints(own.isClient() ? TlsEndpoints.ofClient(keys, trust) : TlsEndpoints.of(keys, trust));
         } catch (SSLException | RuntimeException e) {
