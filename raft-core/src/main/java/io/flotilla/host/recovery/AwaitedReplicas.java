@@ -19,6 +19,7 @@ import io.flotilla.request.Futures;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /** Finds the groups that wait for replicas which a host has lost. Thread safe. */
 final class AwaitedReplicas {
@@ -49,6 +50,10 @@ final class AwaitedReplicas {
                     in -> new Answer(
                             in.getLong(), in.getLong(), GROUPS.decoder().apply(in))));
 
+    /** The request is a group id. The answer is whether the host has a replica of the group, running or not. */
+    private static final HostService<Long, Boolean> RECORDED_SERVICE =
+            new HostService<>("flotilla.member.recorded", ServiceCodec.LONG, ServiceCodec.BOOLEAN);
+
     private final RecoveryContext host;
 
     AwaitedReplicas(RecoveryContext host) {
@@ -58,6 +63,11 @@ final class AwaitedReplicas {
                 .register(
                         SERVICE,
                         hostId -> CompletableFuture.supplyAsync(() -> count(hostId), host.engine()::runOnPool));
+        host.hostCalls()
+                .register(
+                        RECORDED_SERVICE,
+                        groupId -> CompletableFuture.completedFuture(
+                                host.lifecycle().slots.recorded(groupId) != null));
     }
 
     CompletableFuture<Answer> ask(String peer) {
@@ -79,6 +89,19 @@ final class AwaitedReplicas {
                         cause -> Futures.toFlotillaException(cause) instanceof FlotillaException.GroupDestroyed
                                 ? CompletableFuture.completedFuture(false)
                                 : CompletableFuture.failedFuture(cause));
+    }
+
+    /** Whether another placement host has a replica of the group, or does not answer. Never fails. */
+    CompletableFuture<Boolean> mayExistElsewhere(long groupId) {
+        PlacementConfig config = host.copies().config();
+        List<CompletableFuture<Boolean>> answers = Stream.ofNullable(config)
+                .flatMap(known -> known.hosts().keySet().stream())
+                .filter(peer -> !peer.equals(host.hostId()))
+                .map(peer -> host.hostCalls()
+                        .call(peer, RECORDED_SERVICE, groupId, host.requests().attemptTimeout())
+                        .exceptionally(cause -> true))
+                .toList();
+        return Futures.allSettled(answers).thenApply(done -> answers.stream().anyMatch(CompletableFuture::join));
     }
 
     private boolean hasLostOwnVoter(long groupId, Membership membership) {

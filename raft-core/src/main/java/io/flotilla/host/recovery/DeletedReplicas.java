@@ -11,6 +11,7 @@ import io.flotilla.request.Futures;
 import io.flotilla.spi.WriteBatch;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
@@ -113,9 +114,12 @@ final class DeletedReplicas {
             } else if (nowNs - wait.askAtNs >= 0 && questions++ < QUESTIONS_PER_POLL) {
                 wait.pauseNs = Math.min(2 * wait.pauseNs, MAX_PAUSE_NS);
                 wait.askAtNs = nowNs + wait.pauseNs;
+                // A group is also unknown while its other members are down or starting.
                 var unused = awaited.askLeader(groupId)
-                        .exceptionally(cause ->
-                                !(Futures.toFlotillaException(cause) instanceof FlotillaException.UnknownGroup))
+                        .exceptionallyCompose(
+                                cause -> Futures.toFlotillaException(cause) instanceof FlotillaException.UnknownGroup
+                                        ? awaited.mayExistElsewhere(groupId)
+                                        : CompletableFuture.completedFuture(true))
                         .thenAccept(stillWaits -> {
                             if (!stillWaits) {
                                 end(groupId, wait);

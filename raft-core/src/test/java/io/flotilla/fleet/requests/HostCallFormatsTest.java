@@ -111,6 +111,12 @@ class HostCallFormatsTest {
     }
 
     @Test
+    void recordedReplica() {
+        assertAnswer("h1", "flotilla.member.recorded", i64(GROUP), "01");
+        assertAnswer("h1", "flotilla.member.recorded", i64(GROUP + 1), "00");
+    }
+
+    @Test
     void verifiedMember() {
         assertAnswer("h1", "flotilla.member.verify", i64(GROUP) + i64(1), "00");
         fleet.stage.runFor(1_000);

@@ -24,6 +24,7 @@ class HostCallFuzzTest {
             "member.states",
             "member.silent",
             "member.awaited",
+            "member.recorded",
             "registry.create",
             "registry.existing",
             "placement.report",
