@@ -30,13 +30,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class LostReplicas {
     private static final int LEADERS_PER_POLL = 64;
+    /** How long a peer without contact counts: after the start if it has never answered, or after its last answer. */
+    private static final long SILENCE_NS = 30_000_000_000L;
+
+    private record Reply(Answer answer, long atNs) {}
 
     private final RecoveryContext host;
     private final AwaitedReplicas awaited;
     private final PeerIncarnations incarnations;
+    private final long startedNs;
 
     /** By peer: its last answer. */
-    private final Map<String, Answer> answers = new ConcurrentSkipListMap<>();
+    private final Map<String, Reply> replies = new ConcurrentSkipListMap<>();
     /** The groups whose leader waits for nothing, whatever a peer's unstarted replica says. */
     private final Set<Long> settled = new ConcurrentSkipListSet<>();
 
@@ -55,6 +60,7 @@ final class LostReplicas {
         this.host = host;
         this.awaited = awaited;
         this.incarnations = host.engine().incarnations();
+        this.startedNs = host.nowNs();
         this.recorded = isOwnRecord(records, RecordKeys.lostReplicasKey());
         this.endRecorded = isOwnRecord(records, RecordKeys.lostReplicasEndedKey());
         this.ended = !recorded && (endRecorded || records.keySet().stream().anyMatch(RecordKeys::isGroupKey));
@@ -85,12 +91,12 @@ final class LostReplicas {
             return null;
         }
         SortedMap<String, ConnectionInfo> peers = peers();
-        List<String> reachable = peers.entrySet().stream()
-                .filter(peer -> !hasFailed(peer.getValue()))
-                .map(Map.Entry::getKey)
-                .toList();
-        long groups = reachable.stream()
-                .mapToLong(peer -> waitingGroups(answers.getOrDefault(peer, Answer.NONE)))
+        List<String> reachable = reachable(peers);
+        // Connections return one at a time after an outage, and the first peer may share no group with this host.
+        long groups = replies.entrySet().stream()
+                .filter(reply ->
+                        reachable.contains(reply.getKey()) || host.nowNs() - reply.getValue().atNs < SILENCE_NS)
+                .mapToLong(reply -> waitingGroups(reply.getValue().answer))
                 .max()
                 .orElse(0);
         if (groups > 0) {
@@ -98,7 +104,7 @@ final class LostReplicas {
                     + " groups lack a voter until its replicas are replaced; stop no other host" + awaited.remedy();
         }
         boolean known =
-                peers.isEmpty() || (!reachable.isEmpty() && answers.keySet().containsAll(reachable));
+                peers.isEmpty() || (!reachable.isEmpty() && replies.keySet().containsAll(reachable));
         return ended || known
                 ? null
                 : "this host has lost its disk, and waits for its peers to tell which groups count on it";
@@ -132,10 +138,23 @@ final class LostReplicas {
     private List<String> unheardPeers() {
         return host.copies().placement().get() == null
                 ? List.of()
-                : peers().entrySet().stream()
-                        .filter(peer -> !hasFailed(peer.getValue()) && !incarnations.acceptsRequests(peer.getKey()))
-                        .map(Map.Entry::getKey)
+                : reachable(peers()).stream()
+                        .filter(peer -> !incarnations.acceptsRequests(peer))
                         .toList();
+    }
+
+    /**
+     * The peers that can be expected to answer. A peer can accept a connection and never answer, for example if its
+     * disk hangs. It is then treated as down, unless most peers do so, which suggests a fault of this host.
+     */
+    private List<String> reachable(SortedMap<String, ConnectionInfo> peers) {
+        List<String> dialled = peers.entrySet().stream()
+                .filter(peer -> !hasFailed(peer.getValue()))
+                .map(Map.Entry::getKey)
+                .toList();
+        List<String> heard =
+                dialled.stream().filter(incarnations::acceptsRequests).toList();
+        return host.nowNs() - startedNs >= SILENCE_NS && 2 * heard.size() >= dialled.size() ? heard : dialled;
     }
 
     private static boolean hasFailed(ConnectionInfo connection) {
@@ -165,7 +184,7 @@ final class LostReplicas {
         for (String peer : open) {
             if (asking.add(peer)) {
                 var unused = awaited.ask(peer)
-                        .thenAccept(answer -> answers.put(peer, answer))
+                        .thenAccept(answer -> replies.put(peer, new Reply(answer, host.nowNs())))
                         .whenComplete((nothing, failure) -> asking.remove(peer));
             }
         }
@@ -186,16 +205,17 @@ final class LostReplicas {
     }
 
     private boolean mayWait(String peer) {
-        Answer answer = answers.get(peer);
-        return answer == null
-                || waitingGroups(answer) > 0
-                || unsettled(answer).findAny().isPresent();
+        Reply reply = replies.get(peer);
+        return reply == null
+                || waitingGroups(reply.answer) > 0
+                || unsettled(reply.answer).findAny().isPresent();
     }
 
     /** A group that has no leader stays unsettled, because all its hosts may just be starting. */
     private void askLeaders(List<String> peers) {
         askingLeaders = Futures.allSettled(peers.stream()
-                .flatMap(peer -> unsettled(answers.getOrDefault(peer, Answer.NONE)))
+                .flatMap(peer -> Stream.ofNullable(replies.get(peer)))
+                .flatMap(reply -> unsettled(reply.answer))
                 .distinct()
                 .limit(LEADERS_PER_POLL)
                 .map(groupId -> awaited.askLeader(groupId).thenAccept(waits -> {

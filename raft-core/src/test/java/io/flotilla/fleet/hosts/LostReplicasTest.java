@@ -122,6 +122,92 @@ class LostReplicasTest {
         fleet.until(() -> isH3Ready(fleet));
     }
 
+    private static Fleet withReplicaDeletedOnH3() {
+        Fleet fleet = placed();
+        pauseMoves(fleet);
+        fleet.await(fleet.host(3).groups().stopReplica(1));
+        fleet.await(fleet.host(3).groups().deleteReplica(1));
+        return fleet;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void deletedReplicaCountsWhileTheOtherMembersAreDownOrStarting(boolean starting) {
+        Fleet fleet = withReplicaDeletedOnH3();
+        for (String hostId : List.of("h1", "h2")) {
+            fleet.stage.crash(hostId);
+            if (starting) {
+                fleet.stage.start(hostId);
+            }
+        }
+        assertH3StaysUnready(fleet);
+
+        List.of(1, 2).forEach(starting ? fleet::restart : fleet::start);
+        assertH3StaysUnready(fleet);
+    }
+
+    @Test
+    void deletedReplicaDoesNotCountOnceNoHostHasItsGroup() {
+        Fleet fleet = withReplicaDeletedOnH3();
+        for (int host = 1; host <= 2; host++) {
+            fleet.await(fleet.host(host).groups().stopReplica(1));
+            fleet.await(fleet.host(host).groups().deleteReplica(1));
+        }
+        fleet.until(() -> fleet.host(3).health().missingReplicas().isEmpty());
+    }
+
+    @Test
+    void peerThatAcceptsConnectionsButNeverAnswersDoesNotKeepAWipedHostUnready() {
+        Fleet fleet = placed();
+        fleet.mute(3, 4);
+        wipeH3(fleet);
+        assertH3StaysUnready(fleet);
+        fleet.until(() -> isH3Ready(fleet), 60_000);
+        assertThat(fleet.host(3).groups().hasActiveVoter(1)).isTrue();
+    }
+
+    @Test
+    void peerWithAHungStoreDoesNotKeepANewHostUnready() {
+        Fleet fleet = placed();
+        fleet.stage.hangStore("h4", true);
+        fleet.start(5);
+        fleet.until(() -> fleet.host(5).health().ready(), 60_000);
+    }
+
+    @Test
+    void wipedHostStaysUnreadyWhileMostPeersAreSilent() {
+        Fleet fleet = placed();
+        List.of(1, 2).forEach(peer -> fleet.mute(3, peer));
+        wipeH3(fleet);
+        assertThat(fleet.stage.runUntil(() -> isH3Ready(fleet), 60_000)).isFalse();
+    }
+
+    @Test
+    void briefLossOfThePeersThatWaitDoesNotEndTheWait() {
+        Fleet fleet = placed();
+        pauseMoves(fleet);
+        wipeH3(fleet);
+        fleet.await(fleet.host(1).groups().removeMember(1, "h3", TIMEOUT));
+        assertH3StaysUnready(fleet);
+
+        fleet.stage.partition(List.of("h3"), List.of("h1", "h2"));
+        assertH3StaysUnready(fleet);
+        fleet.stage.heal();
+        assertThat(fleet.stage.runUntil(() -> isH3Ready(fleet), 60_000)).isFalse();
+    }
+
+    @Test
+    void lastAnswerOfAPeerThatStaysDownExpires() {
+        Fleet fleet = new Fleet(ON_DISK).create(1, 4);
+        fleet.start(5);
+        fleet.await(fleet.host(1).addMember(1, "h5", "", TIMEOUT));
+        wipeH3(fleet);
+        fleet.stage.runFor(2_000);
+        fleet.crash(5);
+        fleet.await(fleet.host(1).addMember(1, "h3", "", TIMEOUT));
+        fleet.until(() -> isH3Ready(fleet), 60_000);
+    }
+
     @Test
     void wipedHostThatItsPeersRefuseIsUnready() {
         Fleet fleet = Fleet.ready(1, 1);
