@@ -67,7 +67,8 @@ public enum GroupCondition {
         }
         return group.replicas().stream().anyMatch(replica -> switch (this) {
             case QUARANTINED -> replica.state() == ReplicaRole.QUARANTINED;
-            case MISSING_REPLICA -> !replica.isMoving() && stateOf(replica, view).equals("missing");
+            case MISSING_REPLICA ->
+                !replica.isMoving() && stateOf(replica, view).equals("missing");
             case LOST_REPLICA -> stateOf(replica, view).equals("lost");
             default -> !replica.isMoving() && lagOf(replica, group) > LAGGING_ENTRIES;
         });

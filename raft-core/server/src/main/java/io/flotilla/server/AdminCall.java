@@ -3,10 +3,10 @@ package io.flotilla.server;
 import static io.flotilla.ClientAccess.Role.ADMIN;
 import static io.flotilla.ClientAccess.Role.READER;
 
-import io.flotilla.GroupState;
 import io.flotilla.ClientAccess;
 import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
+import io.flotilla.GroupState;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -35,8 +35,9 @@ final class AdminCaller {
     <R> CompletableFuture<R> on(String server, AdminCall<R> call, Request request, Duration timeout) {
         byte[] bytes = Json.encode(request.to(server, timeout));
         return isDirect(server)
-                .thenCompose(direct ->
-                        direct ? client.call(server, call.name(), bytes, timeout) : client.call(call.name(), bytes, timeout))
+                .thenCompose(direct -> direct
+                        ? client.call(server, call.name(), bytes, timeout)
+                        : client.call(call.name(), bytes, timeout))
                 .whenComplete((answer, failure) -> {
                     if (failure != null) {
                         probes.remove(server);
@@ -86,14 +87,16 @@ final class AdminCaller {
 
         /** The timeout of one call: the time that is left, within bounds that let a server answer. */
         Duration attempt() {
-            return Duration.ofNanos(Math.max(ATTEMPT.toNanos() / 2, Math.min(ATTEMPT.toNanos(), atNs - System.nanoTime())));
+            return Duration.ofNanos(
+                    Math.max(ATTEMPT.toNanos() / 2, Math.min(ATTEMPT.toNanos(), atNs - System.nanoTime())));
         }
 
         /** Throws if the wait is over. The operation goes on. */
         void check(String progress) {
             if (hasPassed()) {
                 throw new FlotillaException.DeadlineExceeded(
-                        Outcome.UNKNOWN, "timed out, but the cluster continues; repeat the command to wait: " + progress);
+                        Outcome.UNKNOWN,
+                        "timed out, but the cluster continues; repeat the command to wait: " + progress);
             }
         }
     }

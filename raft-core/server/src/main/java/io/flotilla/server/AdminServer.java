@@ -62,8 +62,9 @@ final class AdminServer {
         serve(AdminCall.STATUS, request -> status.cluster());
         serve(AdminCall.GROUPS, request -> status.groups(request.number(), request.limit()));
         serveAsync(AdminCall.GROUP_STATE, request -> host.groups().state(request.number(), request.timeout()));
-        serveAsync(AdminCall.CHECK_STOP, request -> host.checkStop(request.timeout())
-                .thenApply(AdminCall.Reasons::new));
+        serveAsync(
+                AdminCall.CHECK_STOP,
+                request -> host.checkStop(request.timeout()).thenApply(AdminCall.Reasons::new));
         serveAsync(AdminCall.DRAIN, request -> {
             report.setDraining(true);
             return host.drain(request.timeout()).thenApply(AdminCall.Ids::new);
@@ -77,8 +78,10 @@ final class AdminServer {
         serveAsync(AdminCall.CHECK, request -> host.groups().checkConsistency(request.number(), request.timeout()));
         serve(AdminCall.REBUILD, request -> repairs.rebuild(request.text()));
         serve(AdminCall.REBUILDS, request -> repairs.progress());
-        serveAsync(AdminCall.RESUME, request -> CompletableFuture.supplyAsync(repairs::resume, administrators)
-                .thenCompose(Function.identity()));
+        serveAsync(
+                AdminCall.RESUME,
+                request -> CompletableFuture.supplyAsync(repairs::resume, administrators)
+                        .thenCompose(Function.identity()));
         serve(AdminCall.REQUIRE_VERSION, request -> requireVersion(request.number(), request.timeout()));
         serve(AdminCall.BEGIN_BACKUP, request -> beginBackup(request.timeout()));
         serve(AdminCall.FINISH_BACKUP, request -> finishBackup(request.texts(), request.timeout()));
@@ -140,8 +143,8 @@ final class AdminServer {
             return new AdminCall.Risk("");
         }
         if (!config.hosts().containsKey(id)) {
-            throw new FlotillaException.InvalidRequest(
-                    "there is no server " + id + "; the servers are " + config.hosts().keySet());
+            throw new FlotillaException.InvalidRequest("there is no server " + id + "; the servers are "
+                    + config.hosts().keySet());
         }
         removed.add(id);
         PlacementConfig next = ServerAgent.withRemovals(config, removed);
@@ -189,9 +192,10 @@ final class AdminServer {
         groups.remove(ClusterServer.SERVER_GROUP);
         List<Long> live = new ArrayList<>();
         List<Long> destroyed = new ArrayList<>();
-        groups.forEach(
-                (id, state) -> (state == GroupState.DESTROYED || state == GroupState.FAILED ? destroyed : live).add(id));
-        int replicas = Math.max(readConfig(timeout).replicas(), server.settings().replicas());
+        groups.forEach((id, state) ->
+                (state == GroupState.DESTROYED || state == GroupState.FAILED ? destroyed : live).add(id));
+        int replicas =
+                Math.max(readConfig(timeout).replicas(), server.settings().replicas());
         return new AdminCall.BackupPlan(server.settings().deployment(), replicas, live, destroyed, tokens);
     }
 
@@ -206,7 +210,8 @@ final class AdminServer {
                 throw new FlotillaException.InvalidRequest("the backup is not valid: " + e.getMessage(), e);
             }
         }
-        return new AdminCall.Finished(Await.get(ServiceState.read(host, timeout)).requiredVersion());
+        return new AdminCall.Finished(
+                Await.get(ServiceState.read(host, timeout)).requiredVersion());
     }
 
     private PlacementConfig readConfig(Duration timeout) {

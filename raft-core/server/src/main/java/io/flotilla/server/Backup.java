@@ -152,6 +152,7 @@ public record Backup(
 
     private static FlotillaException bad(Path directory, String problem, @Nullable Throwable cause) {
         return new FlotillaException.BadSnapshot(
-                Json.printable("the backup in " + directory + " is unusable: " + problem + "; use another backup"), cause);
+                Json.printable("the backup in " + directory + " is unusable: " + problem + "; use another backup"),
+                cause);
     }
 }

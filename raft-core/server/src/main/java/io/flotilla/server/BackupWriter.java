@@ -6,8 +6,8 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.flotilla.GroupState;
 import io.flotilla.FlotillaException;
+import io.flotilla.GroupState;
 import io.flotilla.Outcome;
 import io.flotilla.server.AdminCall.BackupPlan;
 import io.flotilla.server.AdminCall.Request;
@@ -42,7 +42,8 @@ final class BackupWriter {
     /** Marks the directory as that of an unfinished backup, and keeps a second backup out. */
     private static final String MARKER = "incomplete";
 
-    private static final String OWN_FILES = "(group--?[0-9]+\\.snapshot|manifest\\.sha256|" + MARKER + "|manifest\\.json\\.tmp)(\\.tmp)?";
+    private static final String OWN_FILES =
+            "(group--?[0-9]+\\.snapshot|manifest\\.sha256|" + MARKER + "|manifest\\.json\\.tmp)(\\.tmp)?";
     private static final int GROUPS_AT_ONCE = 3;
     private static final int CHUNKS_IN_FLIGHT = 3;
     private static final Duration GIVE_UP = Duration.ofMinutes(1);
@@ -121,7 +122,8 @@ final class BackupWriter {
         });
         try {
             Map<Long, CompletableFuture<Backup.@Nullable Group>> copies = new TreeMap<>();
-            plan.groups().forEach(id -> copies.put(id, CompletableFuture.supplyAsync(() -> copy(id, progress), threads)));
+            plan.groups()
+                    .forEach(id -> copies.put(id, CompletableFuture.supplyAsync(() -> copy(id, progress), threads)));
             copies.forEach((id, copy) -> {
                 Backup.Group group = Await.get(copy);
                 if (group == null) {

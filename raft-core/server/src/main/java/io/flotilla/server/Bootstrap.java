@@ -94,8 +94,7 @@ final class Bootstrap {
                 id,
                 id.equals(server.id())
                         ? ServerAgent.ownEntry(server)
-                        : new PlacementConfig.Host(
-                                address, Objects.requireNonNull(known.get(id)).zone, false)));
+                        : new PlacementConfig.Host(address, Objects.requireNonNull(known.get(id)).zone, false)));
         int replicas = Math.min(server.settings().replicas(), hosts.size());
         Await.get(host.placement().update(PlacementConfig.ofRegistry(replicas, hosts), ASK));
     }
@@ -103,7 +102,8 @@ final class Bootstrap {
     /** Creates the servers' own group and the first groups, if that falls to this server. Returns the state then. */
     ServiceState createFirstGroups(PlacementConfig config) {
         List<String> ids = new ArrayList<>(config.hosts().keySet());
-        ids.removeIf(id -> !id.equals(server.id()) && Objects.requireNonNull(config.hosts().get(id)).leaving());
+        ids.removeIf(id -> !id.equals(server.id())
+                && Objects.requireNonNull(config.hosts().get(id)).leaving());
         SortedMap<String, Hello> answers = ask(ids);
         // A bare host would run the application's state machine for the servers' own group.
         List<String> silent = ids.stream().filter(id -> !known.containsKey(id)).toList();
@@ -120,8 +120,9 @@ final class Bootstrap {
         ServerRecord.Restore restore = record.restore();
         Await.get(host.groups().create(ClusterServer.SERVER_GROUP, CREATE));
         int version = restore == null ? 0 : restore.requiredVersion();
-        ServiceState state = Await.get(
-                new ServiceState(hasGroups ? 0 : firstGroups, false, record.backupId(), version, List.of()).store(host, ASK));
+        ServiceState state =
+                Await.get(new ServiceState(hasGroups ? 0 : firstGroups, false, record.backupId(), version, List.of())
+                        .store(host, ASK));
         SortedMap<Long, GroupState> existing = Await.get(host.groups().listAll(CREATE));
         inBatches(
                 LongStream.rangeClosed(1, state.firstGroups())
@@ -130,8 +131,9 @@ final class Bootstrap {
         inBatches(
                 (restore == null ? List.<Long>of() : restore.destroyedGroups())
                         .stream().mapToLong(id -> id).filter(id -> existing.get(id) != GroupState.DESTROYED),
-                id -> host.groups().create(id, CREATE).thenCompose(created -> host.groups()
-                        .destroy(id, CREATE)));
+                id -> host.groups()
+                        .create(id, CREATE)
+                        .thenCompose(created -> host.groups().destroy(id, CREATE)));
         return Await.get(new ServiceState(-1, true, "", 0, List.of()).store(host, ASK));
     }
 

@@ -70,11 +70,13 @@ public final class ClusterAdmin {
                 .filter(server -> !server.up())
                 .map(ClusterStatus.Server::id)
                 .toList();
-        List<CompletableFuture<Boolean>> direct = down.stream().map(caller::isDirect).toList();
+        List<CompletableFuture<Boolean>> direct =
+                down.stream().map(caller::isDirect).toList();
         for (int i = 0; i < down.size(); i++) {
             if (Await.get(direct.get(i))) {
-                ClusterStatus other = Await.get(caller.on(down.get(i), AdminCall.STATUS, Request.NONE, deadline.attempt())
-                        .exceptionally(failure -> status));
+                ClusterStatus other =
+                        Await.get(caller.on(down.get(i), AdminCall.STATUS, Request.NONE, deadline.attempt())
+                                .exceptionally(failure -> status));
                 return countUp(other) > countUp(status) ? other : status;
             }
         }
@@ -146,10 +148,13 @@ public final class ClusterAdmin {
         if (!risk.isEmpty()) {
             return Optional.of(risk);
         }
-        await(deadline, progress, status -> status.servers().stream()
-                .filter(each -> each.id().equals(server))
-                .map(each -> server + (each.leaving() ? " is leaving: " + each.moves() : " is about to leave"))
-                .findFirst());
+        await(
+                deadline,
+                progress,
+                status -> status.servers().stream()
+                        .filter(each -> each.id().equals(server))
+                        .map(each -> server + (each.leaving() ? " is leaving: " + each.moves() : " is about to leave"))
+                        .findFirst());
         return Optional.empty();
     }
 
@@ -188,7 +193,9 @@ public final class ClusterAdmin {
             state = retry(deadline, () -> caller.on(server, AdminCall.REBUILDS, Request.NONE, deadline.attempt()));
             if (!state.job().equals(job)) {
                 throw new FlotillaException.Unavailable(
-                        Outcome.UNKNOWN, "server " + server + " has restarted or begun another rebuild; repeat it", null);
+                        Outcome.UNKNOWN,
+                        "server " + server + " has restarted or begun another rebuild; repeat it",
+                        null);
             }
         }
         return state.failures();
@@ -233,7 +240,9 @@ public final class ClusterAdmin {
      * @throws FlotillaException.BadDirectory if it has other files, or cannot be written
      */
     public Backup backup(Path directory, Duration timeout, Consumer<String> progress) {
-        return new BackupWriter(caller, directory, Deadline.after(timeout), progress, () -> groups(Duration.ofMinutes(1))).run();
+        return new BackupWriter(
+                        caller, directory, Deadline.after(timeout), progress, () -> groups(Duration.ofMinutes(1)))
+                .run();
     }
 
     private List<GroupStatus> page(long firstId, int limit, Deadline deadline) {
@@ -254,21 +263,24 @@ public final class ClusterAdmin {
     }
 
     private void requireKnown(String server, Deadline deadline) {
-        List<String> ids = retry(deadline, () -> caller.onAny(AdminCall.STATUS, Request.NONE, deadline.attempt()))
-                .servers()
-                .stream()
-                .map(ClusterStatus.Server::id)
-                .toList();
+        List<String> ids =
+                retry(deadline, () -> caller.onAny(AdminCall.STATUS, Request.NONE, deadline.attempt()))
+                        .servers()
+                        .stream()
+                        .map(ClusterStatus.Server::id)
+                        .toList();
         if (!ids.contains(server)) {
             throw new FlotillaException.InvalidRequest("there is no server " + server + "; the servers are " + ids);
         }
     }
 
     /** Polls the status until {@code remaining} finds nothing in it. */
-    private void await(Deadline deadline, Consumer<String> progress, Function<ClusterStatus, Optional<String>> remaining) {
+    private void await(
+            Deadline deadline, Consumer<String> progress, Function<ClusterStatus, Optional<String>> remaining) {
         Consumer<String> changes = distinct(progress);
         while (true) {
-            ClusterStatus status = retry(deadline, () -> CompletableFuture.completedFuture(status(AdminCaller.ATTEMPT)));
+            ClusterStatus status =
+                    retry(deadline, () -> CompletableFuture.completedFuture(status(AdminCaller.ATTEMPT)));
             Optional<String> line = status.replicas() == 0 && status.groups() == 0
                     ? Optional.of("server " + status.answeredBy() + " knows no cluster")
                     : remaining.apply(status);

@@ -188,8 +188,8 @@ public final class ClusterServer implements AutoCloseable {
         }
         var unused = host().groups()
                 .startAllAsync(parts.resolver()::factory)
-                .thenAccept(failures ->
-                        failures.forEach((group, cause) -> LOG.error("group {} cannot start: {}", group, cause.getMessage())));
+                .thenAccept(failures -> failures.forEach(
+                        (group, cause) -> LOG.error("group {} cannot start: {}", group, cause.getMessage())));
         agent.start();
     }
 

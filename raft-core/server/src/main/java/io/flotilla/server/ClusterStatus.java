@@ -35,7 +35,8 @@ public record ClusterStatus(
     /** Whether every server is up and ready, and neither they nor the cluster have a problem. */
     public boolean isHealthy() {
         return problems.isEmpty()
-                && servers.stream().allMatch(server -> server.up && server.report.ready && server.report.problems.isEmpty());
+                && servers.stream()
+                        .allMatch(server -> server.up && server.report.ready && server.report.problems.isEmpty());
     }
 
     /**

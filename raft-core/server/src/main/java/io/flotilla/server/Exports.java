@@ -83,7 +83,8 @@ final class Exports {
                     Outcome.NOT_APPLIED, "server " + server.id() + " no longer has the export", null);
         }
         export.usedNs = System.nanoTime();
-        try (RandomAccessFile file = new RandomAccessFile(directory.resolve(name).toFile(), "r")) {
+        try (RandomAccessFile file =
+                new RandomAccessFile(directory.resolve(name).toFile(), "r")) {
             byte[] chunk = new byte[(int) Math.max(0, Math.min(CHUNK_BYTES, file.length() - offset))];
             file.seek(offset);
             file.readFully(chunk);

@@ -51,8 +51,8 @@ final class LocalRepairs {
                 .filter(id -> group.isEmpty() ? !ClusterServer.isReserved(id) : group.equals(id.toString()))
                 .toList();
         if (wanted.isEmpty() && !group.isEmpty() && running.stream().noneMatch(id -> group.equals(id.toString()))) {
-            throw new FlotillaException.InvalidRequest(
-                    "server " + server.id() + " has no replica of group " + group + "; flotilla group shows its servers");
+            throw new FlotillaException.InvalidRequest("server " + server.id() + " has no replica of group " + group
+                    + "; flotilla group shows its servers");
         }
         if (queued.isEmpty() && running.isEmpty()) {
             job = UUID.randomUUID().toString();
@@ -60,13 +60,16 @@ final class LocalRepairs {
             done.clear();
             failures.clear();
         }
-        wanted.stream().filter(id -> !running.contains(id) && !done.contains(id)).forEach(queued::add);
+        wanted.stream()
+                .filter(id -> !running.contains(id) && !done.contains(id))
+                .forEach(queued::add);
         startNext();
         return progress();
     }
 
     synchronized AdminCall.Rebuilds progress() {
-        return new AdminCall.Rebuilds(job, queued.size() + running.size(), done.size(), new TreeMap<>(failures), obstacle);
+        return new AdminCall.Rebuilds(
+                job, queued.size() + running.size(), done.size(), new TreeMap<>(failures), obstacle);
     }
 
     /** Lifts every quarantine, and starts those replicas and the ones that have failed to start. Blocks briefly. */

@@ -32,7 +32,8 @@ final class LocalReport {
     ClusterStatus.Report get() {
         HostHealth health = agent.health();
         HostInfo info = server.host().info();
-        List<String> problems = new ArrayList<>(health.problems().stream().limit(MAX_PROBLEMS).toList());
+        List<String> problems =
+                new ArrayList<>(health.problems().stream().limit(MAX_PROBLEMS).toList());
         if (health.problems().size() > MAX_PROBLEMS) {
             problems.add((health.problems().size() - MAX_PROBLEMS) + " more problems; see this server's log");
         }

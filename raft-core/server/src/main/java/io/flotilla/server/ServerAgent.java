@@ -139,7 +139,8 @@ final class ServerAgent {
             bootstrap.obtainConfig();
         }
         // The configuration is read first: a server that it lacks after a removal is then in the state's list.
-        PlacementConfig config = Objects.requireNonNull(Await.get(host.placement().read(TIMEOUT)));
+        PlacementConfig config =
+                Objects.requireNonNull(Await.get(host.placement().read(TIMEOUT)));
         state = readCompleteState(config);
         forgetRemovedPeers();
         boolean removed = state.removed().contains(server.id());
@@ -152,7 +153,10 @@ final class ServerAgent {
         }
         if (!record.joined() && !removed) {
             record = record.asJoined().write(server.settings());
-            LOG.info("server {} is a member of {}", server.id(), server.settings().deployment());
+            LOG.info(
+                    "server {} is a member of {}",
+                    server.id(),
+                    server.settings().deployment());
         }
         problem = removed && !config.hosts().containsKey(server.id())
                 ? "this server was removed; stop it. To use the machine again, give it a new id and an empty directory"

@@ -15,7 +15,13 @@ import org.jspecify.annotations.Nullable;
  * @param joined whether the server has once been a member of a cluster whose first groups existed
  * @param restore set if the directory was restored from a backup
  */
-record ServerRecord(int format, String deployment, String id, Origin origin, boolean joined, @Nullable Restore restore) {
+record ServerRecord(
+        int format,
+        String deployment,
+        String id,
+        Origin origin,
+        boolean joined,
+        @Nullable Restore restore) {
     static final String NAME = "server.json";
     private static final int FORMAT = 1;
 
@@ -38,7 +44,8 @@ record ServerRecord(int format, String deployment, String id, Origin origin, boo
     }
 
     static ServerRecord of(ServerSettings settings, Origin origin, @Nullable Restore restore) {
-        return new ServerRecord(FORMAT, settings.deployment(), settings.id(), origin, origin == Origin.ADOPTED, restore);
+        return new ServerRecord(
+                FORMAT, settings.deployment(), settings.id(), origin, origin == Origin.ADOPTED, restore);
     }
 
     /**
@@ -93,7 +100,8 @@ record ServerRecord(int format, String deployment, String id, Origin origin, boo
             return this;
         } catch (IOException e) {
             throw new FlotillaException.BadDirectory(
-                    "cannot write to directory " + settings.directory() + ": " + e + "; check its permissions and space",
+                    "cannot write to directory " + settings.directory() + ": " + e
+                            + "; check its permissions and space",
                     e);
         }
     }

@@ -100,7 +100,8 @@ final class SettingsFile {
         if (!variable.startsWith(prefix)) {
             return;
         }
-        String name = variable.substring(prefix.length()).toLowerCase(Locale.ROOT).replace('_', '.');
+        String name =
+                variable.substring(prefix.length()).toLowerCase(Locale.ROOT).replace('_', '.');
         Value value = new Value(text.strip(), "the variable " + variable, Path.of(""));
         String nearest = nearest(name);
         if (nearest.equals(name)) {

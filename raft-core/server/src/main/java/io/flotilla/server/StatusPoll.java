@@ -34,15 +34,18 @@ record StatusPoll(ServerParts server, LocalReport local) {
     ClusterStatus cluster() {
         NodeHost host = server.host();
         PlacementConfig cached = host.placement().cached();
-        SortedSet<String> ids =
-                new TreeSet<>(cached != null ? cached.hosts().keySet() : server.settings().peers().keySet());
+        SortedSet<String> ids = new TreeSet<>(
+                cached != null
+                        ? cached.hosts().keySet()
+                        : server.settings().peers().keySet());
         ids.add(server.id());
         Map<String, CompletableFuture<@Nullable Report>> asked = reports(ids);
         var fresh = host.placement().read(ASK).exceptionally(noQuorum -> null);
         Found found = find();
         Await.get(fresh);
         PlacementConfig config = host.placement().cached();
-        SortedSet<String> all = new TreeSet<>(config == null ? ids : config.hosts().keySet());
+        SortedSet<String> all =
+                new TreeSet<>(config == null ? ids : config.hosts().keySet());
         found.view.groups().forEach(group -> group.replicas().forEach(replica -> all.add(replica.hostId())));
         asked.putAll(reports(all.stream().filter(id -> !asked.containsKey(id)).toList()));
         List<ClusterStatus.Server> servers = new ArrayList<>();
@@ -54,10 +57,17 @@ record StatusPoll(ServerParts server, LocalReport local) {
                 server.id(),
                 config == null ? 0 : config.replicas(),
                 found.groups.size(),
-                (int) found.groups.stream().filter(group -> group.leader().isEmpty()).count(),
-                (int) found.view.groups().stream().filter(ClusterView.Group::isMoving).count(),
+                (int) found.groups.stream()
+                        .filter(group -> group.leader().isEmpty())
+                        .count(),
+                (int) found.view.groups().stream()
+                        .filter(ClusterView.Group::isMoving)
+                        .count(),
                 config == null ? 0 : plannedMoves(config, found.view),
-                servers.stream().mapToInt(each -> each.report().requiredVersion()).max().orElse(0),
+                servers.stream()
+                        .mapToInt(each -> each.report().requiredVersion())
+                        .max()
+                        .orElse(0),
                 servers,
                 problems(config, found, servers));
     }
@@ -167,8 +177,10 @@ record StatusPoll(ServerParts server, LocalReport local) {
                 .count();
     }
 
-    private static GroupStatus.Replica replicaOf(ClusterView.Replica replica, ClusterView.Group group, ClusterView view) {
-        boolean damaged = replica.damage() != ClusterView.Damage.NONE && replica.problem().isEmpty();
+    private static GroupStatus.Replica replicaOf(
+            ClusterView.Replica replica, ClusterView.Group group, ClusterView view) {
+        boolean damaged =
+                replica.damage() != ClusterView.Damage.NONE && replica.problem().isEmpty();
         return new GroupStatus.Replica(
                 replica.hostId(),
                 GroupCondition.stateOf(replica, view),
@@ -181,7 +193,8 @@ record StatusPoll(ServerParts server, LocalReport local) {
         List<String> problems = new ArrayList<>();
         Predicate<String> isUp = id -> found.view.hosts().containsKey(id)
                 && found.view.hosts().getOrDefault(id, ClusterView.Host.UP).up();
-        List<ClusterStatus.Server> down = servers.stream().filter(each -> !each.up()).toList();
+        List<ClusterStatus.Server> down =
+                servers.stream().filter(each -> !each.up()).toList();
         if (servers.size() > 2 && down.size() == servers.size() - 1) {
             problems.add(server.id() + " reaches no other server, so this status may show only its own isolation");
         }

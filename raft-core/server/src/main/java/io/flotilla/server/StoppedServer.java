@@ -43,8 +43,9 @@ public final class StoppedServer {
      */
     public static void bootstrap(ServerSettings settings) {
         if (!settings.founders().keySet().equals(Set.of(settings.id()))) {
-            throw new FlotillaException.InvalidRequest("only a sole initial member needs this, but server "
-                    + settings.id() + " has initial.members " + settings.initialMembers().keySet() + "; just start it");
+            throw new FlotillaException.InvalidRequest(
+                    "only a sole initial member needs this, but server " + settings.id() + " has initial.members "
+                            + settings.initialMembers().keySet() + "; just start it");
         }
         ServerRecord record = ServerRecord.read(settings);
         if (record == null ? ServerRecord.hasLog(settings) : record.joined() || record.restore() != null) {
@@ -86,10 +87,12 @@ public final class StoppedServer {
             throw new FlotillaException.InvalidRequest("the backup is of deployment " + settings.deployment()
                     + "; give the restored cluster a new name, so that no old server or client can reach it");
         }
-        var restore = new ServerRecord.Restore(backup.id(), members, backup.requiredVersion(), backup.destroyedGroups());
+        var restore =
+                new ServerRecord.Restore(backup.id(), members, backup.requiredVersion(), backup.destroyedGroups());
         if (record != null && (!restore.equals(record.restore()) || record.joined())) {
             throw new FlotillaException.BadDirectory(
-                    "directory " + settings.directory() + " has a restore that has run, or is of another backup or other"
+                    "directory " + settings.directory()
+                            + " has a restore that has run, or is of another backup or other"
                             + " initial members. A restore overwrites nothing; use an empty directory",
                     null);
         }
@@ -140,7 +143,8 @@ public final class StoppedServer {
                     || each.resolve(name).equals(settings.stateDirectory()));
             if (!names.isEmpty()) {
                 throw new FlotillaException.BadDirectory(
-                        "directory " + each + " is not empty, and a restore overwrites nothing; use an empty one", null);
+                        "directory " + each + " is not empty, and a restore overwrites nothing; use an empty one",
+                        null);
             }
         }
     }

@@ -97,7 +97,8 @@ class ClusterAdminTest {
         admin.drain("c", TIMEOUT);
         cluster.throwing.add("c");
         cluster.write(3);
-        cluster.awaitStatus(status -> status.problems().stream().anyMatch(line -> line.contains("quarantined replica: 3")));
+        cluster.awaitStatus(
+                status -> status.problems().stream().anyMatch(line -> line.contains("quarantined replica: 3")));
         cluster.throwing.clear();
 
         assertThat(admin.resume("c", TIMEOUT).started()).containsExactly(3L);
@@ -122,7 +123,13 @@ class ClusterAdminTest {
 
         assertThat(versionOf(GROUPS)).isEqualTo(2);
         cluster.server("a").createGroup(50, TIMEOUT).join();
-        assertThat(cluster.server("a").host().membership(50, TIMEOUT).join().membership().features().applicationVersion())
+        assertThat(cluster.server("a")
+                        .host()
+                        .membership(50, TIMEOUT)
+                        .join()
+                        .membership()
+                        .features()
+                        .applicationVersion())
                 .isEqualTo(2);
         cluster.server("a").host().groups().create(51, TIMEOUT).join();
         await().atMost(Duration.ofSeconds(30)).ignoreExceptions().until(() -> versionOf(51) == 2);

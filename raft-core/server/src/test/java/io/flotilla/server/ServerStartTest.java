@@ -57,7 +57,9 @@ class ServerStartTest {
             cluster.startReady("c");
             cluster.write(1);
             cluster.server("d").ready(TIMEOUT).join();
-            assertThat(cluster.awaitSettled().servers()).extracting(ClusterStatus.Server::replicas).containsOnly(3);
+            assertThat(cluster.awaitSettled().servers())
+                    .extracting(ClusterStatus.Server::replicas)
+                    .containsOnly(3);
 
             cluster.wipe("a");
             cluster.stop("d");
@@ -75,7 +77,8 @@ class ServerStartTest {
     void soleInitialMemberBootstrapsOnlyOnRequest() {
         try (TestCluster cluster = new TestCluster(root, "orders", "a")) {
             awaitProblem(cluster.start("a"), "run flotilla bootstrap once");
-            assertThatThrownBy(() -> StoppedServer.bootstrap(cluster.settings("a").build()))
+            assertThatThrownBy(
+                            () -> StoppedServer.bootstrap(cluster.settings("a").build()))
                     .isInstanceOf(FlotillaException.BadDirectory.class);
             cluster.stop("a");
             StoppedServer.bootstrap(cluster.settings("a").build());
@@ -104,7 +107,9 @@ class ServerStartTest {
                 hosts.put(id, new PlacementConfig.Host(cluster.address(id), "", false));
             }
             NodeHost first = bare.values().iterator().next();
-            first.placement().update(PlacementConfig.ofRegistry(3, hosts), TIMEOUT).join();
+            first.placement()
+                    .update(PlacementConfig.ofRegistry(3, hosts), TIMEOUT)
+                    .join();
             first.groups().create(77, TIMEOUT).join();
             first.propose(77, new byte[1], TIMEOUT).join();
 
@@ -115,7 +120,11 @@ class ServerStartTest {
                 cluster.startReady(id);
             });
 
-            await().atMost(TIMEOUT).ignoreExceptions().until(() -> ServiceState.read(cluster.server("a").host(), TIMEOUT).join().complete());
+            await().atMost(TIMEOUT)
+                    .ignoreExceptions()
+                    .until(() -> ServiceState.read(cluster.server("a").host(), TIMEOUT)
+                            .join()
+                            .complete());
             assertThat(cluster.awaitSettled().groups()).isEqualTo(1);
             assertThat(cluster.write(77)).isEqualTo(2);
         }

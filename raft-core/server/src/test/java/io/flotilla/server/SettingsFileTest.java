@@ -45,10 +45,15 @@ class SettingsFileTest {
 
     @Test
     void onlyPlaintextLoopbackMakesEveryClientAnAdministrator() throws IOException {
-        assertThat(load(CLUSTER + "insecure = true", Map.of()).roles().byClient()).isEmpty();
-        assertThat(load(CLUSTER + "tls.ca = a\ntls.certificate = b\ntls.key = c", Map.of()).roles().byClient())
+        assertThat(load(CLUSTER + "insecure = true", Map.of()).roles().byClient())
                 .isEmpty();
-        assertThat(load(CLUSTER + "clients.writers = web, api", Map.of()).roles().byClient())
+        assertThat(load(CLUSTER + "tls.ca = a\ntls.certificate = b\ntls.key = c", Map.of())
+                        .roles()
+                        .byClient())
+                .isEmpty();
+        assertThat(load(CLUSTER + "clients.writers = web, api", Map.of())
+                        .roles()
+                        .byClient())
                 .containsOnlyKeys("web", "api");
     }
 
@@ -64,17 +69,15 @@ class SettingsFileTest {
     @Test
     void filesSavedOnWindowsWork() throws IOException {
         for (Charset charset : List.of(UTF_8, UTF_16LE)) {
-            Path file = Files.writeString(directory.resolve("w.conf"), "\ufeff" + CLUSTER.replace("\n", " \r\n"), charset);
+            Path file =
+                    Files.writeString(directory.resolve("w.conf"), "\ufeff" + CLUSTER.replace("\n", " \r\n"), charset);
 
             assertThat(ServerSettings.load(file, "").initialMembers()).containsOnlyKeys("a", "b");
         }
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '`',
-            textBlock = """
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             replica = 3                     | line 6, replica: unknown setting; did you mean replicas?
             replicas = 3 # copies           | line 6, replicas: a comment follows the value
             zone = a#b                      | zone: a comment follows the value

@@ -228,8 +228,11 @@ final class ServerConnection {
                 : switch (refused.reason()) {
                     case ACCESS -> new FlotillaException.PermissionDenied(text);
                     case DEPLOYMENT, HOST, STORE_INCARNATION -> new FlotillaException.InvalidRequest(text);
-                    case CERTIFICATE ->
-                        new FlotillaException.InvalidRequest(text + ". " + upgrade + " if they are older");
+                    // The handshake has no other sign of an older release, whose remedy is wrong for a client.
+                    case CERTIFICATE -> refused.text().contains("names no host") && !refused.text().contains("no client")
+                            ? new FlotillaException.Unsupported(
+                                    "the server at " + address + " knows no certificates of clients. " + upgrade)
+                            : new FlotillaException.InvalidRequest(text);
                     case MALFORMED -> new FlotillaException.Unsupported(text + ". " + upgrade);
                     case VERSION -> new FlotillaException.Unsupported(text);
                     case LIMITS -> null;

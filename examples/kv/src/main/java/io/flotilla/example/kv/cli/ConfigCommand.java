@@ -2,10 +2,10 @@ package io.flotilla.example.kv.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.flotilla.server.TextFile;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import io.flotilla.example.kv.api.Json;
+import io.flotilla.server.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,6 @@ package io.flotilla.example.kv.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.flotilla.server.TextFile;
 import com.google.gson.Gson;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
@@ -11,6 +10,7 @@ import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
 import io.flotilla.example.kv.api.HostPort;
 import io.flotilla.example.kv.security.NodeHttpClient;
+import io.flotilla.server.TextFile;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URLEncoder;

@@ -2,32 +2,27 @@ package io.flotilla.example.kv.cluster;
 
 import static java.util.Objects.requireNonNull;
 
-import io.flotilla.placement.GroupCondition;
-import io.flotilla.placement.MoveProgress;
 import io.flotilla.FlotillaException;
-import io.flotilla.ReplicaRole;
 import io.flotilla.example.kv.api.AdminService;
 import io.flotilla.example.kv.api.ClusterStatus;
 import io.flotilla.example.kv.api.NodeReport;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.model.MemberRole;
 import io.flotilla.placement.ClusterView;
+import io.flotilla.placement.GroupCondition;
+import io.flotilla.placement.MoveProgress;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.placement.Planner;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**

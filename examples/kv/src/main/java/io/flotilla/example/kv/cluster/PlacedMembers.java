@@ -1,6 +1,5 @@
 package io.flotilla.example.kv.cluster;
 
-import io.flotilla.placement.MoveProgress;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostInfo;
 import io.flotilla.NodeHost;
@@ -10,6 +9,7 @@ import io.flotilla.example.kv.api.Failure;
 import io.flotilla.example.kv.api.MemberChange;
 import io.flotilla.example.kv.members.AddressBook;
 import io.flotilla.placement.ClusterView;
+import io.flotilla.placement.MoveProgress;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.spi.Transport;
 import java.time.Duration;

@@ -2,11 +2,11 @@ package io.flotilla.example.kv.config;
 
 import static java.util.Objects.requireNonNull;
 
-import io.flotilla.server.TextFile;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.example.kv.api.Durations;
 import io.flotilla.example.kv.api.HostPort;
 import io.flotilla.example.kv.store.Directories;
+import io.flotilla.server.TextFile;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;

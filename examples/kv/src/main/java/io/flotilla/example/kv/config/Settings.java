@@ -1,8 +1,8 @@
 package io.flotilla.example.kv.config;
 
-import io.flotilla.server.TextFile;
 import io.flotilla.FlotillaException;
 import io.flotilla.example.kv.api.Durations;
+import io.flotilla.server.TextFile;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.NoSuchFileException;

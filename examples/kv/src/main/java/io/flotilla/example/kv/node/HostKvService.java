@@ -1,6 +1,5 @@
 package io.flotilla.example.kv.node;
 
-import io.flotilla.placement.MoveProgress;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
@@ -23,6 +22,7 @@ import io.flotilla.example.kv.store.KvCommand;
 import io.flotilla.example.kv.store.KvQuery;
 import io.flotilla.example.kv.store.KvTxn;
 import io.flotilla.example.kv.store.KvValue;
+import io.flotilla.placement.MoveProgress;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import java.time.Duration;

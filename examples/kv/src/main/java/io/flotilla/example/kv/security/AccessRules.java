@@ -2,10 +2,10 @@ package io.flotilla.example.kv.security;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.flotilla.server.TextFile;
 import io.flotilla.example.kv.api.Caller;
 import io.flotilla.example.kv.api.Role;
 import io.flotilla.example.kv.store.Sha256;
+import io.flotilla.server.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

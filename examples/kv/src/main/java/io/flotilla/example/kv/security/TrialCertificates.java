@@ -1,7 +1,7 @@
 package io.flotilla.example.kv.security;
 
-import io.flotilla.server.TextFile;
 import io.flotilla.example.kv.api.Role;
+import io.flotilla.server.TextFile;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
