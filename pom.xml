@@ -18,6 +18,7 @@
     <module>raft-core/micrometer</module>
     <module>raft-core/testkit</module>
     <module>raft-core/server</module>
+    <module>raft-core/cli</module>
     <module>raft-logdb</module>
     <module>raft-transport</module>
     <module>raft-transport/shaded</module>
@@ -97,6 +98,7 @@
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-transport</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-micrometer</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-cli</artifactId><version>${project.version}</version></dependency>
       <!-- Agrona: buffers, queues, agents, primitive collections. -->
       <dependency><groupId>org.agrona</groupId><artifactId>agrona</artifactId><version>${agrona.version}</version></dependency>
       <!-- lz4-java: the maintained LZ4 library. Only its bounds-checked pure Java code is loaded. -->
@@ -115,7 +117,7 @@
       <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>${hdrhistogram.version}</version></dependency>
       <!-- Gson: the administrative calls and the files of flotilla-server, and JSON in examples. -->
       <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>${gson.version}</version></dependency>
-      <!-- picocli: the command lines of the examples. -->
+      <!-- picocli: the command lines of the tool and the examples. -->
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
       <dependency><groupId>org.apache.thrift</groupId><artifactId>libthrift</artifactId><version>${libthrift.version}</version></dependency>
       <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>${jmh.version}</version></dependency>

@@ -28,14 +28,20 @@ show_progress() {
   done
 }
 
-# use_example NAME DESCRIPTION [OTHER ...]: builds examples/NAME if it, the library, the history checker or the OTHER
-# examples it depends on have changed. Sets $module and $classpath.
+# use_example NAME DESCRIPTION [OTHER ...]: as use_module, for examples/NAME and the OTHER examples it depends on.
 use_example() {
   local name=$1 description=$2
   shift 2
-  local each sources=(statemachine raft-core raft-logdb raft-transport examples/infrastructure "examples/$name")
-  for each; do sources+=("examples/$each"); done
-  module=$root/examples/$name
+  use_module "examples/$name" "$description" examples/infrastructure "${@/#/examples/}"
+}
+
+# use_module PATH DESCRIPTION [OTHER ...]: builds the module at PATH if it, the library or the OTHER paths have changed.
+# Sets $module and $classpath.
+use_module() {
+  local path=$1 description=$2
+  shift 2
+  local sources=(statemachine raft-core raft-logdb raft-transport "$path" "$@")
+  module=$root/$path
   classpath="$module/target/classes:$module/target/lib/*"
   local stamp=$module/target/.built
   if [ -f "$stamp" ] && [ -z "$(cd "$root" && find pom.xml "${sources[@]}" \
@@ -48,7 +54,7 @@ use_example() {
   touch "$stamp.new" # files that change during the build trigger the next one
   local log=$module/target/build.log started=$SECONDS
   rm -f "$stamp"
-  if ! (cd "$root" && mvn -B package "-Dflotilla.launch=$name" -pl "examples/$name" -am) | tee "$log" | show_progress >&2; then
+  if ! (cd "$root" && mvn -B package "-Dflotilla.launch=${path#examples/}" -pl "$path" -am) | tee "$log" | show_progress >&2; then
     echo "the build failed; it needs JDK 17 or later and Maven 3.8.7 or later. Full output: $log" >&2
     exit 1
   fi

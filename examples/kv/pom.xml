@@ -16,8 +16,9 @@
     <dependency><groupId>io.netty</groupId><artifactId>netty-tcnative-boringssl-static</artifactId><scope>runtime</scope></dependency>
     <!-- The generated Thrift types. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-kv-client</artifactId><version>${project.version}</version></dependency>
+    <!-- Certificates, tables and text files, as in the tool flotilla. -->
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-cli</artifactId></dependency>
     <!-- /metrics. -->
-    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-micrometer</artifactId></dependency>
     <dependency>
       <groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><version>${micrometer.version}</version>
@@ -25,8 +26,6 @@
     <!-- The command line and its progress bars. -->
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>me.tongfei</groupId><artifactId>progressbar</artifactId><version>0.10.2</version></dependency>
-    <!-- Signs the certificates of a trial cluster; the JDK has no public API for that. -->
-    <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId></dependency>
     <!-- The console's charts. ConsoleFiles names this version. -->
     <dependency><groupId>org.webjars.npm</groupId><artifactId>uplot</artifactId><version>1.6.30</version></dependency>
     <!-- Makes certificates for tests. -->

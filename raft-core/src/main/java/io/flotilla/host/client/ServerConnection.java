@@ -229,10 +229,12 @@ final class ServerConnection {
                     case ACCESS -> new FlotillaException.PermissionDenied(text);
                     case DEPLOYMENT, HOST, STORE_INCARNATION -> new FlotillaException.InvalidRequest(text);
                     // The handshake has no other sign of an older release, whose remedy is wrong for a client.
-                    case CERTIFICATE -> refused.text().contains("names no host") && !refused.text().contains("no client")
-                            ? new FlotillaException.Unsupported(
-                                    "the server at " + address + " knows no certificates of clients. " + upgrade)
-                            : new FlotillaException.InvalidRequest(text);
+                    case CERTIFICATE ->
+                        refused.text().contains("names no host")
+                                        && !refused.text().contains("no client")
+                                ? new FlotillaException.Unsupported(
+                                        "the server at " + address + " knows no certificates of clients. " + upgrade)
+                                : new FlotillaException.InvalidRequest(text);
                     case MALFORMED -> new FlotillaException.Unsupported(text + ". " + upgrade);
                     case VERSION -> new FlotillaException.Unsupported(text);
                     case LIMITS -> null;

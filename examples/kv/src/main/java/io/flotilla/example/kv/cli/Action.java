@@ -3,6 +3,7 @@ package io.flotilla.example.kv.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.cli.Table;
 import io.flotilla.example.kv.api.Durations;
 import io.flotilla.example.kv.api.Json;
 import java.io.PrintStream;

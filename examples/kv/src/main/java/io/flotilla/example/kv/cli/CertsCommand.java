@@ -1,11 +1,11 @@
 package io.flotilla.example.kv.cli;
 
+import io.flotilla.FlotillaException;
+import io.flotilla.cli.CertificateAuthority;
 import io.flotilla.example.kv.security.TrialCertificates;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -45,24 +45,8 @@ final class CertsCommand extends Action {
 
     @Override
     int run() throws IOException {
-        Map<String, List<String>> names = namesByNode();
-        Stream.concat(Stream.of(deployment), names.keySet().stream())
-                .filter(name -> !name.matches("[A-Za-z0-9._-]{1,64}") || name.matches("ca|client-(read|write|admin)"))
-                .forEach(name -> {
-                    throw new CommandFailure(
-                            CommandFailure.USAGE,
-                            "\"" + name + "\" is reserved, or not 1 to 64 characters of A-Z a-z 0-9 . _ -");
-                });
-        names.values().stream()
-                .flatMap(List::stream)
-                .filter(host ->
-                        !host.matches("(\\*\\.)?[A-Za-z0-9_-][A-Za-z0-9._-]*|[0-9a-fA-F.]*(:[0-9a-fA-F.]*){2,7}"))
-                .forEach(host -> {
-                    throw new CommandFailure(
-                            CommandFailure.USAGE,
-                            "\"" + host + "\" must be a DNS name or an IP address, without a port");
-                });
-        TrialCertificates.Report report = TrialCertificates.create(directory, deployment, names, Instant.now());
+        CertificateAuthority.Report report =
+                TrialCertificates.create(directory, deployment, namesByNode(), Instant.now());
         report.warnings().forEach(warning -> spec.commandLine().getErr().println("warning: " + warning));
         List<String> written = report.written().stream()
                 .map(file -> String.valueOf(file.getFileName()))
@@ -79,15 +63,18 @@ final class CertsCommand extends Action {
     record Result(List<String> written, List<String> warnings) {}
 
     private Map<String, List<String>> namesByNode() {
-        Map<String, List<String>> names = new LinkedHashMap<>();
-        for (String node : nodes) {
-            String[] parts = node.split("=", 2);
-            if (parts.length < 2) {
-                throw new CommandFailure(CommandFailure.USAGE, "--nodes needs ID=HOST, not \"" + node + "\"");
+        try {
+            Map<String, List<String>> names = CertificateAuthority.parseHosts(nodes, sharedNames);
+            for (String name : Stream.concat(Stream.of(deployment), names.keySet().stream())
+                    .toList()) {
+                CertificateAuthority.requireName(name);
+                if (name.matches("ca|client-(read|write|admin)")) {
+                    throw new CommandFailure(CommandFailure.USAGE, "\"" + name + "\" is reserved; use another name");
+                }
             }
-            names.computeIfAbsent(parts[0], id -> new ArrayList<>()).add(parts[1]);
+            return names;
+        } catch (FlotillaException.InvalidRequest e) {
+            throw new CommandFailure(CommandFailure.USAGE, String.valueOf(e.getMessage()));
         }
-        names.values().forEach(own -> own.addAll(sharedNames));
-        return names;
     }
 }

@@ -1,6 +1,7 @@
 package io.flotilla.example.kv.cli;
 
 import com.google.gson.JsonObject;
+import io.flotilla.cli.Table;
 import io.flotilla.example.kv.api.Deployment;
 import java.io.IOException;
 import java.time.Duration;

@@ -2,6 +2,7 @@ package io.flotilla.example.kv.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.flotilla.cli.Table;
 import io.flotilla.example.kv.config.KvConfigException;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import io.flotilla.cli.Table;
 import io.flotilla.example.kv.api.Json;
 import io.flotilla.server.TextFile;
 import java.io.IOException;

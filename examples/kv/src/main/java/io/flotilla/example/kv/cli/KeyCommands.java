@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
+import io.flotilla.cli.Table;
 import io.flotilla.example.kv.api.Json;
 import io.flotilla.example.kv.api.RequestLimits;
 import io.flotilla.example.kv.http.HttpLimits;

@@ -3,6 +3,7 @@ package io.flotilla.example.kv.cli;
 import io.flotilla.FlotillaException;
 import io.flotilla.RepairPlan;
 import io.flotilla.StoppedHost;
+import io.flotilla.cli.Table;
 import io.flotilla.example.kv.config.KvConfig;
 import io.flotilla.example.kv.config.KvConfigReader;
 import io.flotilla.example.kv.node.HostWiring;

@@ -1,5 +1,6 @@
 package io.flotilla.example.kv.cli;
 
+import io.flotilla.cli.Table;
 import io.flotilla.example.kv.api.ClusterStatus;
 import io.flotilla.example.kv.api.NodeReport;
 import java.io.IOException;

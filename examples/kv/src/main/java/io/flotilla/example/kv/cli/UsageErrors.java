@@ -1,5 +1,6 @@
 package io.flotilla.example.kv.cli;
 
+import io.flotilla.cli.Table;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

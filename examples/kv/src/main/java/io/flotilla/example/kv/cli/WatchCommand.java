@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNullElse;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.flotilla.cli.Table;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

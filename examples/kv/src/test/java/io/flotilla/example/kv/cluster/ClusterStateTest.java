@@ -112,7 +112,7 @@ class ClusterStateTest {
         assertThat(problems(Views.with(Views.voter("n3", null)), Set.of()))
                 .singleElement()
                 .asString()
-                .startsWith("warning: 1 of 1 groups have a replica that its node does not run: 0");
+                .startsWith("warning: 1 of 1 groups have a replica that its host does not run: 0");
         assertThat(problems(Views.with(Views.lost("n3")), Set.of()))
                 .singleElement()
                 .asString()

@@ -31,7 +31,7 @@ class MoveProgressTest {
         hosts.put("n4", ClusterView.Host.down(Duration.ZERO));
 
         assertThat(MoveProgress.describeLeaving(LEAVING, new ClusterView(hosts, SETTLED.groups()), "n3"))
-                .contains("no other node can take its replicas", "add a node");
+                .contains("no other host can take its replicas", "add a host");
     }
 
     @Test

@@ -1,4 +1,4 @@
-package io.flotilla.example.kv.cli;
+package io.flotilla.cli;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -7,27 +7,30 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Text in aligned columns. */
-final class Table {
+public final class Table {
     private static final int MAX_WIDTH = 60;
 
     private final List<List<String>> rows = new ArrayList<>();
 
-    Table(String... titles) {
+    public Table(String... titles) {
         rows.add(List.of(titles));
     }
 
-    Table row(Object... cells) {
+    public Table row(Object... cells) {
         rows.add(Arrays.stream(cells).map(cell -> printable(cell.toString())).toList());
         return this;
     }
 
     /** Escapes control characters, so that stored text cannot inject terminal escape sequences. */
-    static String printable(String text) {
+    public static String printable(String text) {
         StringBuilder safe = new StringBuilder();
-        text.chars()
-                .forEach(c -> safe.append(
-                        Character.isISOControl(c) ? String.format("\\x%02x", c) : String.valueOf((char) c)));
+        text.chars().forEach(c -> safe.append(isControl(c) ? String.format("\\x%02x", c) : String.valueOf((char) c)));
         return safe.toString();
+    }
+
+    /** Includes the characters that reverse the direction of text. */
+    static boolean isControl(int c) {
+        return Character.isISOControl(c) || (c >= 0x202a && c <= 0x202e) || (c >= 0x2066 && c <= 0x2069);
     }
 
     @Override

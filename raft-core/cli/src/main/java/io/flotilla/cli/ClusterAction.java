@@ -1,0 +1,107 @@
+package io.flotilla.cli;
+
+import io.flotilla.ClusterClient;
+import io.flotilla.FlotillaException;
+import io.flotilla.config.ClientConfig;
+import io.flotilla.server.ClusterAdmin;
+import io.flotilla.server.ServerSettings;
+import io.flotilla.transport.NettyTransport;
+import io.flotilla.transport.NettyTransportConfig;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** A command that calls a running cluster. A settings file supplies what the options leave out. */
+abstract class ClusterAction extends Action {
+    static final Duration SHORT = Duration.ofSeconds(10);
+    private static final Duration LONG = Duration.ofDays(1);
+
+    @Option(
+            names = "--seeds",
+            split = ",",
+            paramLabel = "HOST:PORT",
+            description = "One or more servers (FLOTILLA_SEEDS; default: 127.0.0.1:7001).")
+    @Nullable
+    List<String> seeds;
+
+    @Option(
+            names = "--deployment",
+            paramLabel = "NAME",
+            description = "The cluster's name (FLOTILLA_DEPLOYMENT; default: flotilla).")
+    @Nullable
+    String deployment;
+
+    @Mixin
+    SettingsOptions settings = new SettingsOptions();
+
+    @Option(names = "--tls.ca", paramLabel = "FILE", description = "The CA certificates (FLOTILLA_CLIENT_CA).")
+    @Nullable
+    Path ca;
+
+    @Option(names = "--tls.cert", paramLabel = "FILE", description = "A client's certificate (FLOTILLA_CLIENT_CERT).")
+    @Nullable
+    Path certificate;
+
+    @Option(names = "--tls.key", paramLabel = "FILE", description = "Its key (FLOTILLA_CLIENT_KEY).")
+    @Nullable
+    Path key;
+
+    @Option(names = "--insecure", description = "Allow plaintext to any address.")
+    boolean insecure;
+
+    @Option(names = "--name", paramLabel = "NAME", description = "The client's name without TLS (default: flotilla).")
+    String name = "flotilla";
+
+    @Option(
+            names = "--timeout",
+            paramLabel = "TIME",
+            description = "Such as 30s or 10m (default: 10s for a question, and 24h for long work).")
+    @Nullable
+    Duration timeout;
+
+    abstract int run(ClusterAdmin admin) throws InterruptedException;
+
+    @Override
+    public final Integer call() throws InterruptedException {
+        ServerSettings server = settings.file == null ? null : settings.load();
+        ClientConfig config = ClientConfig.builder(
+                        Objects.requireNonNullElse(deployment, server == null ? "flotilla" : server.deployment()),
+                        Objects.requireNonNullElse(
+                                seeds, server == null ? List.of("127.0.0.1:7001") : server.clientSeeds()),
+                        NettyTransport.factory(transport(server == null ? null : server.transport())))
+                .name(name)
+                .build();
+        try (ClusterClient client = ClusterClient.connect(config)) {
+            return run(ClusterAdmin.of(client));
+        }
+    }
+
+    final Duration timeout() {
+        return Objects.requireNonNullElse(timeout, SHORT);
+    }
+
+    /** The timeout of long work. It first checks that a server answers, so that a wrong address does not take a day. */
+    final Duration longTimeout(ClusterAdmin admin) {
+        admin.status(SHORT);
+        return Objects.requireNonNullElse(timeout, LONG);
+    }
+
+    private NettyTransportConfig transport(@Nullable NettyTransportConfig server) {
+        NettyTransportConfig.TlsFiles files = server == null ? null : server.tls();
+        Path trusted = ca != null || files == null ? ca : files.ca();
+        if (trusted == null && certificate == null && key == null) {
+            return insecure || (server != null && server.insecure())
+                    ? NettyTransportConfig.plaintext()
+                    : NettyTransportConfig.loopback();
+        }
+        if (trusted == null || certificate == null || key == null) {
+            throw new FlotillaException.InvalidRequest(
+                    "TLS needs --tls.ca, and a client's --tls.cert and --tls.key; flotilla certs creates them");
+        }
+        return NettyTransportConfig.mutualTls(trusted, certificate, key);
+    }
+}

@@ -1,0 +1,156 @@
+package io.flotilla.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
+
+/** The entry point of the tool. */
+@Command(
+        name = "flotilla",
+        description = "Operates a service that runs on ClusterServer.",
+        subcommands = {
+            StatusCommands.Status.class,
+            StatusCommands.Groups.class,
+            StatusCommands.Group.class,
+            ServerCommands.CheckStop.class,
+            ServerCommands.Drain.class,
+            ServerCommands.Undrain.class,
+            ServerCommands.Remove.class,
+            ReplicaCommands.Check.class,
+            ReplicaCommands.Rebuild.class,
+            ReplicaCommands.Resume.class,
+            ReplicaCommands.RequireVersion.class,
+            BackupCommands.Take.class,
+            BackupCommands.Verify.class,
+            BackupCommands.Restore.class,
+            OfflineCommands.Bootstrap.class,
+            OfflineCommands.Inspect.class,
+            OfflineCommands.Repair.class,
+            OfflineCommands.Discard.class,
+            CertsCommand.class,
+            CommandLine.HelpCommand.class
+        },
+        exitCodeListHeading = "%nExit codes:%n",
+        exitCodeList = {
+            "0:success",
+            "1:failed, or found a problem",
+            "2:invalid arguments or settings",
+            "3:a quorum or data would be at risk; nothing was changed",
+            "4:unreachable or unavailable; nothing was changed",
+            "5:not allowed",
+            "6:the operation may continue; repeat the command to wait for it"
+        },
+        footerHeading = "%nExamples:%n",
+        footer = {
+            "  export FLOTILLA_DEPLOYMENT=orders FLOTILLA_SEEDS=a:7001,b:7001",
+            "  flotilla status",
+            "  flotilla help backup"
+        })
+public final class Flotilla {
+    static final int PROBLEM = 1;
+    static final int USAGE = 2;
+    static final int RISK = 3;
+    static final int UNAVAILABLE = 4;
+    static final int DENIED = 5;
+    static final int UNFINISHED = 6;
+
+    private static final Pattern DURATION = Pattern.compile("([0-9]{1,6})(ms|s|m|h|)");
+    private static final Map<String, String> VARIABLES = Map.of(
+            "--seeds", "FLOTILLA_SEEDS",
+            "--deployment", "FLOTILLA_DEPLOYMENT",
+            "--settings", "FLOTILLA_SETTINGS",
+            "--tls.ca", "FLOTILLA_CLIENT_CA",
+            "--tls.cert", "FLOTILLA_CLIENT_CERT",
+            "--tls.key", "FLOTILLA_CLIENT_KEY");
+
+    @Option(
+            names = {"-h", "--help"},
+            usageHelp = true,
+            description = "Show this help.")
+    boolean help;
+
+    private Flotilla() {}
+
+    /** Runs one command, and exits with its code. */
+    public static void main(String[] arguments) {
+        // Every failure is printed as the command's error, so the library's log is not needed.
+        System.setProperty("slf4j.internal.verbosity", "ERROR");
+        System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
+        PrintWriter out = new PrintWriter(System.out, false, UTF_8);
+        System.exit(run(arguments, System.getenv(), out, new PrintWriter(System.err, true, UTF_8)));
+    }
+
+    /** Runs one command, and returns its exit code. Results go to {@code out}, and progress and errors to {@code err}. */
+    public static int run(String[] arguments, Map<String, String> environment, PrintWriter out, PrintWriter err) {
+        CommandLine line = new CommandLine(new Flotilla())
+                .registerConverter(Duration.class, Flotilla::parseDuration)
+                .setExpandAtFiles(false)
+                .setOut(out)
+                .setErr(err)
+                .setDefaultValueProvider(argument -> fromEnvironment(argument, environment))
+                .setExecutionExceptionHandler((failure, command, parsed) -> {
+                    // Only these two have messages that are written for people.
+                    boolean worded = failure instanceof FlotillaException
+                            || failure.getClass().equals(IOException.class);
+                    err.println("error: " + Table.printable(String.valueOf(worded ? failure.getMessage() : failure)));
+                    return exitCode(failure);
+                });
+        try {
+            return line.execute(arguments);
+        } finally {
+            out.flush();
+            err.flush();
+        }
+    }
+
+    private static @Nullable String fromEnvironment(
+            CommandLine.Model.ArgSpec argument, Map<String, String> environment) {
+        String variable = argument instanceof OptionSpec option ? VARIABLES.get(option.longestName()) : null;
+        String value = variable == null ? null : environment.get(variable);
+        return value == null || value.isEmpty() ? null : value;
+    }
+
+    private static int exitCode(Exception failure) {
+        if (failure instanceof FlotillaException.PermissionDenied) {
+            return DENIED;
+        } else if (failure instanceof FlotillaException.InvalidRequest) {
+            return USAGE;
+        } else if (!(failure instanceof FlotillaException known)
+                || failure instanceof FlotillaException.BadDirectory
+                || failure instanceof FlotillaException.BadSnapshot
+                || failure instanceof FlotillaException.SnapshotFailed
+                || failure instanceof FlotillaException.UnknownGroup
+                || failure instanceof FlotillaException.GroupDestroyed
+                || failure instanceof FlotillaException.Unsupported) {
+            return PROBLEM;
+        } else {
+            return known.outcome() == Outcome.NOT_APPLIED ? UNAVAILABLE : UNFINISHED;
+        }
+    }
+
+    private static Duration parseDuration(String text) {
+        Matcher parts = DURATION.matcher(text);
+        if (!parts.matches() || Long.parseLong(parts.group(1)) == 0) {
+            throw new CommandLine.TypeConversionException("write a time such as 30s, 10m or 2h, not " + text);
+        }
+        long count = Long.parseLong(parts.group(1));
+        return switch (parts.group(2)) {
+            case "ms" -> Duration.ofMillis(count);
+            case "m" -> Duration.ofMinutes(count);
+            case "h" -> Duration.ofHours(count);
+            default -> Duration.ofSeconds(count);
+        };
+    }
+}

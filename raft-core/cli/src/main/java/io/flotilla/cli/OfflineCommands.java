@@ -1,0 +1,174 @@
+package io.flotilla.cli;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.RepairPlan;
+import io.flotilla.StoppedHost;
+import io.flotilla.server.ServerSettings;
+import io.flotilla.server.StoppedServer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands that work on the directory of a stopped server. */
+final class OfflineCommands {
+    private OfflineCommands() {}
+
+    /** The JSON form of a stored replica. */
+    record Replica(long group, long lastTerm, long lastIndex, long commitIndex, List<String> members, String problem) {
+        static Replica of(RepairPlan plan, String problem) {
+            List<String> members = List.copyOf(plan.before().all().values());
+            return new Replica(plan.groupId(), plan.lastTerm(), plan.lastIndex(), plan.commitIndex(), members, problem);
+        }
+    }
+
+    private static Table table(List<Replica> replicas) {
+        Table table = new Table("GROUP", "LAST TERM", "LAST INDEX", "COMMIT", "MEMBERS", "NOTE");
+        for (Replica each : replicas) {
+            String name = Action.groupName(each.group);
+            String note = each.problem.isEmpty() && !name.startsWith("group") ? name : each.problem;
+            table.row(
+                    each.group, each.lastTerm, each.lastIndex, each.commitIndex, String.join(" ", each.members), note);
+        }
+        return table;
+    }
+
+    abstract static class OnDirectory extends Action {
+        @Mixin
+        SettingsOptions options = new SettingsOptions();
+
+        abstract int run(StoppedHost host, ServerSettings settings);
+
+        @Override
+        public final Integer call() {
+            ServerSettings settings = options.load();
+            try (StoppedHost host = StoppedServer.open(settings)) {
+                return run(host, settings);
+            }
+        }
+    }
+
+    /** A command that can lose data, and so first shows what it would do. */
+    abstract static class Risky extends OnDirectory {
+        @Parameters(paramLabel = "GROUP")
+        List<Long> ids = new ArrayList<>();
+
+        @Option(names = "--all", description = "All groups of this server, including the two reserved ones.")
+        boolean all;
+
+        @Option(names = "--force", description = "Go ahead. Without it, only the plan and the risk are shown.")
+        boolean force;
+
+        final List<RepairPlan> chosen(StoppedHost host) {
+            if (all == !ids.isEmpty()) {
+                throw new FlotillaException.InvalidRequest(
+                        "name the groups, or give --all; flotilla inspect lists them");
+            }
+            return all ? host.plans() : ids.stream().distinct().map(host::plan).toList();
+        }
+
+        final int showRisk(List<Replica> replicas, String risk) {
+            if (!json) {
+                print(replicas, table(replicas), "");
+            }
+            return refuse(replicas, risk);
+        }
+    }
+
+    @Command(
+            name = "bootstrap",
+            description = "Let a stopped, sole initial member begin a new cluster at its next start.")
+    static final class Bootstrap extends Action {
+        @Mixin
+        SettingsOptions options = new SettingsOptions();
+
+        @Override
+        public Integer call() {
+            ServerSettings settings = options.load();
+            StoppedServer.bootstrap(settings);
+            print(
+                    Map.of("server", settings.id()),
+                    "Server " + settings.id() + " bootstraps a cluster at its next start.");
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "inspect",
+            description = "List the replicas of a stopped server, and verify their logs and snapshots.")
+    static final class Inspect extends OnDirectory {
+        @Override
+        int run(StoppedHost host, ServerSettings settings) {
+            List<Replica> replicas = new ArrayList<>();
+            for (RepairPlan plan : host.plans()) {
+                try {
+                    host.verify(plan.groupId());
+                    replicas.add(Replica.of(plan, ""));
+                } catch (FlotillaException.BadDirectory e) {
+                    replicas.add(Replica.of(plan, String.valueOf(e.getMessage())));
+                }
+            }
+            print(
+                    Map.of("server", settings.id(), "replicas", replicas),
+                    "Server " + settings.id() + " of " + settings.deployment() + " has " + replicas.size()
+                            + " replicas, in a log of " + size(host.storeInfo().fileBytes()) + ".",
+                    table(replicas));
+            return replicas.stream().allMatch(each -> each.problem.isEmpty()) ? 0 : Flotilla.PROBLEM;
+        }
+    }
+
+    @Command(
+            name = "repair",
+            description = "Make a stopped server the only member of groups that have lost their quorum for good.")
+    static final class Repair extends Risky {
+        @Override
+        int run(StoppedHost host, ServerSettings settings) {
+            // A group that it already has alone needs nothing, so the command can be repeated after a crash.
+            List<RepairPlan> plans = chosen(host).stream()
+                    .filter(plan -> !List.copyOf(plan.before().all().values()).equals(List.of(settings.id())))
+                    .toList();
+            List<Replica> replicas = plans.stream()
+                    .map(plan -> Replica.of(plan, Objects.requireNonNullElse(plan.obstacle(), "")))
+                    .toList();
+            if (!force && !plans.isEmpty()) {
+                return showRisk(
+                        replicas,
+                        "these groups lose the writes that only other servers have. If another member still runs, or is"
+                                + " repaired too, the group splits in two. Stop all survivors, and repair each group only"
+                                + " where flotilla inspect shows the highest last term, and then the highest last index");
+            }
+            List<RepairPlan> possible =
+                    plans.stream().filter(plan -> plan.obstacle() == null).toList();
+            possible.forEach(host::repair);
+            print(
+                    Map.of("repaired", possible.size(), "replicas", replicas),
+                    table(replicas),
+                    "Repaired " + possible.size() + " of " + plans.size()
+                            + " groups. Discard them on the other survivors,"
+                            + " start the servers, and remove those that are lost.");
+            return possible.size() == plans.size() ? 0 : Flotilla.PROBLEM;
+        }
+    }
+
+    @Command(name = "discard", description = "Delete replicas of a stopped server, so that it gets fresh copies.")
+    static final class Discard extends Risky {
+        @Override
+        int run(StoppedHost host, ServerSettings settings) {
+            List<Replica> replicas =
+                    chosen(host).stream().map(plan -> Replica.of(plan, "")).toList();
+            if (!force) {
+                return showRisk(
+                        replicas,
+                        "this deletes these copies and their votes. A group without a majority on other servers stops, and"
+                                + " one without another copy is lost. On a running server, flotilla rebuild is safe");
+            }
+            replicas.forEach(each -> host.discard(each.group));
+            print(Map.of("discarded", replicas), "Discarded " + replicas.size() + " replicas.");
+            return 0;
+        }
+    }
+}

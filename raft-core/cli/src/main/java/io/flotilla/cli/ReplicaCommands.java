@@ -1,0 +1,145 @@
+package io.flotilla.cli;
+
+import io.flotilla.ConsistencyReport;
+import io.flotilla.FlotillaException;
+import io.flotilla.server.ClusterAdmin;
+import io.flotilla.server.ClusterStatus;
+import io.flotilla.server.GroupStatus;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** The commands that compare, replace and upgrade replicas. */
+final class ReplicaCommands {
+    private ReplicaCommands() {}
+
+    @Command(
+            name = "check",
+            description = "Compare the states of the replicas (10m for each group). Exits with 1 unless all are equal.")
+    static final class Check extends ClusterAction {
+        private static final long PROGRESS_NS = 1_000_000_000L;
+
+        @Parameters(paramLabel = "GROUP", description = "Default: all.")
+        List<Long> ids = new ArrayList<>();
+
+        @Override
+        int run(ClusterAdmin admin) {
+            SortedMap<Long, GroupStatus> known = new TreeMap<>();
+            admin.groups(SHORT).forEach(group -> known.put(group.id(), group));
+            List<Long> all = ids.isEmpty() ? List.copyOf(known.keySet()) : ids;
+            SortedMap<Long, String> problems = new TreeMap<>();
+            long shownNs = System.nanoTime();
+            for (int i = 0; i < all.size(); i++) {
+                GroupStatus group = known.get(all.get(i));
+                String problem = group == null
+                        ? "no server that answers knows it"
+                        : group.leader().isEmpty() ? "it has no leader" : check(admin, group.id());
+                if (!problem.isEmpty()) {
+                    problems.put(all.get(i), problem);
+                }
+                if (System.nanoTime() - shownNs > PROGRESS_NS) {
+                    shownNs = System.nanoTime();
+                    progress("checked " + (i + 1) + " of " + all.size() + " groups");
+                }
+            }
+            print(
+                    Map.of("checked", all.size(), "problems", problems),
+                    byGroup(problems),
+                    (all.size() - problems.size()) + " of " + all.size() + " groups have equal replicas.");
+            return problems.isEmpty() ? 0 : Flotilla.PROBLEM;
+        }
+
+        private String check(ClusterAdmin admin, long id) {
+            ConsistencyReport report;
+            try {
+                report = admin.check(id, Objects.requireNonNullElse(timeout, Duration.ofMinutes(10)));
+            } catch (FlotillaException.PermissionDenied e) {
+                throw e;
+            } catch (FlotillaException e) {
+                return "it could not be checked: " + e.getMessage();
+            }
+            List<String> parts = new ArrayList<>();
+            if (!report.divergent().isEmpty()) {
+                parts.add(
+                        report.divergent().size() == report.hashes().size()
+                                ? "no state has a majority among " + report.divergent()
+                                        + "; restore a backup, or find out which is right"
+                                : report.divergent() + " differ from the majority; run flotilla rebuild "
+                                        + report.divergent().get(0) + " " + id);
+            }
+            report.failures().forEach((server, reason) -> parts.add(server + " was not compared: " + reason));
+            return String.join("; ", parts);
+        }
+    }
+
+    @Command(
+            name = "rebuild",
+            description = "Replace a server's replicas with fresh copies. It deletes none that a group needs.")
+    static final class Rebuild extends ServerCommands.OnServer {
+        @Parameters(index = "1", arity = "0..1", paramLabel = "GROUP", description = "Default: all.")
+        @Nullable
+        Long group;
+
+        @Override
+        int run(ClusterAdmin admin) {
+            OptionalLong only = group == null ? OptionalLong.empty() : OptionalLong.of(group);
+            SortedMap<Long, String> failures = admin.rebuild(server, only, longTimeout(admin), this::progress);
+            print(
+                    Map.of("failures", failures),
+                    byGroup(failures),
+                    failures.isEmpty() ? "The rebuild is done." : failures.size() + " replicas were not rebuilt.");
+            return failures.isEmpty() ? 0 : Flotilla.PROBLEM;
+        }
+    }
+
+    @Command(name = "resume", description = "Start quarantined replicas again, after you have fixed the cause.")
+    static final class Resume extends ClusterAction {
+        @Parameters(arity = "0..1", paramLabel = "HOST", description = "Default: all servers that are up.")
+        @Nullable
+        String only;
+
+        @Override
+        int run(ClusterAdmin admin) {
+            List<String> servers = only != null
+                    ? List.of(only)
+                    : admin.status(SHORT).servers().stream()
+                            .filter(ClusterStatus.Server::up)
+                            .map(ClusterStatus.Server::id)
+                            .toList();
+            Map<String, ClusterAdmin.Resumed> results = new TreeMap<>();
+            List<Object> lines = new ArrayList<>();
+            for (String server : servers) {
+                ClusterAdmin.Resumed resumed =
+                        admin.resume(server, Objects.requireNonNullElse(timeout, Duration.ofMinutes(10)));
+                results.put(server, resumed);
+                lines.add(server + ": " + resumed.started().size() + " replicas were started again.");
+                lines.add(byGroup(resumed.failures()));
+            }
+            print(results, lines, "A replica fails again if the cause remains; see flotilla status.");
+            return results.values().stream().allMatch(each -> each.failures().isEmpty()) ? 0 : Flotilla.PROBLEM;
+        }
+    }
+
+    @Command(
+            name = "require-version",
+            description = "Make all groups require an application version. Older builds can never serve again.")
+    static final class RequireVersion extends ClusterAction {
+        @Parameters(paramLabel = "N")
+        int version;
+
+        @Override
+        int run(ClusterAdmin admin) {
+            admin.requireVersion(version, longTimeout(admin), this::progress);
+            print(Map.of("requiredVersion", version), "All groups require at least version " + version + ".");
+            return 0;
+        }
+    }
+}

@@ -1,0 +1,27 @@
+package io.flotilla.cli;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.server.ServerSettings;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options that name a server by its settings. */
+final class SettingsOptions {
+    @Option(names = "--settings", paramLabel = "FILE", description = "A server's settings file (FLOTILLA_SETTINGS).")
+    @Nullable
+    Path file;
+
+    @Option(
+            names = "--env-prefix",
+            paramLabel = "PREFIX",
+            description = "Let variables with this prefix override that file, as they do for the server.")
+    String prefix = "";
+
+    ServerSettings load() {
+        if (file == null) {
+            throw new FlotillaException.InvalidRequest("name the stopped server's settings file with --settings");
+        }
+        return ServerSettings.load(file, prefix);
+    }
+}

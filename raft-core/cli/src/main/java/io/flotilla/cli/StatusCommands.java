@@ -1,0 +1,177 @@
+package io.flotilla.cli;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.server.ClusterAdmin;
+import io.flotilla.server.ClusterStatus;
+import io.flotilla.server.GroupStatus;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands that show a cluster. They need no quorum. */
+final class StatusCommands {
+    private StatusCommands() {}
+
+    @Command(name = "status", description = "Show the servers and all problems. Exits with 1 if there is one.")
+    static final class Status extends ClusterAction {
+        private static final Duration WAIT = Duration.ofMinutes(10);
+        private static final long POLL_MS = 500;
+
+        @Option(
+                names = "--ready",
+                paramLabel = "HOST",
+                description = "Exit with 0 if this server is ready, as a probe.")
+        @Nullable
+        String ready;
+
+        @Option(names = "--wait", description = "Wait until that would be 0 and, without --ready, nothing moves (10m).")
+        boolean wait;
+
+        @Override
+        int run(ClusterAdmin admin) throws InterruptedException {
+            Duration limit = wait ? Objects.requireNonNullElse(timeout, WAIT) : timeout();
+            long endNs = System.nanoTime() + limit.toNanos();
+            ClusterStatus status = admin.status(limit);
+            String shown = "";
+            while (wait && !isGood(status) && System.nanoTime() - endNs < 0) {
+                String line = problems(status).stream().findFirst().orElse(summary(status));
+                if (!line.equals(shown)) {
+                    progress("waiting: " + line);
+                    shown = line;
+                }
+                Thread.sleep(POLL_MS);
+                status = admin.status(Duration.ofNanos(endNs - System.nanoTime()));
+            }
+            List<String> problems = problems(status);
+            print(status, summary(status), "", servers(status), "", problems.isEmpty() ? "No problems." : problems);
+            return isGood(status) ? 0 : Flotilla.PROBLEM;
+        }
+
+        private boolean isGood(ClusterStatus status) {
+            if (ready != null) {
+                return status.servers().stream()
+                        .anyMatch(server ->
+                                server.id().equals(ready) && server.report().ready());
+            }
+            return status.isHealthy() && (!wait || status.moving() + status.plannedMoves() == 0);
+        }
+
+        private static String summary(ClusterStatus status) {
+            return status.deployment() + ", as seen by " + status.answeredBy() + ": " + status.groups() + " groups of "
+                    + status.replicas() + " replicas, " + status.leaderless() + " without a leader, " + status.moving()
+                    + " moving, " + status.plannedMoves() + " moves planned, required version "
+                    + status.requiredVersion();
+        }
+
+        private static Table servers(ClusterStatus status) {
+            Table table = new Table(
+                    "SERVER",
+                    "ADDRESS",
+                    "ZONE",
+                    "STATE",
+                    "RELEASE",
+                    "VERSION",
+                    "REPLICAS",
+                    "LEADERS",
+                    "LAG",
+                    "LOG FREE",
+                    "STATE FREE");
+            for (ClusterStatus.Server server : status.servers()) {
+                ClusterStatus.Report report = server.report();
+                table.row(
+                        server.id(),
+                        server.address(),
+                        server.zone().isEmpty() ? "-" : server.zone(),
+                        (!server.up() ? "down" : report.ready() ? "ready" : "unready")
+                                + (report.draining() ? ", drained" : "")
+                                + (server.leaving() ? ", leaving" : ""),
+                        server.up() ? report.release() : "-",
+                        server.up() ? report.applicationVersion() : "-",
+                        server.replicas(),
+                        server.leaders(),
+                        server.up() ? server.maxLag() : "-",
+                        size(report.logFreeBytes()),
+                        size(report.stateFreeBytes()));
+            }
+            return table;
+        }
+
+        private static List<String> problems(ClusterStatus status) {
+            List<String> lines = new ArrayList<>(status.problems());
+            for (ClusterStatus.Server server : status.servers()) {
+                if (!server.moves().isEmpty()) {
+                    lines.add(server.id()
+                            + (server.leaving() ? " is leaving: " : " is joining groups: ")
+                            + server.moves());
+                }
+                server.report().problems().forEach(problem -> lines.add(server.id() + ": " + problem));
+                if (server.up()
+                        && !server.report().ready()
+                        && server.report().problems().isEmpty()) {
+                    lines.add(server.id() + " is not ready");
+                }
+            }
+            return lines;
+        }
+    }
+
+    @Command(name = "groups", description = "List the groups. Exits with 1 if one has no leader.")
+    static final class Groups extends ClusterAction {
+        @Override
+        int run(ClusterAdmin admin) {
+            List<GroupStatus> groups = admin.groups(timeout());
+            Table table = new Table("GROUP", "LEADER", "TERM", "COMMIT", "LAG", "REPLICAS");
+            for (GroupStatus group : groups) {
+                table.row(
+                        group.id(),
+                        group.leader().isEmpty() ? "-" : group.leader(),
+                        group.term(),
+                        group.commitIndex(),
+                        group.replicas().stream()
+                                .mapToLong(GroupStatus.Replica::lag)
+                                .max()
+                                .orElse(0),
+                        group.replicas().stream().map(Groups::describe).collect(Collectors.joining(" ")));
+            }
+            print(groups, table);
+            return groups.stream().anyMatch(group -> group.leader().isEmpty()) ? Flotilla.PROBLEM : 0;
+        }
+
+        private static String describe(GroupStatus.Replica replica) {
+            String note = !replica.state().matches("leader|follower|learner") ? replica.state() : replica.move();
+            return replica.server() + (note.isEmpty() ? "" : "(" + note + ")");
+        }
+    }
+
+    @Command(name = "group", description = "Show the replicas of one group. Exits with 1 if it has no leader.")
+    static final class Group extends ClusterAction {
+        @Parameters(paramLabel = "ID")
+        long id;
+
+        @Override
+        int run(ClusterAdmin admin) {
+            Optional<GroupStatus> found = admin.group(id, timeout());
+            if (found.isEmpty()) {
+                throw FlotillaException.UnknownGroup.remote(
+                        "no server that answers knows group " + id + "; flotilla groups lists the groups");
+            }
+            GroupStatus group = found.get();
+            Table table = new Table("SERVER", "STATE", "MOVE", "LAG", "PROBLEM");
+            group.replicas()
+                    .forEach(each -> table.row(each.server(), each.state(), each.move(), each.lag(), each.problem()));
+            String leader = group.leader().isEmpty() ? "no leader" : "leader " + group.leader();
+            print(
+                    group,
+                    "group " + id + ": " + leader + ", term " + group.term() + ", commit " + group.commitIndex(),
+                    table);
+            return group.leader().isEmpty() ? Flotilla.PROBLEM : 0;
+        }
+    }
+}

@@ -1,0 +1,5 @@
+/** The tool {@code flotilla}. Its commands and exit codes are stable; its classes are no API. */
+@NullMarked
+package io.flotilla.cli;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,177 @@
+package io.flotilla.cli;
+
+import static io.flotilla.server.TestCluster.GROUPS;
+import static io.flotilla.server.TestCluster.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonParser;
+import io.flotilla.server.ServerSettings;
+import io.flotilla.server.TestCluster;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The commands, their output and their exit codes. */
+class ToolTest {
+    private final Path root;
+    private final Map<String, String> environment = new HashMap<>();
+
+    ToolTest(@TempDir Path root) {
+        this.root = root;
+    }
+
+    @Test
+    void mistakesAreNamed() {
+        assertThat(run(2)).contains("Usage: flotilla");
+        assertThat(run(2, "stauts")).contains("status");
+        assertThat(run(2, "status", "--timeout=soon")).contains("such as 30s");
+        assertThat(run(2, "status", "--seeds=nowhere")).contains("host:port");
+        assertThat(run(2, "status", "--tls.ca=ca.pem")).contains("--tls.cert");
+        assertThat(run(2, "inspect")).contains("--settings");
+        assertThat(run(2, "certs", root.toString(), "--deployment=d", "--servers=a=x", "--clients=a"))
+                .contains("both a server and a client");
+        assertThat(run(1, "verify", root + "/\u001b[2Jx")).contains("\\x1b[2Jx").doesNotContain("\u001b");
+        assertThat(run(0, "help", "backup")).contains("while the service runs");
+    }
+
+    @Test
+    @Tag("slow")
+    void rolesApplyOverTls() throws IOException {
+        String pki = root.resolve("pki").toString();
+        run(0, "certs", pki, "--deployment=orders", "--servers=a=127.0.0.1", "--clients=web,ops");
+        assertThat(run(0, "certs", pki, "--deployment=orders", "--clients=ops,guest"))
+                .contains("guest.pem");
+        try (TestCluster cluster = new TestCluster(root, "orders")) {
+            Path file = settings(cluster, "orders", "a", List.of(), """
+                    tls.ca = pki/ca.pem
+                    tls.certificate = pki/a.pem
+                    tls.key = pki/a.key
+                    clients.writers = web
+                    clients.admins = ops
+                    """);
+            cluster.start(ServerSettings.load(file, "")).ready(TIMEOUT).join();
+            environment.put("FLOTILLA_SETTINGS", file.toString());
+
+            useCertificate(pki, "guest");
+            assertThat(run(5, "status")).contains("guest needs the role reader");
+            useCertificate(pki, "web");
+            assertThat(run(0, "status", "--wait")).contains("4 groups of 1 replicas", "No problems.");
+            assertThat(run(5, "backup", root + "/backup")).contains("web needs the role admin");
+            useCertificate(pki, "ops");
+            assertThat(run(0, "backup", root + "/backup")).contains("4 groups");
+            assertThat(run(2, "remove", "a", "--force")).contains("is the last one");
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void operatorRestartsChecksAndRecoversFromQuorumLoss() throws IOException {
+        List<String> ids = List.of("a", "b", "c");
+        try (TestCluster cluster = new TestCluster(root, "orders", "a", "b", "c").startReady("a", "b", "c")) {
+            environment.put(
+                    "FLOTILLA_SETTINGS",
+                    settings(cluster, "orders", "a", ids, "").toString());
+            run(0, "status", "--wait");
+            cluster.miscounting.add("c");
+            cluster.write(2);
+            assertThat(run(1, "check")).contains("run flotilla rebuild c 2", "3 of 4 groups");
+            cluster.miscounting.clear();
+            run(0, "rebuild", "c", "2");
+            run(0, "check", "2");
+            run(0, "resume");
+            assertThat(JsonParser.parseString(run(0, "groups", "--json")).getAsJsonArray())
+                    .hasSize(GROUPS);
+            assertThat(run(0, "group", "2")).contains("follower");
+            run(1, "group", "99");
+            assertThat(run(1, "require-version", "1")).contains("a has version 0");
+            assertThat(run(3, "remove", "c")).contains("2 copies in place of 3", "--force");
+            run(0, "drain", "c");
+            run(0, "check-stop", "c");
+            assertThat(run(3, "check-stop", "b")).contains("Do not stop b");
+            run(0, "undrain", "c");
+            assertThat(run(1, "inspect")).contains("in use");
+            long count = cluster.write(1);
+            cluster.server("a").host().query(1, new byte[0], TIMEOUT).join();
+
+            cluster.stop("b", "c");
+            assertThat(run(1, "status")).contains("server b is down");
+            run(4, "check-stop", "b");
+            cluster.stop("a");
+            run(4, "status", "--timeout=1s");
+            assertThat(run(0, "inspect")).contains("has 6 replicas", "the metadata group");
+            assertThat(run(3, "repair", "--all")).contains("splits in two");
+            run(3, "discard", "1");
+            assertThat(run(0, "repair", "--all", "--force")).contains("Repaired 6 of 6");
+            cluster.startReady("a");
+            run(0, "remove", "b", "--force", "--timeout=1m");
+            run(0, "remove", "c", "--force", "--timeout=1m");
+            cluster.startReady("d", "e");
+
+            assertThat(cluster.awaitStatus(status -> status.replicas() == 3).servers())
+                    .hasSize(3);
+            run(0, "status", "--wait", "--timeout=1m");
+            assertThat(cluster.write(1)).isEqualTo(count + 1);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void backupOfOneServerIsRestoredOntoThree() throws IOException {
+        String backup = root.resolve("backup").toString();
+        try (TestCluster old = new TestCluster(root, "old", "a")) {
+            String file = settings(old, "old", "a", List.of("a"), "").toString();
+            run(0, "bootstrap", "--settings", file);
+            old.startReady("a").write(1);
+            run(0, "backup", backup, "--deployment=old", "--seeds=" + old.address("a"));
+        }
+        run(0, "verify", backup);
+        List<String> ids = List.of("a", "b", "c");
+        try (TestCluster next = new TestCluster(root, "new", "a", "b", "c")) {
+            for (String id : ids) {
+                run(
+                        0,
+                        "restore",
+                        backup,
+                        "--settings",
+                        settings(next, "new", id, ids, "").toString());
+            }
+
+            assertThat(next.startReady("a", "b", "c").write(1)).isEqualTo(2);
+            assertThat(run(2, "status", "--deployment=old", "--seeds=" + next.address("a")))
+                    .contains("deployment new, not old");
+        }
+    }
+
+    private void useCertificate(String pki, String name) {
+        environment.put("FLOTILLA_CLIENT_CERT", pki + "/" + name + ".pem");
+        environment.put("FLOTILLA_CLIENT_KEY", pki + "/" + name + ".key");
+    }
+
+    private Path settings(TestCluster cluster, String deployment, String id, List<String> members, String more)
+            throws IOException {
+        String initial =
+                members.stream().map(each -> each + "=" + cluster.address(each)).collect(Collectors.joining(","));
+        return Files.writeString(
+                root.resolve(deployment + "-" + id + ".conf"),
+                "deployment = " + deployment + "\nid = " + id + "\ndirectory = " + cluster.directory(id) + "\nlisten = "
+                        + cluster.address(id) + "\ninitial.members = " + initial + "\n" + more);
+    }
+
+    /** Returns the output of a command, and its errors if it fails. */
+    private String run(int exitCode, String... arguments) {
+        StringWriter out = new StringWriter();
+        StringWriter err = new StringWriter();
+        int found = Flotilla.run(arguments, environment, new PrintWriter(out), new PrintWriter(err));
+        assertThat(found).as("%s:%n%s%s", List.of(arguments), out, err).isEqualTo(exitCode);
+        return found == 0 ? out.toString() : out.toString() + err;
+    }
+}
