@@ -1,0 +1,68 @@
+package io.flotilla.example.documents.demo;
+
+import io.flotilla.example.documents.DocumentsServer;
+import io.flotilla.example.infrastructure.ChildJvm;
+import io.flotilla.example.infrastructure.Ports;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+
+/** The processes of the demo's servers, on loopback. Not thread safe. */
+final class Servers implements AutoCloseable {
+    static final List<String> INITIAL = List.of("h1", "h2", "h3");
+    static final List<String> ALL = List.of("h1", "h2", "h3", "h4");
+
+    private final Path directory;
+    private final List<Integer> ports = Ports.nonEphemeral(ALL.size());
+    private final Map<String, Process> running = new HashMap<>();
+
+    Servers(Path directory) throws IOException {
+        this.directory = Files.createDirectories(directory);
+    }
+
+    String address(String id) {
+        return "127.0.0.1:" + ports.get(ALL.indexOf(id));
+    }
+
+    /** The same command bootstraps, joins and restarts. */
+    void start(String id) throws IOException {
+        String initial =
+                INITIAL.stream().map(each -> each + "=" + address(each)).collect(Collectors.joining(","));
+        Path settings = Files.write(
+                directory.resolve(id + ".conf"),
+                List.of(
+                        "deployment = documents",
+                        "id = " + id,
+                        "directory = " + id,
+                        "listen = " + address(id),
+                        "initial.members = " + initial,
+                        "replicas = " + ALL.size()));
+        List<String> command = ChildJvm.command(DocumentsServer.class, "-Xmx256m");
+        command.add(settings.toString());
+        running.put(
+                id,
+                new ProcessBuilder(command)
+                        .redirectErrorStream(true)
+                        .redirectOutput(ProcessBuilder.Redirect.appendTo(
+                                directory.resolve(id + ".log").toFile()))
+                        .start());
+    }
+
+    /** Sends SIGKILL and waits for the exit. */
+    void kill(String id) {
+        Objects.requireNonNull(running.remove(id), id)
+                .destroyForcibly()
+                .onExit()
+                .join();
+    }
+
+    @Override
+    public void close() {
+        List.copyOf(running.keySet()).forEach(this::kill);
+    }
+}
