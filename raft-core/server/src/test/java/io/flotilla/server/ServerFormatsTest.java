@@ -1,0 +1,50 @@
+package io.flotilla.server;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Pins what servers store and send. Renaming a field of these records would break stored data or mixed clusters. */
+class ServerFormatsTest {
+    @Test
+    void serverRecord() {
+        var restore = new ServerRecord.Restore("b1", List.of("a"), 2, List.of(7L));
+        assertPinned(new ServerRecord(1, "d", "a", ServerRecord.Origin.RESTORED, true, restore), """
+                {"format":1,"deployment":"d","id":"a","origin":"RESTORED","joined":true,\
+                "restore":{"backupId":"b1","members":["a"],"requiredVersion":2,"destroyedGroups":[7]}}""");
+        assertThat(ServerRecord.Origin.values())
+                .extracting(Enum::name)
+                .containsExactly("NEW", "BOOTSTRAP", "ADOPTED", "RESTORING", "RESTORED");
+    }
+
+    @Test
+    void serviceState() {
+        assertPinned(new ServiceState(4, true, "b1", 2, List.of("c")), """
+                {"firstGroups":4,"complete":true,"backupId":"b1","requiredVersion":2,"removed":["c"]}""");
+    }
+
+    @Test
+    void backupManifest() {
+        var group = new Backup.Group(1, 9, Backup.fileOf(1), 100, "ab");
+        assertPinned(new Backup(1, "b1", "d", "2026-01-01T00:00:00Z", 3, 2, List.of(group), List.of(7L)), """
+                {"format":1,"id":"b1","deployment":"d","startedAt":"2026-01-01T00:00:00Z","replicas":3,\
+                "requiredVersion":2,"groups":[{"id":1,"index":9,"file":"group-1.snapshot","bytes":100,"sha256":"ab"}],\
+                "destroyedGroups":[7]}""");
+    }
+
+    @Test
+    void calls() {
+        assertPinned(new Bootstrap.Hello(true, false, true, "b1", List.of("a"), "z"), """
+                {"configured":true,"standalone":false,"hasGroups":true,"backupId":"b1","initialMembers":["a"],\
+                "zone":"z"}""");
+        assertPinned(new AdminCall.Request("a", 5, 6, 7, "t", List.of("u"), true), """
+                {"server":"a","timeoutMs":5,"number":6,"limit":7,"text":"t","texts":["u"],"force":true}""");
+    }
+
+    private static void assertPinned(Object value, String json) {
+        assertThat(new String(Json.encode(value), UTF_8)).isEqualTo(json);
+        assertThat(Json.decode(json.getBytes(UTF_8), value.getClass())).isEqualTo(value);
+    }
+}
