@@ -12,7 +12,7 @@ if [ "${1:-}" = --benchmark ]; then
 elif [ "${1:-}" = --serve ] && [ $# = 2 ]; then
   main=DocumentsServer
 elif [ $# -gt 0 ]; then
-  echo "usage: examples/documents.sh [--serve FILE | --benchmark [join] [files] [puts] [groups]]" >&2
+  echo "usage: examples/documents.sh [--serve FILE | --benchmark [join] [files] [puts] [groups] [backup]]" >&2
   exit 2
 fi
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"

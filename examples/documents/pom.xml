@@ -12,6 +12,8 @@
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId><version>${project.version}</version></dependency>
     <!-- Only the demo and the benchmark use it, to start and call host processes. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-infrastructure</artifactId><version>${project.version}</version></dependency>
+    <!-- Only the benchmark uses it, to take a backup. -->
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-cli</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-statemachine</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <!-- Tests the manual's code for metrics. -->
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><scope>test</scope></dependency>

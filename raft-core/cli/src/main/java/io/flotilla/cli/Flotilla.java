@@ -92,7 +92,9 @@ public final class Flotilla {
         System.exit(run(arguments, System.getenv(), out, new PrintWriter(System.err, true, UTF_8)));
     }
 
-    /** Runs one command, and returns its exit code. Results go to {@code out}, and progress and errors to {@code err}. */
+    /**
+     * Runs one command, and returns its exit code. Results go to {@code out}, and progress and errors to {@code err}.
+     */
     public static int run(String[] arguments, Map<String, String> environment, PrintWriter out, PrintWriter err) {
         CommandLine line = new CommandLine(new Flotilla())
                 .registerConverter(Duration.class, Flotilla::parseDuration)

@@ -21,8 +21,8 @@ import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * The calls of {@link ClusterAdmin}. Each is a host call whose request is a {@link Request} in JSON, and whose answer is
- * JSON in gzip, or plain bytes. Names and fields are part of the protocol: a change needs a new name.
+ * The calls of {@link ClusterAdmin}. Each is a host call whose request is a {@link Request} in JSON, and whose answer
+ * is JSON in gzip, or plain bytes. Names and fields are part of the protocol: a change needs a new name.
  */
 record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
     static final AdminCall<Done> PING = of("ping", READER, Done.class);

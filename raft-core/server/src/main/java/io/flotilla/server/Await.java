@@ -8,7 +8,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/** Blocking waits that throw only {@link FlotillaException}. An interrupt is {@code Stopped}, and its flag stays set. */
+/**
+ * Blocking waits that throw only {@link FlotillaException}. An interrupt is {@code Stopped}, and its flag stays set.
+ */
 final class Await {
     private Await() {}
 

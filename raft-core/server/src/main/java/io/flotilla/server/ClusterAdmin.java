@@ -23,9 +23,9 @@ import java.util.function.Function;
  * Operates a cluster of {@link ClusterServer}s through any of them. The tool {@code flotilla} is built on it.
  *
  * <p>Thread safe. Every method blocks, repeats its calls while servers fail or elect leaders, and throws a {@link
- * FlotillaException}; {@link FlotillaException.Unsupported} also if the hosts are not such servers. A timeout below five
- * seconds may be exceeded by one attempt. Long operations pass lines about their progress to a consumer, one at a time.
- * Those that change the cluster continue after a timeout, and another call resumes the wait.
+ * FlotillaException}; {@link FlotillaException.Unsupported} also if the hosts are not such servers. A timeout below
+ * five seconds may be exceeded by one attempt. Long operations pass lines about their progress to a consumer, one at a
+ * time. Those that change the cluster continue after a timeout, and another call resumes the wait.
  *
  * <p>{@link #status}, {@link #groups}, {@link #group} and {@link #checkStop} need the role reader, and the others
  * administrator.

@@ -16,7 +16,9 @@ class ServerResolver implements ReplicaResolver {
         this.extensions = extensions;
     }
 
-    /** The host rebuilds an on-disk state only if its resolver implements {@code deleteState}, so neither may claim it. */
+    /**
+     * The host rebuilds an on-disk state only if its resolver implements {@code deleteState}, so neither may claim it.
+     */
     static ServerResolver of(ReplicaResolver application, List<ServerExtension> extensions) {
         if (!deletesState(application)) {
             return new ServerResolver(application, extensions);

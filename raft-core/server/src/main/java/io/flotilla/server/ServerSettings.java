@@ -237,7 +237,9 @@ public final class ServerSettings {
             return this;
         }
 
-        /** {@code seeds}, as {@code id=host:port,...}: further servers to join through, once the first ones are gone. */
+        /**
+         * {@code seeds}, as {@code id=host:port,...}: further servers to join through, once the first ones are gone.
+         */
         public Builder seeds(Map<String, String> addressById) {
             seeds = Map.copyOf(addressById);
             return this;

@@ -12,7 +12,10 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Makes calls to hosts and clients, and checks that each completes in time, with a value or a {@link FlotillaException}. */
+/**
+ * Makes calls to hosts and clients, and checks that each completes in time, with a value or a {@link
+ * FlotillaException}.
+ */
 final class Calls {
     /** For calls that take no timeout. They must complete once faults have ended. */
     static final long NO_TIMEOUT = 0;

@@ -17,7 +17,10 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Writes and reads through all hosts and clients, with and without sessions, and checks the results against the history. */
+/**
+ * Writes and reads through all hosts and clients, with and without sessions, and checks the results against the
+ * history.
+ */
 final class Clients {
     static final byte[] QUERY = {};
 

@@ -80,11 +80,20 @@ public final class Benchmark {
                 putMemory();
                 return true;
             }
-            boolean agree = new LoadRun(options, cluster, cluster::fsyncs, cluster::quorumRounds).run(line);
+            boolean agree = runLoad(cluster);
             line.put("metered_requests", cluster.meteredRequests());
             line.put("store_mb", cluster.fileBytes() / KIB / KIB);
             putMemory();
             return agree;
+        }
+    }
+
+    private boolean runLoad(Cluster cluster) throws InterruptedException {
+        if (options.caller == Options.Caller.LEADER) {
+            return new LoadRun(options, cluster, cluster::fsyncs, cluster::quorumRounds).run(line);
+        }
+        try (RemoteCaller remote = RemoteCaller.of(cluster, options)) {
+            return new LoadRun(options, remote, cluster::fsyncs, cluster::quorumRounds).run(line);
         }
     }
 
@@ -135,6 +144,7 @@ public final class Benchmark {
                 .put("content", options.content.name())
                 .put("compression", options.compression.name())
                 .put("window", options.window)
+                .put("caller", options.caller.name())
                 .put("warmup_s", options.warmupSeconds)
                 .put("step_workers", options.stepWorkers)
                 .put("apply_workers", options.applyWorkers)

@@ -1,5 +1,6 @@
 package io.flotilla.example.benchmark;
 
+import io.flotilla.ClientAccess;
 import io.flotilla.LeaderInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.ProposalResult;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Three or more hosts in this process, each with its own directory, log store and sockets. */
 final class Cluster implements Target, AutoCloseable {
-    private static final String DEPLOYMENT = "benchmark";
+    static final String DEPLOYMENT = "benchmark";
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration LEASE = Duration.ofMillis(500);
 
@@ -43,6 +44,7 @@ final class Cluster implements Target, AutoCloseable {
 
     private boolean leaseReads;
     private boolean placement;
+    private boolean clients;
     private int maxMessageBytes = Limits.MAX_PAYLOAD_BYTES;
     private Infrastructure infrastructure = new Infrastructure();
     private final List<Link> links = new ArrayList<>();
@@ -55,10 +57,12 @@ final class Cluster implements Target, AutoCloseable {
     static Cluster start(Options options, EngineConfig engine, Wiring wiring) {
         Path directory = options.directory;
         Cluster cluster = new Cluster(options.metrics ? new ScrapedMetrics() : null);
+        cluster.clients = options.caller == Options.Caller.CLIENT;
         cluster.infrastructure = options.infrastructure;
         cluster.maxMessageBytes = Math.max(Limits.MAX_PAYLOAD_BYTES, options.payloadBytes);
         try {
-            cluster.openHosts(directory, REPLICAS, engine, wiring);
+            cluster.openHosts(
+                    directory, options.caller == Options.Caller.HOST ? REPLICAS + 1 : REPLICAS, engine, wiring);
             cluster.startGroups(
                     0,
                     options.groups,
@@ -251,6 +255,7 @@ final class Cluster implements Target, AutoCloseable {
         return NodeHostConfig.builder(DEPLOYMENT, hostId, directory.resolve(hostId), wiring.logDb(), wiring.transport())
                 .listenAddress("127.0.0.1:0")
                 .maxMessageBytes(maxMessageBytes)
+                .clients(clients ? ClientAccess.writers(ClientAccess.ANY_CLIENT) : null)
                 .engine(engine);
     }
 

@@ -18,6 +18,13 @@ import picocli.CommandLine.Option;
 /** The options of {@link Benchmark}. */
 @Command(name = "benchmark.sh write|read|idle", sortOptions = false, showDefaultValues = true)
 final class Options {
+    /** Where writes are proposed. */
+    enum Caller {
+        LEADER,
+        HOST,
+        CLIENT
+    }
+
     Workload workload = Workload.WRITE;
 
     @Option(names = "--groups", description = "Groups, each with three replicas.")
@@ -34,6 +41,9 @@ final class Options {
 
     @Option(names = "--window", description = "Requests outstanding per group.")
     int window = 256;
+
+    @Option(names = "--caller", description = "Who writes: LEADER, a HOST without replicas, or a CLIENT.")
+    Caller caller = Caller.LEADER;
 
     @Option(names = "--rate", description = "Requests per second of an open loop; 0 for a closed loop.")
     int rate = 0;
@@ -148,6 +158,9 @@ final class Options {
                 "--sessions=true needs a --window of at most " + Limits.SESSION_WINDOW + ", not " + window);
         require(rate == 0 || workload != Workload.IDLE, "--rate needs the write or read workload, not idle");
         require(content == Content.ZEROS || rate == 0, "--content needs a closed loop; omit --rate");
+        require(
+                caller == Caller.LEADER || (workload == Workload.WRITE && rate == 0 && !tls),
+                "--caller needs the write workload, a closed loop and no TLS");
         require(!zipf() || rate > 0, "--distribution=zipf needs an open loop; set --rate");
         require(!lease || workload == Workload.READ, "--lease=true needs the read workload, not " + workload.label());
     }

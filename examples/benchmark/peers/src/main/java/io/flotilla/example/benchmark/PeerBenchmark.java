@@ -58,6 +58,10 @@ public final class PeerBenchmark {
                 "missing library; specify jraft, ratis or aeron");
         Options options = Options.parse(arguments.subList(1, arguments.size()));
         Flags.require(options.workload != Workload.IDLE, "only write and read run on other libraries");
+        Flags.require(
+                options.caller == Options.Caller.LEADER
+                        || (options.caller == Options.Caller.CLIENT && arguments.get(0).equals("ratis")),
+                "only Ratis has another caller, which is CLIENT");
         return options;
     }
 

@@ -1,5 +1,8 @@
 package io.flotilla.example.benchmark;
 
+import java.util.ArrayList;
+import org.apache.ratis.client.RaftClient;
+import org.apache.ratis.grpc.GrpcConfigKeys;
 import java.io.IOException;
 import java.util.List;
 import java.util.UUID;
@@ -33,11 +36,17 @@ import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Apache Ratis, with a server for each replica. It uses its Netty transport, which is faster than gRPC on two cores.
+ * Apache Ratis, with a server for each replica. It uses its Netty transport, which is faster than gRPC on two cores;
+ * {@code -Dratis.rpc=GRPC} selects that.
  */
 @NullMarked
 final class RatisCluster implements Target {
     private static final CompletableFuture<Message> EMPTY = CompletableFuture.completedFuture(Message.EMPTY);
+
+    private static final SupportedRpcType RPC = SupportedRpcType.valueOf(System.getProperty("ratis.rpc", "NETTY"));
+
+    /** A client for each group; empty unless {@code --caller=CLIENT}. */
+    private final List<RaftClient> clients = new ArrayList<>();
 
     private final ClientId client = ClientId.randomId();
     private final AtomicLong callIds = new AtomicLong();
@@ -76,6 +85,12 @@ final class RatisCluster implements Target {
                 divisions[group][replica] = server.getDivision(members.getGroupId());
             }
         }
+        for (int group = 0; group < options.groups && options.caller == Options.Caller.CLIENT; group++) {
+            clients.add(RaftClient.newBuilder()
+                    .setRaftGroup(members(group))
+                    .setProperties(settings(options, 0))
+                    .build());
+        }
     }
 
     private static RaftPeerId peerId(int replica) {
@@ -99,7 +114,8 @@ final class RatisCluster implements Target {
         RaftProperties all = new RaftProperties();
         RaftServerConfigKeys.setStorageDir(
                 all, List.of(options.directory.resolve("replica-" + replica).toFile()));
-        RaftConfigKeys.Rpc.setType(all, SupportedRpcType.NETTY);
+        RaftConfigKeys.Rpc.setType(all, RPC);
+        GrpcConfigKeys.Server.setPort(all, PeerBenchmark.FIRST_PORT + replica);
         NettyConfigKeys.Server.setPort(all, PeerBenchmark.FIRST_PORT + replica);
         // With the default of 150 ms, leaders step down whenever both cores are busy.
         RaftServerConfigKeys.Rpc.setTimeoutMin(all, seconds(1));
@@ -140,6 +156,9 @@ final class RatisCluster implements Target {
     @Override
     public CompletableFuture<?> propose(int group, int replica, byte[] payload) {
         Message command = Message.valueOf(UnsafeByteOperations.unsafeWrap(payload));
+        if (!clients.isEmpty()) {
+            return clients.get(group).async().send(command).thenAccept(RatisCluster::requireSuccess);
+        }
         return submit(divisions[group][replica], command, RaftClientRequest.writeRequestType());
     }
 

@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Locale;
 import org.agrona.IoUtil;
 
-/** Runs the workloads of the manual's page on directories, each on new host processes with a heap of 256 MB. */
+/** Runs the workloads of the manual, each on new host processes with a heap of 256 MB. */
 public final class DocumentsBenchmark {
-    private static final List<String> WORKLOADS = List.of("join", "files", "puts", "groups");
+    private static final List<String> WORKLOADS = List.of("join", "files", "puts", "groups", "backup");
     private static final List<String> THREE = List.of("h1", "h2", "h3");
     private static final long KEYS = 5_000_000;
     private static final long KEYS_PER_CALL = 250_000;
@@ -33,6 +33,7 @@ public final class DocumentsBenchmark {
                 String figures = switch (workload) {
                     case "join" -> new JoinRun(hosts, directory).ofRocksDb();
                     case "files" -> new JoinRun(hosts, directory).ofSmallFiles();
+                    case "backup" -> BackupRun.measure(directory);
                     case "puts" -> puts(hosts, 1);
                     default -> puts(hosts, GROUPS);
                 };

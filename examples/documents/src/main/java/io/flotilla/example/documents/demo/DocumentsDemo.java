@@ -4,14 +4,11 @@ import io.flotilla.ClusterClient;
 import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
-import io.flotilla.config.ClientConfig;
 import io.flotilla.example.documents.DocumentsClient;
 import io.flotilla.example.documents.DocumentsServer;
 import io.flotilla.example.infrastructure.Hosts;
 import io.flotilla.server.ClusterAdmin;
 import io.flotilla.server.ClusterStatus;
-import io.flotilla.transport.NettyTransport;
-import io.flotilla.transport.NettyTransportConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -48,12 +45,7 @@ public final class DocumentsDemo {
     public static void main(String[] args) throws IOException {
         boolean passed;
         try (var servers = new Servers(Path.of(args[0]));
-                var client = ClusterClient.connect(ClientConfig.builder(
-                                "documents",
-                                Servers.INITIAL.stream().map(servers::address).toList(),
-                                NettyTransport.factory(NettyTransportConfig.loopback()))
-                        .maxMessageBytes(8 << 20)
-                        .build())) {
+                var client = servers.connect()) {
             passed = new DocumentsDemo(servers, client).run();
         }
         System.exit(passed ? 0 : 1);

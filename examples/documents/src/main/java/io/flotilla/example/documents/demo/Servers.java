@@ -1,8 +1,12 @@
 package io.flotilla.example.documents.demo;
 
+import io.flotilla.ClusterClient;
+import io.flotilla.config.ClientConfig;
 import io.flotilla.example.documents.DocumentsServer;
 import io.flotilla.example.infrastructure.ChildJvm;
 import io.flotilla.example.infrastructure.Ports;
+import io.flotilla.transport.NettyTransport;
+import io.flotilla.transport.NettyTransportConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,24 +17,32 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /** The processes of the demo's servers, on loopback. Not thread safe. */
-final class Servers implements AutoCloseable {
-    static final List<String> INITIAL = List.of("h1", "h2", "h3");
+public final class Servers implements AutoCloseable {
+    public static final List<String> INITIAL = List.of("h1", "h2", "h3");
     static final List<String> ALL = List.of("h1", "h2", "h3", "h4");
 
     private final Path directory;
     private final List<Integer> ports = Ports.nonEphemeral(ALL.size());
     private final Map<String, Process> running = new HashMap<>();
 
-    Servers(Path directory) throws IOException {
+    public Servers(Path directory) throws IOException {
         this.directory = Files.createDirectories(directory);
     }
 
-    String address(String id) {
+    public ClusterClient connect() {
+        List<String> seeds = INITIAL.stream().map(this::address).toList();
+        var transport = NettyTransport.factory(NettyTransportConfig.loopback());
+        return ClusterClient.connect(ClientConfig.builder("documents", seeds, transport)
+                .maxMessageBytes(8 << 20)
+                .build());
+    }
+
+    private String address(String id) {
         return "127.0.0.1:" + ports.get(ALL.indexOf(id));
     }
 
     /** The same command bootstraps, joins and restarts. */
-    void start(String id) throws IOException {
+    public void start(String id) throws IOException {
         String initial =
                 INITIAL.stream().map(each -> each + "=" + address(each)).collect(Collectors.joining(","));
         Path settings = Files.write(
