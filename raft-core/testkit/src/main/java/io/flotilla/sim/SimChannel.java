@@ -20,6 +20,7 @@ final class SimChannel implements ClientChannel {
     private static final long POLL_NS = 20_000_000;
     private static final byte[] FIN = {};
 
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     private record Frame(byte[] bytes, long arrivalNs) {}
 
     private final World world;
