@@ -1,9 +1,6 @@
 package io.flotilla.example.chaos;
 
-import io.flotilla.example.chaos.coordination.Coordination;
 import io.flotilla.example.chaos.fault.Fault;
-import io.flotilla.example.chaos.fault.Faults;
-import io.flotilla.example.chaos.operator.DuringOperation;
 import io.flotilla.history.EventType;
 import io.flotilla.history.Explanation;
 import io.flotilla.history.HistoryReader;
@@ -32,7 +29,7 @@ public final class Chaos {
     private final ChaosOptions options;
     private final Path directory;
     private final Path history;
-    private final Deployment deployment;
+    private final Scenario scenario;
     private final Console console;
 
     /** Allocates ports and mounts the small disk in an existing directory. It starts no node. */
@@ -42,13 +39,7 @@ public final class Chaos {
         this.console = console;
         Path named = options.history;
         this.history = named == null ? directory.resolve("history.jsonl") : named.toAbsolutePath();
-        this.deployment = new Deployment(
-                directory,
-                options.nodes(),
-                options.replicas(),
-                options.operator(),
-                options.coordination(),
-                options.infrastructure);
+        this.scenario = new KvScenario(options, directory, console);
     }
 
     /** See {@link ChaosOptions}. */
@@ -123,7 +114,7 @@ public final class Chaos {
 
     private void conclude(Verdict verdict) {
         boolean good = verdict.isGood();
-        deployment.close(!good);
+        scenario.cluster().close(!good);
         if (!good) {
             console.print("FAILED: " + verdict.describe());
             console.print("Node data, logs and the client history are kept in " + directory);
@@ -132,21 +123,13 @@ public final class Chaos {
     }
 
     private void runScenario(Verdict verdict) throws IOException, InterruptedException, MalformedHistoryException {
-        console.print("Starting " + options.nodes() + " nodes behind proxies; seed " + options.seed);
-        deployment.start();
+        console.print("Starting " + options.nodes() + " nodes; seed " + options.seed);
+        scenario.cluster().start();
         console.print("Every group has a leader. Injecting faults under load for " + options.seconds + " s:");
         try (Recorder recorder = new Recorder(history);
-                Coordination coordination =
-                        options.coordination() ? new Coordination(deployment, options.seed, console::print) : null) {
-            if (coordination != null) {
-                coordination.start();
-            }
-            Workload workload = new Workload(deployment, recorder, options.seed);
-            Nemesis nemesis = new Nemesis(deployment, faults(), options.seed, console::print);
-            ServiceWatch watch = new ServiceWatch(deployment);
-            if (options.operator()) {
-                watch.start();
-            }
+                scenario) {
+            Workload workload = new Workload(scenario.cluster(), recorder, options.seed);
+            Nemesis<?> nemesis = scenario.begin(workload, recorder);
             workload.start();
             try {
                 nemesis.run(System.nanoTime() + TimeUnit.SECONDS.toNanos(options.seconds));
@@ -157,12 +140,7 @@ public final class Chaos {
                         "Fault injection stopped early: " + verdict.describe() + ". Reading every key on every node.");
             }
             workload.stop();
-            watch.finish(verdict);
-            if (coordination != null) {
-                coordination.finish().forEach(verdict::addFailure);
-                verdict.put("coordination", coordination.counts());
-                console.print("Coordination: " + coordination.counts());
-            }
+            scenario.finish(verdict);
             int lost = workload.countLostKeys();
             recorder.close();
             if (options.sabotage) {
@@ -172,17 +150,7 @@ public final class Chaos {
         }
     }
 
-    private List<Fault> faults() {
-        if (options.operator()) {
-            return DuringOperation.all().stream()
-                    .filter(operation -> options.operations().contains(operation.kind()))
-                    .toList();
-        }
-        List<Fault> faults = options.onlyKillsAndPartitions() ? Faults.killsAndPartitions() : Faults.all();
-        return options.replicas() == 0 ? faults : Faults.duringMoves(faults);
-    }
-
-    private void checkResults(Verdict verdict, Recorder recorder, Workload workload, Nemesis nemesis, int lost)
+    private void checkResults(Verdict verdict, Recorder recorder, Workload workload, Nemesis<?> nemesis, int lost)
             throws IOException, MalformedHistoryException {
         Map<String, Object> operations = new LinkedHashMap<>();
         operations.put("ok", recorder.count(EventType.OK));
@@ -199,7 +167,7 @@ public final class Chaos {
                 + " ms.");
         console.print(
                 "Faults: " + nemesis.counts() + (nemesis.skipped().isEmpty() ? "" : "; SKIPPED: " + nemesis.skipped()));
-        console.print(lost + " of " + workload.acknowledgedWriteOnceKeys()
+        console.print(lost + " of " + workload.acknowledgedWriteOnceKeys().size()
                 + " keys that were written once and acknowledged are missing or cannot be read.");
         if (lost > 0) {
             verdict.addFailure(lost + " acknowledged keys are missing or cannot be read");

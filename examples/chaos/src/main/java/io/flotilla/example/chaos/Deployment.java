@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The nodes, the links between them, and the small disk of the last node. Faults use it from the nemesis' thread;
  * {@link #close} may come from another one.
  */
-public final class Deployment {
+public final class Deployment implements Cluster {
     private static final int SMALL_DISK_MB = 192;
     /** The number of Raft groups. */
     public static final int GROUPS = 3;
@@ -143,7 +143,8 @@ public final class Deployment {
     }
 
     /** Starts every node and waits until every group can be read on each. */
-    void start() throws IOException {
+    @Override
+    public void start() throws IOException {
         for (NodeProcess node : nodes) {
             start(node);
         }
@@ -176,7 +177,7 @@ public final class Deployment {
         links[b][a].cut();
     }
 
-    /** Clears the faults of all links. */
+    @Override
     public void heal() {
         for (int i = 0; i < size(); i++) {
             for (int j = 0; j < size(); j++) {
@@ -230,15 +231,26 @@ public final class Deployment {
         }
     }
 
-    /**
-     * Waits until every node can serve every group.
-     *
-     * @throws IOException on timeout
-     */
+    @Override
     public void awaitReady() throws IOException {
         for (NodeProcess node : nodes) {
             node.awaitReady(READY_SECONDS);
         }
+    }
+
+    @Override
+    public int endpoints() {
+        return size();
+    }
+
+    @Override
+    public Client client(long process, Recorder recorder) {
+        return new KvClient(process, this, recorder);
+    }
+
+    @Override
+    public boolean reads(int endpoint, String key, String value, long untilNs) {
+        return LastRead.readsExpectedValue(node(endpoint).httpPort(), key, value, untilNs);
     }
 
     /**
@@ -246,7 +258,8 @@ public final class Deployment {
      *
      * @param keep whether to keep the directory, including the contents of the small disk
      */
-    synchronized void close(boolean keep) {
+    @Override
+    public synchronized void close(boolean keep) {
         if (closed) {
             return;
         }

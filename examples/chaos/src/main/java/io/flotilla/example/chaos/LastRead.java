@@ -12,18 +12,13 @@ final class LastRead {
 
     private LastRead() {}
 
-    /** Returns the value of a write-once key. */
-    static String valueOf(String key) {
-        return "value of " + key;
-    }
-
     /** Whether the node returns the expected value. Retries failures until {@code untilNs}. */
-    static boolean readsExpectedValue(int httpPort, String key, long untilNs) {
+    static boolean readsExpectedValue(int httpPort, String key, String value, long untilNs) {
         while (System.nanoTime() - untilNs < 0) {
             try (NodeClient client = new NodeClient(httpPort, TIMEOUT_MS)) {
                 NodeClient.Reply reply = client.get(key);
                 if (reply.status() == 200 || reply.status() == 404) {
-                    return reply.status() == 200 && reply.text().equals(valueOf(key));
+                    return reply.status() == 200 && reply.text().equals(value);
                 }
             } catch (IOException e) {
                 // retried below

@@ -17,22 +17,25 @@ import java.util.function.Consumer;
  * fault lasts a while and is healed; the next may start before all nodes have recovered. The seed fixes the faults and
  * their durations, but not the timing of the processes.
  */
-final class Nemesis {
+final class Nemesis<C extends Cluster> {
     private static final int SHORTEST_MS = 1_000;
     private static final int LONGEST_MS = 5_000;
     private static final int RECOVER_PERCENT = 60;
     private static final long MAX_PAUSE_MS = 2_000;
 
-    private final Deployment deployment;
-    private final List<Fault> faults;
+    private final C cluster;
+    private final List<Fault<C>> faults;
+    private final int minFaults;
     private final Random random;
     private final Consumer<String> log;
     private final Map<String, Long> counts = new TreeMap<>();
     private final Map<String, String> skipped = new TreeMap<>();
 
-    Nemesis(Deployment deployment, List<Fault> faults, long seed, Consumer<String> log) {
-        this.deployment = deployment;
+    /** @param minFaults the number of faults to draw even if the time is up */
+    Nemesis(C cluster, List<Fault<C>> faults, int minFaults, long seed, Consumer<String> log) {
+        this.cluster = cluster;
         this.faults = faults;
+        this.minFaults = minFaults;
         this.random = new Random(seed);
         this.log = log;
     }
@@ -44,22 +47,22 @@ final class Nemesis {
      * @throws Fault.Violation if a safety property was violated
      */
     void run(long untilNs) throws IOException, Fault.Violation {
-        List<Fault> round = new ArrayList<>();
-        while (System.nanoTime() - untilNs < 0) {
+        List<Fault<C>> round = new ArrayList<>();
+        for (int drawn = 0; drawn < minFaults || System.nanoTime() - untilNs < 0; drawn++) {
             if (round.isEmpty()) {
                 round.addAll(faults);
                 Collections.shuffle(round, random);
             }
-            Fault fault = round.remove(0);
-            String refusal = fault.skipReason(deployment);
+            Fault<C> fault = round.remove(0);
+            String refusal = fault.skipReason(cluster);
             if (refusal.isEmpty()) {
                 inject(fault, untilNs);
             } else if (skipped.putIfAbsent(fault.kind(), refusal) == null) {
                 log.accept("SKIPPED " + fault.kind() + ": " + refusal);
             }
         }
-        deployment.heal();
-        deployment.awaitReady();
+        cluster.heal();
+        cluster.awaitReady();
     }
 
     /** Returns how often each kind was injected. */
@@ -72,17 +75,17 @@ final class Nemesis {
         return skipped;
     }
 
-    private void inject(Fault fault, long untilNs) throws IOException, Fault.Violation {
-        String what = fault.inject(deployment, random);
+    private void inject(Fault<C> fault, long untilNs) throws IOException, Fault.Violation {
+        String what = fault.inject(cluster, random);
         int lasts = SHORTEST_MS + random.nextInt(LONGEST_MS - SHORTEST_MS);
         log.accept("  " + what + ", for " + lasts + " ms");
         counts.merge(fault.kind(), 1L, Long::sum);
         pause(lasts);
-        fault.heal(deployment);
+        fault.heal(cluster);
         boolean recover = random.nextInt(100) < RECOVER_PERCENT;
         long pause = (long) (MAX_PAUSE_MS * random.nextDouble());
         if (recover && System.nanoTime() - untilNs < 0) {
-            deployment.awaitReady();
+            cluster.awaitReady();
         }
         pause(pause);
     }

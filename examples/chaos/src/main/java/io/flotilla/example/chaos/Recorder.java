@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Records the client history in real-time order: an invocation before the request is sent, and a completion after the
  * response arrives. Thread safe.
  */
-final class Recorder implements AutoCloseable {
+public final class Recorder implements AutoCloseable {
     private final BufferedWriter out;
     private final HistoryWriter writer;
     private final long beginNs = System.nanoTime();
@@ -29,7 +29,7 @@ final class Recorder implements AutoCloseable {
     private long longestGapNs;
 
     /** Creates or overwrites the file. */
-    Recorder(Path file) throws IOException {
+    public Recorder(Path file) throws IOException {
         out = Files.newBufferedWriter(file);
         writer = new HistoryWriter(out);
     }
@@ -39,7 +39,7 @@ final class Recorder implements AutoCloseable {
      *
      * @throws UncheckedIOException if it cannot be written
      */
-    synchronized void record(long process, EventType type, Function function, String key, @Nullable Object value) {
+    public synchronized void record(long process, EventType type, Function function, String key, @Nullable Object value) {
         long now = System.nanoTime() - beginNs;
         counts.merge(type, 1L, Long::sum);
         if (type == EventType.OK) {

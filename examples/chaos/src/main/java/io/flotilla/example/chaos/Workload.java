@@ -9,12 +9,13 @@ import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 
 /**
  * Clients that read, write, compare-and-set and delete a few contended keys, with unique values. Occasionally they
  * write a new key once, which must be present at the end if the write was acknowledged.
  */
-final class Workload {
+public final class Workload {
     private static final int KEYS = 5;
     private static final int CLIENTS = 10;
     private static final int BATCH_CLIENTS = 2;
@@ -34,14 +35,16 @@ final class Workload {
 
     private static final long LAST_READS_NS = TimeUnit.SECONDS.toNanos(60);
 
-    private final Deployment deployment;
+    private final Cluster cluster;
+    private final long seed;
     private final Recorder recorder;
     private final List<Thread> threads = new ArrayList<>();
     private final Queue<String> acknowledgedOnce = new ConcurrentLinkedQueue<>();
     private volatile boolean stopped;
 
-    Workload(Deployment deployment, Recorder recorder, long seed) {
-        this.deployment = deployment;
+    Workload(Cluster cluster, Recorder recorder, long seed) {
+        this.cluster = cluster;
+        this.seed = seed;
         this.recorder = recorder;
         for (int i = 0; i < CLIENTS; i++) {
             int client = i;
@@ -49,9 +52,28 @@ final class Workload {
             thread.setDaemon(true);
             threads.add(thread);
         }
-        for (int i = 0; i < (deployment.thriftAddresses().isEmpty() ? 0 : BATCH_CLIENTS); i++) {
+    }
+
+    /** Returns the keys that all clients read and write. */
+    public static List<String> contendedKeys() {
+        return IntStream.range(0, KEYS).mapToObj(Workload::key).toList();
+    }
+
+    /** Returns the value of a write-once key. */
+    public static String valueOf(String key) {
+        return "value of " + key;
+    }
+
+    /** Returns the write-once keys that have been acknowledged so far. Any thread may call it. */
+    public List<String> acknowledgedWriteOnceKeys() {
+        return List.copyOf(acknowledgedOnce);
+    }
+
+    /** Adds clients that send batches over Thrift. Call it before {@link #start}. */
+    void addBatchClients(Deployment deployment) {
+        for (int i = 0; i < BATCH_CLIENTS; i++) {
             int process = FIRST_BATCH_PROCESS + KEYS * i;
-            Thread thread = new Thread(() -> runBatches(process, new Random(seed + process)), "client-" + process);
+            Thread thread = new Thread(() -> runBatches(deployment, process, new Random(seed + process)), "client-" + process);
             thread.setDaemon(true);
             threads.add(thread);
         }
@@ -81,8 +103,8 @@ final class Workload {
     int countLostKeys() {
         int lost = 0;
         int process = CLIENTS;
-        for (int node = 0; node < deployment.size(); node++) {
-            try (Client client = new Client(process + node, deployment, recorder)) {
+        for (int node = 0; node < cluster.endpoints(); node++) {
+            try (Client client = cluster.client(process + node, recorder)) {
                 for (int i = 0; i < KEYS; i++) {
                     read(client, node, key(i));
                 }
@@ -99,16 +121,11 @@ final class Workload {
         return lost;
     }
 
-    /** Returns the number of acknowledged write-once keys. */
-    int acknowledgedWriteOnceKeys() {
-        return acknowledgedOnce.size();
-    }
-
     private boolean isEverywhere(String key, long untilNs) {
         boolean everywhere = true;
-        for (int node = 0; node < deployment.size(); node++) {
+        for (int node = 0; node < cluster.endpoints(); node++) {
             everywhere = everywhere
-                    && LastRead.readsExpectedValue(deployment.node(node).httpPort(), key, untilNs);
+                    && cluster.reads(node, key, valueOf(key), untilNs);
         }
         return everywhere;
     }
@@ -122,9 +139,9 @@ final class Workload {
 
     private void run(int number, Random random) {
         int written = 0;
-        try (Client client = new Client(number, deployment, recorder)) {
+        try (Client client = cluster.client(number, recorder)) {
             while (!stopped) {
-                int node = random.nextInt(deployment.size());
+                int node = random.nextInt(cluster.endpoints());
                 String value = "c" + number + "-" + written++;
                 boolean once = random.nextInt(100) < ONCE_PERCENT;
                 boolean good = once ? writeOnce(client, node, "once-" + value) : runRandom(client, node, value, random);
@@ -134,7 +151,7 @@ final class Workload {
     }
 
     /** Each batch has one to three different keys. */
-    private void runBatches(int firstProcess, Random random) {
+    private void runBatches(Deployment deployment, int firstProcess, Random random) {
         int written = 0;
         try (BatchClient client = new BatchClient(firstProcess, deployment, recorder)) {
             while (!stopped) {
@@ -155,7 +172,7 @@ final class Workload {
     }
 
     private boolean writeOnce(Client client, int node, String key) {
-        boolean acknowledged = client.run(node, Function.WRITE, key, LastRead.valueOf(key)) == EventType.OK;
+        boolean acknowledged = client.run(node, Function.WRITE, key, valueOf(key)) == EventType.OK;
         if (acknowledged) {
             acknowledgedOnce.add(key);
         }
@@ -166,7 +183,7 @@ final class Workload {
         Function function = randomFunction(random);
         String key = key(random.nextInt(KEYS));
         if (function == Function.WRITE && random.nextInt(100) < CAS_PERCENT_OF_WRITES) {
-            return client.compareAndSet(node, key, value);
+            return client.replace(node, key, value);
         }
         return client.run(node, function, key, function == Function.WRITE ? value : null) == EventType.OK;
     }

@@ -10,7 +10,7 @@ import java.util.Random;
  * always restarted after the space is freed, although it does not need that: the restart discards the writes that its
  * state machine held in memory, so it must recover them from its log.
  */
-final class DiskFull implements Fault {
+final class DiskFull implements Fault<Deployment> {
     @Override
     public String kind() {
         return "disk_full";

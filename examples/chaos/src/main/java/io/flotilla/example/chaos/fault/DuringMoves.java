@@ -15,7 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
 /** Pins every group to other nodes, and begins a fault while the replicas move. */
-record DuringMoves(Fault fault) implements Fault {
+record DuringMoves(Fault<Deployment> fault) implements Fault<Deployment> {
     private static final int TIMEOUT_MS = 8_000;
     private static final int MAX_HEAD_START_MS = 800;
 

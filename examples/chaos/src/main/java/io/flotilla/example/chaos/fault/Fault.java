@@ -1,16 +1,20 @@
 package io.flotilla.example.chaos.fault;
 
-import io.flotilla.example.chaos.Deployment;
+import io.flotilla.example.chaos.Cluster;
 import java.io.IOException;
 import java.util.Random;
 
-/** A fault that can be injected and healed. Used only by the nemesis thread. */
-public interface Fault {
+/**
+ * A fault that can be injected and healed. Used only by the nemesis thread.
+ *
+ * @param <C> the kind of cluster that it applies to
+ */
+public interface Fault<C extends Cluster> {
     /** Returns the name in the results, such as {@code kill}. */
     String kind();
 
     /** Returns why this machine does not support the fault; empty if it does. */
-    default String skipReason(Deployment deployment) {
+    default String skipReason(C cluster) {
         return "";
     }
 
@@ -20,14 +24,14 @@ public interface Fault {
      * @param random for choices such as the victim
      * @return a description for the log
      */
-    String inject(Deployment deployment, Random random) throws IOException;
+    String inject(C cluster, Random random) throws IOException;
 
     /**
      * Heals the fault, without waiting for the nodes to recover.
      *
      * @throws Violation if a safety property was violated
      */
-    void heal(Deployment deployment) throws IOException, Violation;
+    void heal(C cluster) throws IOException, Violation;
 
     /** A violation of a safety property. */
     final class Violation extends Exception {

@@ -1,5 +1,6 @@
 package io.flotilla.example.chaos.fault;
 
+import io.flotilla.example.chaos.Deployment;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -8,8 +9,8 @@ public final class Faults {
     private Faults() {}
 
     /** One fault of each kind. */
-    public static List<Fault> all() {
-        List<Fault> faults =
+    public static List<Fault<Deployment>> all() {
+        List<Fault<Deployment>> faults =
                 new ArrayList<>(List.of(new Kill(), new Pause(), new Slow(), new Reset(), new DiskFull(), new Wipe()));
         for (Partition.Shape shape : Partition.Shape.values()) {
             faults.add(new Partition(shape));
@@ -18,8 +19,8 @@ public final class Faults {
     }
 
     /** The faults that still work when all links to a node share one proxy. */
-    public static List<Fault> forSharedLinks(boolean mayStopNodes) {
-        List<Fault> faults = new ArrayList<>(List.of(new Slow(), new Reset(), new Unreachable()));
+    public static List<Fault<Deployment>> forSharedLinks(boolean mayStopNodes) {
+        List<Fault<Deployment>> faults = new ArrayList<>(List.of(new Slow(), new Reset(), new Unreachable()));
         if (mayStopNodes) {
             faults.addAll(List.of(new Kill(), new Pause()));
         }
@@ -27,8 +28,8 @@ public final class Faults {
     }
 
     /** Each shape of partition, and as many kills. */
-    public static List<Fault> killsAndPartitions() {
-        List<Fault> faults = new ArrayList<>();
+    public static List<Fault<Deployment>> killsAndPartitions() {
+        List<Fault<Deployment>> faults = new ArrayList<>();
         for (Partition.Shape shape : Partition.Shape.values()) {
             faults.add(new Partition(shape));
             faults.add(new Kill());
@@ -37,7 +38,7 @@ public final class Faults {
     }
 
     /** The same faults, injected while replicas are moving. */
-    public static List<Fault> duringMoves(List<Fault> faults) {
-        return faults.stream().<Fault>map(DuringMoves::new).toList();
+    public static List<Fault<Deployment>> duringMoves(List<Fault<Deployment>> faults) {
+        return faults.stream().<Fault<Deployment>>map(DuringMoves::new).toList();
     }
 }

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Random;
 
 /** Kills one node with SIGKILL, or all nodes one time in four, and restarts them on their data. */
-final class Kill implements Fault {
+final class Kill implements Fault<Deployment> {
     private static final int ALL_ONE_IN = 4;
 
     private final List<NodeProcess> victims = new ArrayList<>();

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Random;
 
 /** A network partition in one of five shapes. */
-final class Partition implements Fault {
+final class Partition implements Fault<Deployment> {
     private final Shape shape;
 
     /** Which links are cut. The nodes are in random order. */

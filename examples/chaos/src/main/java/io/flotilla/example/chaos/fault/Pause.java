@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.util.Random;
 
 /** Freezes a node with SIGSTOP, and resumes it with SIGCONT. */
-final class Pause implements Fault {
+final class Pause implements Fault<Deployment> {
     private int victim;
 
     @Override

@@ -4,7 +4,7 @@ import io.flotilla.example.chaos.Deployment;
 import java.util.Random;
 
 /** Repeatedly resets the connections of some links in the middle of a frame. */
-final class Reset implements Fault {
+final class Reset implements Fault<Deployment> {
     @Override
     public String kind() {
         return "reset";

@@ -4,7 +4,7 @@ import io.flotilla.example.chaos.Deployment;
 import java.util.Random;
 
 /** Delays some links by up to 400 ms each, which can exceed the heartbeat interval but not the election timeout. */
-final class Slow implements Fault {
+final class Slow implements Fault<Deployment> {
     private static final int MAX_DELAY_MS = 400;
 
     @Override

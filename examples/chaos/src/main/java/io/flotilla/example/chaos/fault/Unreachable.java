@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /** Cuts all links to one node, which can still send. It lasts long enough to check that node's readiness probe. */
-final class Unreachable implements Fault {
+final class Unreachable implements Fault<Deployment> {
     private static final long SHORTEST_SECONDS = 12;
 
     private long untilNs;

@@ -18,7 +18,7 @@ import java.util.concurrent.locks.LockSupport;
  * Restarts a node without its data. Its peers must refuse it, because it could vote twice in a term. Then its data is
  * restored and it rejoins. If it was not refused, the data that it wrote is kept.
  */
-final class Wipe implements Fault {
+final class Wipe implements Fault<Deployment> {
     private static final int TIMEOUT_MS = 1_000;
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(50);
 

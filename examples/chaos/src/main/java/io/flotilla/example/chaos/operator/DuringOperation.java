@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Starts an operation once every node is ready, and a fault while it runs. The operation must finish after the fault.
  */
-public final class DuringOperation implements Fault {
+public final class DuringOperation implements Fault<Deployment> {
     private static final int MAX_HEAD_START_MS = 1_500;
 
-    private record Running(FutureTask<?> operation, Fault fault) {}
+    private record Running(FutureTask<?> operation, Fault<Deployment> fault) {}
 
     private final Operation operation;
     private @Nullable Running running;
@@ -32,9 +32,9 @@ public final class DuringOperation implements Fault {
     }
 
     /** One instance for each {@link Operation}. */
-    public static List<Fault> all() {
+    public static List<Fault<Deployment>> all() {
         return Arrays.stream(Operation.values())
-                .<Fault>map(DuringOperation::new)
+                .<Fault<Deployment>>map(DuringOperation::new)
                 .toList();
     }
 
@@ -60,8 +60,8 @@ public final class DuringOperation implements Fault {
         thread.setDaemon(true);
         thread.start();
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(random.nextInt(MAX_HEAD_START_MS)));
-        List<Fault> faults = Faults.forSharedLinks(!operation.controlsProcesses);
-        Fault fault = faults.get(random.nextInt(faults.size()));
+        List<Fault<Deployment>> faults = Faults.forSharedLinks(!operation.controlsProcesses);
+        Fault<Deployment> fault = faults.get(random.nextInt(faults.size()));
         running = new Running(task, fault);
         return kind() + " (" + node.id() + ") during " + fault.inject(deployment, random);
     }
