@@ -7,9 +7,14 @@
 # chaos.sh --workload=coordination: adds transactions, TTLs, locks and watchers, under kills and partitions, and with
 # --replicas also moves. Money must be conserved, lock holders must not overlap, fencing tokens must grow, keys must
 # expire but not early, and watchers must get each change once and in order. "rescans" counts their 410 answers.
-# --coordination adds the same load and checks to the other workloads. For a long run with all faults:
+# --coordination adds the same load and checks to the two above. For a long run with all faults:
 #   chaos.sh --coordination --nodes=5 --replicas=3 --seconds=1800
 # --round-trip-ms, --bandwidth-mbit and --flush-ms slow the links between the nodes, and their log stores.
+# chaos.sh --workload=service: document servers with TLS, under the load of a ClusterClient. The tool flotilla adds and
+# removes servers, replaces a wiped disk, restarts all in turn, backs up, and restores onto another number of servers.
+# A server is killed during each operation, and each runs at least once. A restore must have every write that was
+# acknowledged before its backup began. --operations=A,B selects among add_and_remove, replace_dead, wipe,
+# rolling_restart and backup_and_restore. It takes neither --coordination nor the three options that slow things down.
 # The last line is JSON: "good" is the verdict. On failure, "wrong" gives the reason and "kept" the directory with the
 # nodes' data, their logs and the history.
 # chaos.sh build: builds without running. chaos.sh check-history FILE: same as examples/check-history.
@@ -17,7 +22,7 @@
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
-use_example chaos "chaos" kv demo
+use_example chaos "chaos" kv demo documents
 [ "${1:-}" != build ] || exit 0
 if [ "${1:-}" = check-history ]; then
   shift

@@ -39,7 +39,9 @@ public final class Chaos {
         this.console = console;
         Path named = options.history;
         this.history = named == null ? directory.resolve("history.jsonl") : named.toAbsolutePath();
-        this.scenario = new KvScenario(options, directory, console);
+        this.scenario = options.service()
+                ? new ServiceScenario(options, directory, console)
+                : new KvScenario(options, directory, console);
     }
 
     /** See {@link ChaosOptions}. */

@@ -4,6 +4,7 @@ import static io.flotilla.example.infrastructure.Flags.require;
 import static io.flotilla.example.infrastructure.Flags.requireWithin;
 
 import io.flotilla.example.chaos.operator.DuringOperation;
+import io.flotilla.example.chaos.service.KillDuringOperation;
 import io.flotilla.example.infrastructure.Flags;
 import io.flotilla.example.infrastructure.Infrastructure;
 import java.nio.file.Path;
@@ -28,10 +29,10 @@ final class ChaosOptions {
     @Option(names = "--replicas", paramLabel = "3", description = "Nodes per group; adds moves. Default: every node.")
     private @Nullable Integer replicas;
 
-    @Option(names = "--workload", paramLabel = "NAME", description = "faults, coordination, or operator on 5 nodes.")
+    @Option(names = "--workload", paramLabel = "NAME", description = "faults, coordination, operator or service.")
     private String workload = "faults";
 
-    @Option(names = "--coordination", description = "Adds transactions, TTLs, locks and watchers to any workload.")
+    @Option(names = "--coordination", description = "Adds transactions, TTLs, locks and watchers to the load on kv.")
     private boolean coordination;
 
     @Option(names = "--operations", paramLabel = "A,B", description = "The operator's tasks. Default: all.")
@@ -66,13 +67,16 @@ final class ChaosOptions {
         require(nodes() == 3 || nodes() == 5, "--nodes must be 3 or 5, not \"" + nodes + "\"");
         require(replicas == null || replicas == 3, "--replicas must be 3, not " + replicas);
         require(
-                operator() || onlyKillsAndPartitions() || workload.equals("faults"),
-                "--workload must be faults, coordination or operator, not \"" + workload + "\"");
+                operator() || service() || onlyKillsAndPartitions() || workload.equals("faults"),
+                "--workload must be faults, coordination, operator or service, not \"" + workload + "\"");
         require(!operator() || nodes() == 5, "--workload=operator needs 5 nodes, not 3; omit --nodes");
-        require(operator() || operations == null, "--operations needs --workload=operator");
+        require(operator() || service() || operations == null, "--operations needs --workload=operator or service");
         require(
-                DuringOperation.names().containsAll(operations()),
-                "--operations must list some of " + DuringOperation.names() + ", not \"" + operations + "\"");
+                !service() || !(coordination || infrastructure.slowsLinks() || infrastructure.flushMs > 0),
+                "--workload=service does not support --coordination, --round-trip-ms, --bandwidth-mbit or --flush-ms");
+        require(
+                allOperations().containsAll(operations()),
+                "--operations must list some of " + allOperations() + ", not \"" + operations + "\"");
         require(history == null || !history.toString().isEmpty(), "--history needs a value");
         require(!directory.toString().isEmpty(), "--directory needs a value");
     }
@@ -80,6 +84,11 @@ final class ChaosOptions {
     /** Whether an operator changes the cluster during the faults. */
     boolean operator() {
         return workload.equals("operator");
+    }
+
+    /** Whether document servers run in place of key-value nodes. */
+    boolean service() {
+        return workload.equals("service");
     }
 
     /** Whether transactions, TTLs, locks and watchers join the load. */
@@ -101,6 +110,10 @@ final class ChaosOptions {
     }
 
     List<String> operations() {
-        return operations == null ? DuringOperation.names() : List.of(operations.split(",", -1));
+        return operations == null ? allOperations() : List.of(operations.split(",", -1));
+    }
+
+    private List<String> allOperations() {
+        return service() ? KillDuringOperation.names() : DuringOperation.names();
     }
 }

@@ -39,7 +39,8 @@ public final class Recorder implements AutoCloseable {
      *
      * @throws UncheckedIOException if it cannot be written
      */
-    public synchronized void record(long process, EventType type, Function function, String key, @Nullable Object value) {
+    public synchronized void record(
+            long process, EventType type, Function function, String key, @Nullable Object value) {
         long now = System.nanoTime() - beginNs;
         counts.merge(type, 1L, Long::sum);
         if (type == EventType.OK) {

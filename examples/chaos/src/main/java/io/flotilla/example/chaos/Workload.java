@@ -73,7 +73,8 @@ public final class Workload {
     void addBatchClients(Deployment deployment) {
         for (int i = 0; i < BATCH_CLIENTS; i++) {
             int process = FIRST_BATCH_PROCESS + KEYS * i;
-            Thread thread = new Thread(() -> runBatches(deployment, process, new Random(seed + process)), "client-" + process);
+            Thread thread =
+                    new Thread(() -> runBatches(deployment, process, new Random(seed + process)), "client-" + process);
             thread.setDaemon(true);
             threads.add(thread);
         }
@@ -124,8 +125,7 @@ public final class Workload {
     private boolean isEverywhere(String key, long untilNs) {
         boolean everywhere = true;
         for (int node = 0; node < cluster.endpoints(); node++) {
-            everywhere = everywhere
-                    && cluster.reads(node, key, valueOf(key), untilNs);
+            everywhere = everywhere && cluster.reads(node, key, valueOf(key), untilNs);
         }
         return everywhere;
     }

@@ -10,6 +10,8 @@
  *          ├─ coordination.* : transactions, TTLs, locks and watchers, with their own checks
  *          └─ Nemesis ── fault.* , one small class each
  * </pre>
+ *
+ * <p>With {@code --workload=service}, the {@code service} package supplies the cluster, the clients and the faults.
  */
 @NullMarked
 package io.flotilla.example.chaos;

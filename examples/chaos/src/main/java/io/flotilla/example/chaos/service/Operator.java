@@ -1,0 +1,50 @@
+package io.flotilla.example.chaos.service;
+
+import java.io.IOException;
+
+/** The procedures of operations.md that change servers. Each blocks until it is done, and throws if it fails. */
+record Operator(ServiceCluster cluster) {
+    /** Adds a server, and then removes one that is running. */
+    void addAndRemove(ServerProcess added, ServerProcess removed) throws IOException, InterruptedException {
+        start(added);
+        Tool.repeat(() -> cluster.tool().runProcess("remove", removed.id(), Tool.TIMEOUT));
+        removed.stop();
+        cluster.forget(removed);
+    }
+
+    /** Loses a server permanently, adds another, and removes the lost one. */
+    void replaceDead(ServerProcess added, ServerProcess dead) throws IOException {
+        dead.loseDisk();
+        added.start();
+        awaitJoined(added);
+        Tool.repeat(() -> cluster.tool().run("remove", dead.id(), Tool.TIMEOUT));
+        cluster.forget(dead);
+    }
+
+    void wipe(ServerProcess server) throws IOException {
+        server.loseDisk();
+        cluster.writeSettings(server);
+        start(server);
+    }
+
+    void restartAll() throws IOException, InterruptedException {
+        for (ServerProcess server : cluster.members()) {
+            // No other server may be able to take over while one is killed.
+            Tool.repeat(() -> cluster.tool().run("drain", server.id()), Tool.PROBLEM);
+            Tool.repeat(() -> cluster.tool().run("check-stop", server.id()), Tool.RISK);
+            server.stop();
+            server.start();
+            cluster.awaitReady();
+        }
+    }
+
+    private void start(ServerProcess server) throws IOException {
+        server.start();
+        awaitJoined(server);
+        cluster.awaitReady();
+    }
+
+    private void awaitJoined(ServerProcess server) throws IOException {
+        Tool.repeat(() -> cluster.tool().run("status", "--wait", "--ready", server.id(), Tool.TIMEOUT));
+    }
+}
