@@ -53,13 +53,13 @@ public final class Backups {
         cluster.tool().runProcess("verify", backup.toString()).requireSuccess();
         for (ServerProcess server : target.members()) {
             target.tool()
-                    .runProcess("restore", backup.toString(), "--settings=" + server.settingsFile())
+                    .run("restore", backup.toString(), "--settings=" + server.settingsFile())
                     .requireSuccess();
         }
         target.launch();
         DocumentStore restored = target.store();
         long keys = check.verify(key -> restored.getWithRetries(key, System.nanoTime() + TIMEOUT_NS));
-        target.check();
+        Tool.repeat(() -> target.tool().run("check", Tool.TIMEOUT));
         restores.add(new TreeMap<>(Map.of("servers", (long) target.members().size(), "keys", keys)));
         target.close(false);
         Directories.remove(backup);

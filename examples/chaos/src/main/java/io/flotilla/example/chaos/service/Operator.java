@@ -29,7 +29,7 @@ record Operator(ServiceCluster cluster) {
 
     void restartAll() throws IOException, InterruptedException {
         for (ServerProcess server : cluster.members()) {
-            // No other server may be able to take over while one is killed.
+            // A drain exits with 1 if a killed server keeps the others from taking over.
             Tool.repeat(() -> cluster.tool().run("drain", server.id()), Tool.PROBLEM);
             Tool.repeat(() -> cluster.tool().run("check-stop", server.id()), Tool.RISK);
             server.stop();
