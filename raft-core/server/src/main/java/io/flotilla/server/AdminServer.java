@@ -80,8 +80,8 @@ final class AdminServer {
         serve(AdminCall.REBUILDS, request -> repairs.progress());
         serveAsync(
                 AdminCall.RESUME,
-                request -> CompletableFuture.supplyAsync(repairs::resume, administrators)
-                        .thenCompose(Function.identity()));
+                request -> CompletableFuture.completedFuture(request)
+                        .thenComposeAsync(any -> repairs.resume(), administrators));
         serve(AdminCall.REQUIRE_VERSION, request -> requireVersion(request.number(), request.timeout()));
         serve(AdminCall.BEGIN_BACKUP, request -> beginBackup(request.timeout()));
         serve(AdminCall.FINISH_BACKUP, request -> finishBackup(request.texts(), request.timeout()));

@@ -10,8 +10,8 @@ import io.flotilla.placement.Placement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -31,9 +31,9 @@ final class LocalRepairs {
     private final ServerParts server;
     private final Groups groups;
     // All of these are guarded by this.
-    private final SortedSet<Long> queued = new TreeSet<>();
-    private final SortedSet<Long> running = new TreeSet<>();
-    private final SortedSet<Long> done = new TreeSet<>();
+    private final NavigableSet<Long> queued = new TreeSet<>();
+    private final NavigableSet<Long> running = new TreeSet<>();
+    private final NavigableSet<Long> done = new TreeSet<>();
     private final SortedMap<Long, String> failures = new TreeMap<>();
     private String job = "";
     private String obstacle = "";
@@ -74,7 +74,7 @@ final class LocalRepairs {
 
     /** Lifts every quarantine, and starts those replicas and the ones that have failed to start. Blocks briefly. */
     CompletableFuture<AdminCall.Resumed> resume() {
-        SortedSet<Long> ids = new TreeSet<>();
+        NavigableSet<Long> ids = new TreeSet<>();
         groups.recorded().stream().filter(replica -> !replica.started()).forEach(replica -> ids.add(replica.groupId()));
         server.host().info().groups().stream()
                 .filter(group -> group.replicaRole() == ReplicaRole.QUARANTINED)

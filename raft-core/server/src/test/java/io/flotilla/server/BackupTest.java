@@ -24,7 +24,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class BackupTest {
-    private static final Consumer<String> QUIET = line -> {};
 
     private final Path root;
     private final Path backup;
@@ -44,9 +43,9 @@ class BackupTest {
             old.write(1);
             old.write(1);
             old.server("a").host().groups().destroy(2, TIMEOUT).join();
-            old.admin().requireVersion(3, TIMEOUT, QUIET);
+            old.admin().requireVersion(3, TIMEOUT, line -> {});
             old.stop("b");
-            assertThat(old.admin().backup(backup, TIMEOUT, QUIET).groups()).hasSize(GROUPS - 1);
+            assertThat(old.admin().backup(backup, TIMEOUT, line -> {}).groups()).hasSize(GROUPS - 1);
             old.write(1);
         }
         try (TestCluster restored = new TestCluster(root, "new", "p", "q", "r", "s")) {
@@ -88,11 +87,13 @@ class BackupTest {
             });
             ClusterAdmin admin = alone.startReady("a").admin();
 
-            assertThatThrownBy(() -> admin.backup(backup, TIMEOUT, QUIET)).hasMessageContaining("changed since token");
-            assertThatThrownBy(() -> Backup.verify(backup, QUIET)).hasMessageContaining("it was interrupted");
+            assertThatThrownBy(() -> admin.backup(backup, TIMEOUT, line -> {}))
+                    .hasMessageContaining("changed since token");
+            assertThatThrownBy(() -> Backup.verify(backup, line -> {})).hasMessageContaining("it was interrupted");
 
-            assertThat(admin.backup(backup, TIMEOUT, QUIET)).isEqualTo(Backup.verify(backup, QUIET));
-            assertThatThrownBy(() -> admin.backup(backup, TIMEOUT, QUIET)).hasMessageContaining("overwrites nothing");
+            assertThat(admin.backup(backup, TIMEOUT, line -> {})).isEqualTo(Backup.verify(backup, line -> {}));
+            assertThatThrownBy(() -> admin.backup(backup, TIMEOUT, line -> {}))
+                    .hasMessageContaining("overwrites nothing");
             assertThat(alone.directory("a").resolve("exports")).isEmptyDirectory();
         }
     }
@@ -150,12 +151,12 @@ class BackupTest {
     private Backup takeBackup() {
         try (TestCluster alone = new TestCluster(root, "old").startReady("a")) {
             alone.write(GROUPS);
-            return alone.admin().backup(backup, TIMEOUT, QUIET);
+            return alone.admin().backup(backup, TIMEOUT, line -> {});
         }
     }
 
     private void restore(TestCluster cluster, String id) {
-        StoppedServer.restore(cluster.settings(id).build(), backup, QUIET);
+        StoppedServer.restore(cluster.settings(id).build(), backup, line -> {});
     }
 
     private void assertRefused(TestCluster cluster, String message) {

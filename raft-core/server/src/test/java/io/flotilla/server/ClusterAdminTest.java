@@ -11,7 +11,6 @@ import io.flotilla.GroupInfo;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.OptionalLong;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("long")
 class ClusterAdminTest {
-    private static final Consumer<String> QUIET = line -> {};
 
     private final TestCluster cluster;
     private final ClusterAdmin admin;
@@ -58,9 +56,9 @@ class ClusterAdminTest {
     @Test
     void liveAndDeadServersAreRetiredAndStayOut() {
         cluster.write(1);
-        assertThat(admin.remove("a", false, TIMEOUT, QUIET).orElseThrow()).contains("2 copies in place of 3");
+        assertThat(admin.remove("a", false, TIMEOUT, line -> {}).orElseThrow()).contains("2 copies in place of 3");
         cluster.startReady("d");
-        assertThat(admin.remove("a", false, TIMEOUT, QUIET)).isEmpty();
+        assertThat(admin.remove("a", false, TIMEOUT, line -> {})).isEmpty();
         ServerStartTest.awaitProblem(cluster.server("a"), "this server was removed");
         cluster.wipe("a");
         ServerStartTest.awaitProblem(cluster.start("a"), "this server was removed");
@@ -68,7 +66,7 @@ class ClusterAdminTest {
         cluster.awaitSettled();
 
         cluster.stop("b");
-        assertThat(admin.remove("b", true, TIMEOUT, QUIET)).isEmpty();
+        assertThat(admin.remove("b", true, TIMEOUT, line -> {})).isEmpty();
 
         ClusterStatus status = cluster.awaitSettled();
         assertThat(status.servers()).extracting(ClusterStatus.Server::id).containsExactly("c", "d");
@@ -83,12 +81,13 @@ class ClusterAdminTest {
         assertThat(admin.check(2, TIMEOUT).divergent()).containsExactly("c");
         cluster.miscounting.clear();
 
-        assertThat(admin.rebuild("c", OptionalLong.of(2), TIMEOUT, QUIET)).isEmpty();
+        assertThat(admin.rebuild("c", OptionalLong.of(2), TIMEOUT, line -> {})).isEmpty();
         assertThat(admin.check(2, TIMEOUT).isConsistent()).isTrue();
 
-        assertThat(admin.rebuild("b", OptionalLong.empty(), TIMEOUT, QUIET)).isEmpty();
+        assertThat(admin.rebuild("b", OptionalLong.empty(), TIMEOUT, line -> {}))
+                .isEmpty();
         assertThat(cluster.server("b").host().info(GROUPS).replicaId()).isGreaterThan(3);
-        assertThatThrownBy(() -> admin.rebuild("b", OptionalLong.of(99), TIMEOUT, QUIET))
+        assertThatThrownBy(() -> admin.rebuild("b", OptionalLong.of(99), TIMEOUT, line -> {}))
                 .hasMessageContaining("no replica of group 99");
     }
 
@@ -112,14 +111,14 @@ class ClusterAdminTest {
     void versionIsRequiredOfAllGroupsOnceAllServersHaveIt() {
         cluster.adjust = builder -> builder.host(host -> host.applicationVersion(2));
         for (String id : new String[] {"a", "b", "c"}) {
-            assertThatThrownBy(() -> admin.requireVersion(2, TIMEOUT, QUIET))
+            assertThatThrownBy(() -> admin.requireVersion(2, TIMEOUT, line -> {}))
                     .isInstanceOf(FlotillaException.Unsupported.class)
                     .hasMessageContaining("c has version 0");
             cluster.stop(id);
             cluster.startReady(id);
         }
 
-        admin.requireVersion(2, TIMEOUT, QUIET);
+        admin.requireVersion(2, TIMEOUT, line -> {});
 
         assertThat(versionOf(GROUPS)).isEqualTo(2);
         cluster.server("a").createGroup(50, TIMEOUT).join();

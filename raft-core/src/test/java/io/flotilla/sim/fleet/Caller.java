@@ -1,7 +1,7 @@
 package io.flotilla.sim.fleet;
 
 import io.flotilla.GroupCaller;
-import java.util.Map;
+import java.util.IdentityHashMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +20,7 @@ interface Caller {
     long pausedUntilMs();
 
     /** The calls to the current process that have not completed. */
-    Map<CompletableFuture<?>, String> pending();
+    IdentityHashMap<CompletableFuture<?>, String> pending();
 
     /** The number of its machine. */
     int number();

@@ -7,7 +7,6 @@ import io.flotilla.sim.ClientProcess;
 import io.flotilla.sim.check.Invariant;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class FleetClient implements Caller {
     private final Cluster cluster;
     private final String name;
-    private final Map<CompletableFuture<?>, String> pending = new IdentityHashMap<>();
+    private final IdentityHashMap<CompletableFuture<?>, String> pending = new IdentityHashMap<>();
     private FleetHost machine;
     private @Nullable ClientProcess running;
     private boolean closing;
@@ -127,7 +126,7 @@ final class FleetClient implements Caller {
     }
 
     @Override
-    public Map<CompletableFuture<?>, String> pending() {
+    public IdentityHashMap<CompletableFuture<?>, String> pending() {
         return pending;
     }
 

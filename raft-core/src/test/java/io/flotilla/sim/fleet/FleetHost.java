@@ -79,7 +79,7 @@ final class FleetHost implements Caller {
     }
 
     @Override
-    public Map<CompletableFuture<?>, String> pending() {
+    public IdentityHashMap<CompletableFuture<?>, String> pending() {
         return pending;
     }
 

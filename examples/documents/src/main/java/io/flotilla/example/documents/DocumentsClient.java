@@ -24,6 +24,6 @@ public record DocumentsClient(GroupCaller caller, Duration timeout) {
     }
 
     public static long groupOf(String name) {
-        return 1 + Math.floorMod(name.hashCode(), DocumentsServer.GROUPS);
+        return 1L + Math.floorMod(name.hashCode(), DocumentsServer.GROUPS);
     }
 }
