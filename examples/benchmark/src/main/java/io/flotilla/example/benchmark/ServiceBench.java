@@ -83,6 +83,7 @@ public final class ServiceBench {
                     .leader());
             ServiceClients.writeOnce(List.of(cluster.client()));
             long servedAtMs = System.currentTimeMillis();
+            Thread.sleep(500); // lets the leader note the time of its election
             delays.add(servedAtMs - max(cluster.usage(false), Usage::ledAtMs));
         }
         line.put("write_ms_after_election", delays);

@@ -2,6 +2,8 @@ package io.flotilla.example.benchmark;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.flotilla.NodeHost;
+import io.flotilla.FlotillaException;
 import com.google.gson.Gson;
 import io.flotilla.ClientAccess;
 import io.flotilla.HostInfo;
@@ -20,6 +22,8 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class ServiceServer {
     /** The call that returns a {@link Usage}. A request that is not empty collects the garbage first. */
     static final String USAGE = "usage";
+
+    private static final long POLL_MS = 5;
 
     /**
      * @param heapBytes the live heap; 0 without a collection
@@ -41,18 +45,9 @@ public final class ServiceServer {
     public static void main(String[] arguments) throws InterruptedException {
         ServerSettings settings = ServerSettings.load(Path.of(arguments[0]), "");
         AtomicLong ledAtMs = new AtomicLong();
-        HostListener listener = new HostListener() {
-            @Override
-            public void onLeaderChanged(LeaderInfo leader) {
-                if (leader.groupId() == 1 && leader.hostId().equals(settings.id())) {
-                    ledAtMs.set(System.currentTimeMillis());
-                }
-            }
-        };
         try (ClusterServer server = ClusterServer.builder(
                         settings, StateMachineFactory.concurrent((group, replica) -> new CountingMachine()))
                 .groups(Integer.parseInt(arguments[1]))
-                .host(config -> config.listener(listener))
                 .start()) {
             server.host()
                     .calls()
@@ -62,7 +57,24 @@ public final class ServiceServer {
                             request -> CompletableFuture.supplyAsync(() -> new Gson()
                                     .toJson(usage(server, request.length > 0, ledAtMs.get()))
                                     .getBytes(UTF_8)));
-            server.awaitShutdown();
+            watchLeader(server.host(), settings.id(), ledAtMs);
+        }
+    }
+
+    /** Polls until the process is killed, because a listener hears of an election too late to time it. */
+    private static void watchLeader(NodeHost host, String id, AtomicLong ledAtMs) throws InterruptedException {
+        long term = 0;
+        while (true) {
+            Thread.sleep(POLL_MS);
+            try {
+                LeaderInfo leader = host.leader(1);
+                if (leader.term() > term && leader.hostId().equals(id)) {
+                    term = leader.term();
+                    ledAtMs.set(System.currentTimeMillis());
+                }
+            } catch (FlotillaException.UnknownGroup e) {
+                // it is not created yet
+            }
         }
     }
 
