@@ -46,6 +46,12 @@ class ChaosTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> ChaosOptions.parse(List.of("--operations=drain")))
                 .withMessageContaining("needs --workload=operator");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> ChaosOptions.parse(List.of("--workload=service", "--operations=drain")))
+                .withMessageContaining("backup_and_restore");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> ChaosOptions.parse(List.of("--workload=service", "--flush-ms=5")))
+                .withMessageContaining("does not support");
     }
 
     /** The command of examples/check-history, as a process. */
