@@ -75,6 +75,18 @@ final class Namespaces implements AutoCloseable {
         drop(other, "ip saddr " + address(one));
     }
 
+    /** Drops and counts every attempt to connect to a host, as a NAT gateway does. Its own connections still work. */
+    void refuseDials(int host) {
+        run(host, nft, "add counter ip test dials");
+        drop(host, "tcp flags & (syn | ack) == syn counter name dials");
+    }
+
+    /** The packets that {@link #refuseDials} has dropped. */
+    int refusedDials(int host) {
+        return Integer.parseInt(
+                run(host, nft, "list counter ip test dials").replaceAll("(?s).*packets (\\d+).*", "$1"));
+    }
+
     /** The local ports of the established connections from one host to a port of another. */
     List<String> connections(int from, int to, int port) {
         return run(from, ss, "-Htn", "state", "established", "dst", address(to) + ":" + port)
