@@ -182,6 +182,7 @@ final class ClientRouter implements ServerConnection.Events {
             }
             // A retry would start again from the first byte.
             call.deadlineNs += call.request.spareNs();
+            call.request.setSpareNs(0); // so that a result on another connection does not extend it again
         }
         PieceBuffer result = call.result;
         if (result == null || !result.tryAdd(next.piece())) {
@@ -190,7 +191,8 @@ final class ClientRouter implements ServerConnection.Events {
             onResponse(
                     connection,
                     call,
-                    new HostResponse.ProposeOk(call.id, next.index(), next.term(), next.value(), result.bytes()));
+                    new HostResponse.ProposeOk(
+                            call.requestId, next.index(), next.term(), next.value(), result.bytes()));
         }
     }
 

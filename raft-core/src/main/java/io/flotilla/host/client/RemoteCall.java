@@ -34,8 +34,11 @@ final class RemoteCall {
     final Kind kind;
     final long groupId;
 
-    /** Also the order of submission. It is kept when a refused call is sent again. */
+    /** The order of submission. It is kept when a refused call is sent again. */
     long id;
+
+    /** The id on the wire. Each attempt has its own, so that a late response to one cannot end the next. */
+    long requestId;
 
     long deadlineNs;
     /** The route that counts this call; null for a call to a host. */
@@ -87,11 +90,11 @@ final class RemoteCall {
     HostRequest takeMessage(long nowNs) {
         sent = true;
         if (request instanceof Proposal proposal) {
-            return new HostRequest.Propose(id, groupId, routing(), timeoutMs(nowNs), payload(), proposal.kind());
+            return new HostRequest.Propose(requestId, groupId, routing(), timeoutMs(nowNs), payload(), proposal.kind());
         }
         return request instanceof HostCallRequest call
-                ? new HostRequest.CallHost(id, timeoutMs(nowNs), call.service(), payload())
-                : new HostRequest.CallGroup(id, groupId, routing(), timeoutMs(nowNs), query());
+                ? new HostRequest.CallHost(requestId, timeoutMs(nowNs), call.service(), payload())
+                : new HostRequest.CallGroup(requestId, groupId, routing(), timeoutMs(nowNs), query());
     }
 
     /** Returns the next piece. With the last, the request counts as sent. */
@@ -105,7 +108,7 @@ final class RemoteCall {
         } else {
             content = query().lease() ? Content.LEASE_QUERY : Content.QUERY;
         }
-        return new HostRequest.RequestPiece(id, groupId, routing(), timeoutMs(nowNs), content, piece);
+        return new HostRequest.RequestPiece(requestId, groupId, routing(), timeoutMs(nowNs), content, piece);
     }
 
     /** Completes the caller's future. May run on any thread. */

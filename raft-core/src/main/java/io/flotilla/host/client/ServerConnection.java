@@ -67,6 +67,7 @@ final class ServerConnection {
     /** Empty until the handshake is complete. */
     private String hostId = "";
 
+    private long lastRequestId;
     private long sentBytes;
     private int longPolls;
     private long silentNs;
@@ -109,7 +110,8 @@ final class ServerConnection {
 
     void add(RemoteCall call) {
         call.connection = this;
-        calls.put(call.id, call);
+        call.requestId = ++lastRequestId;
+        calls.put(call.requestId, call);
         sentBytes += call.weight();
         longPolls += call.kind == RemoteCall.Kind.LONG_POLL ? 1 : 0;
         (call.needsPieces() ? unsentLarge : unsent).add(call);
@@ -118,7 +120,7 @@ final class ServerConnection {
 
     /** Forgets a call. A later response to it is ignored. */
     void remove(RemoteCall call) {
-        calls.remove(call.id);
+        calls.remove(call.requestId);
         if (!call.sent) {
             (call.needsPieces() ? unsentLarge : unsent).remove(call);
         }
@@ -229,10 +231,12 @@ final class ServerConnection {
                     case ACCESS -> new FlotillaException.PermissionDenied(text);
                     case DEPLOYMENT, HOST, STORE_INCARNATION -> new FlotillaException.InvalidRequest(text);
                     // The handshake has no other sign of an older release, whose remedy is wrong for a client.
-                    case CERTIFICATE -> refused.text().contains("names no host") && !refused.text().contains("no client")
-                            ? new FlotillaException.Unsupported(
-                                    "the server at " + address + " knows no certificates of clients. " + upgrade)
-                            : new FlotillaException.InvalidRequest(text);
+                    case CERTIFICATE ->
+                        refused.text().contains("names no host")
+                                        && !refused.text().contains("no client")
+                                ? new FlotillaException.Unsupported(
+                                        "the server at " + address + " knows no certificates of clients. " + upgrade)
+                                : new FlotillaException.InvalidRequest(text);
                     case MALFORMED -> new FlotillaException.Unsupported(text + ". " + upgrade);
                     case VERSION -> new FlotillaException.Unsupported(text);
                     case LIMITS -> null;

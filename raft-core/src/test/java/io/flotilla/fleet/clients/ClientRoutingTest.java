@@ -78,6 +78,25 @@ class ClientRoutingTest {
         assertThat(service.count(client)).isEqualTo(3);
     }
 
+    /** The server refuses the half of the command that it has. That refusal must not end the second attempt. */
+    @Test
+    void largeCommandThatIsSentAgainOnTheSameConnectionSucceeds() {
+        stage.setDelays(40);
+        ClientProcess process = service.start("h1:1");
+        List.of("h2", "h3", "h4").forEach(host -> process.network().setCut(host, true));
+        service.write(process.client());
+        process.network().setCut("h1", true);
+        var first = process.client().propose(1, new byte[700_000], TIMEOUT);
+        var halfSent = process.client().propose(1, new byte[700_000], TIMEOUT);
+        stage.runFor(2_000);
+
+        process.network().setCut("h1", false);
+
+        assertThat(fleet.await(first).value()).isEqualTo(2);
+        assertThat(fleet.await(halfSent).value()).isEqualTo(3);
+        assertThat(service.count(process.client())).isEqualTo(3);
+    }
+
     @Test
     void transfersOfLeadershipFailNoProposal() {
         ClusterClient client = service.start("h1:1").client();
