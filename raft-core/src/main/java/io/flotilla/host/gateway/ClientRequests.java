@@ -258,7 +258,8 @@ final class ClientRequests {
 
     private void checkForGroup(String client, Operation operation, long groupId, ByteBuffer payload) {
         boolean writes = operation == Operation.PROPOSE || operation == Operation.SESSION;
-        boolean metadata = groupId == Placement.METADATA_GROUP && host.config().placement();
+        // Also without placement, because this server may forward the request to one that has it.
+        boolean metadata = groupId == Placement.METADATA_GROUP;
         if (metadata && writes) {
             throw new FlotillaException.PermissionDenied(
                     "group " + groupId + " is the metadata group, which takes no commands from clients");

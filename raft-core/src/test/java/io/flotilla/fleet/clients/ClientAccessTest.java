@@ -13,6 +13,7 @@ import io.flotilla.FlotillaException.InvalidRequest;
 import io.flotilla.FlotillaException.PermissionDenied;
 import io.flotilla.fleet.Fleet;
 import io.flotilla.placement.Placement;
+import io.flotilla.sim.ClientProcess;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -134,6 +135,22 @@ class ClientAccessTest {
 
         assertFailsAtOnce(service.named("ops").propose(metadata, COMMAND, TIMEOUT), PermissionDenied.class, "metadata");
         assertFailsAtOnce(service.named("web").query(metadata, COMMAND, TIMEOUT), PermissionDenied.class, "role admin");
+    }
+
+    @Test
+    void serverWithoutPlacementGuardsTheMetadataGroupToo() {
+        Service mixed = new Service(
+                (host, config) -> config.placement(!host.equals("h4")).clients(ClientAccess.writers("anonymous")));
+        long metadata = Placement.METADATA_GROUP;
+        mixed.fleet.host(1).placement().bootstrap(List.of("h1"));
+        mixed.fleet.await(mixed.fleet.host(1).ready(metadata, TIMEOUT));
+        ClientProcess process = mixed.start("h4:1");
+        Fleet.HOSTS.forEach(host -> process.network().setCut(host, true));
+
+        mixed.fleet.assertFails(
+                process.client().propose(metadata, COMMAND, TIMEOUT), PermissionDenied.class, NOT_APPLIED);
+        mixed.fleet.assertFails(
+                process.client().query(metadata, new byte[0], TIMEOUT), PermissionDenied.class, NOT_APPLIED);
     }
 
     @Test
