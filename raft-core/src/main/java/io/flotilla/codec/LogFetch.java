@@ -35,7 +35,9 @@ public record LogFetch(long groupId, long fromIndex, int waitMs, int maxBytes) {
     /** The highest valid {@code maxBytes}. Any batch fits. */
     public static final int LARGE_BYTES = Limits.MAX_LARGE_MESSAGE_BYTES + 4096;
 
-    private static final int MAX_WAIT_MS = 60_000;
+    /** The highest valid {@code waitMs}. */
+    public static final int MAX_WAIT_MS = 60_000;
+
     private static final int REQUEST_BYTES = 2 * Long.BYTES + 2 * Integer.BYTES;
     private static final int BATCH_HEADER_BYTES = 2 * Long.BYTES + Integer.BYTES + 2;
     private static final int COMMAND_HEADER_BYTES = 4 * Long.BYTES + Integer.BYTES;

@@ -14,8 +14,8 @@ import java.util.function.Consumer;
 
 /** The position of a client's subscription. It polls the server that has the route of its group. */
 final class RemoteCommands implements CommandSource {
-    /** Longer than a server's search for a compacted entry, which ends with the fetch. */
-    private static final int LONG_POLL_MS = 10_000;
+    /** A server's search for a replica ends with the fetch, so the fetch must outlast members that do not answer. */
+    private static final int ATTEMPTS_PER_POLL = 5;
 
     private static final int MAX_DOUBLINGS = 5;
 
@@ -52,8 +52,9 @@ final class RemoteCommands implements CommandSource {
         if (cancelled) {
             return;
         }
-        LogFetch fetch = new LogFetch(groupId, nextIndex, LONG_POLL_MS, Math.max(1, nextBytes));
-        long timeoutNs = LONG_POLL_MS * 1_000_000L + requests.attemptTimeoutNs();
+        int waitMs = (int) Math.min(LogFetch.MAX_WAIT_MS, ATTEMPTS_PER_POLL * requests.attemptTimeoutNs() / 1_000_000);
+        LogFetch fetch = new LogFetch(groupId, nextIndex, waitMs, Math.max(1, nextBytes));
+        long timeoutNs = waitMs * 1_000_000L + requests.attemptTimeoutNs();
         HostCallRequest request = new HostCallRequest("", ClientServices.FETCH.name(), fetch.encode(), timeoutNs);
         request.setSpareNs(Timings.transferAllowanceNs(LogFetch.LARGE_BYTES) * 10);
         loop.whenComplete(request.thenApply(fetch::decodeBatch), this::onBatch, this::onFailure);

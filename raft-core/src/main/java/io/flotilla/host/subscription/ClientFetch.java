@@ -24,7 +24,7 @@ final class ClientFetch {
     }
 
     CompletableFuture<LogFetch.Batch> start() {
-        TaskLoop.Timer timeout = host.loop().schedule(request.waitMs(), () -> answer(List.of()));
+        TaskLoop.Timer timeout = host.loop().schedule(request.waitMs(), this::onTimeout);
         var unused = result.whenComplete((batch, cause) -> {
             host.loop().cancel(timeout);
             fetcher.cancel();
@@ -32,6 +32,16 @@ final class ClientFetch {
         fetcher.suggest(request.maxBytes());
         fetcher.fetch();
         return result;
+    }
+
+    /** The next fetch would repeat the search, so members that do not answer get no more time than this. */
+    private void onTimeout() {
+        FlotillaException.LogCompacted compacted = fetcher.compactedSoFar();
+        if (compacted != null) {
+            onError(compacted);
+        } else {
+            answer(List.of());
+        }
     }
 
     private void answer(List<LogEntry> commands) {

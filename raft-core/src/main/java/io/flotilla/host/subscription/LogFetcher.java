@@ -65,6 +65,10 @@ final class LogFetcher implements CommandSource {
     private int nextBytes;
 
     private int failedRounds;
+
+    /** Set if, in the last round, some member had compacted the next entry and none could serve it. */
+    private FlotillaException.@Nullable LogCompacted compactedSoFar;
+
     private @Nullable CompletableFuture<LogFetch.Batch> localFetch;
     private boolean cancelled;
     /** Whether the registry has reported that the group was destroyed. */
@@ -91,6 +95,11 @@ final class LogFetcher implements CommandSource {
     /** The position after the commands so far, as a batch with {@code commands}. */
     LogFetch.Batch position(List<LogEntry> commands) {
         return new LogFetch.Batch(groupUid, nextIndex, nextBytes, false, "", commands);
+    }
+
+    /** The error to report unless a member that has not answered has the next entry; null if there is none. */
+    FlotillaException.@Nullable LogCompacted compactedSoFar() {
+        return compactedSoFar;
     }
 
     @Override
@@ -193,6 +202,7 @@ final class LogFetcher implements CommandSource {
     private void advance(String source, LogFetch.Batch batch, int waitMs) {
         boolean atEnd = isAtEnd(batch);
         boolean advanced = batch.nextIndex() > nextIndex;
+        compactedSoFar = atEnd ? compactedSoFar : null;
         lastSource = source;
         nextBytes = batch.nextBytes();
         groupUid = batch.groupUid();
@@ -200,6 +210,7 @@ final class LogFetcher implements CommandSource {
         remoteHost = source.equals(host.hostId()) ? null : source;
         if (advanced || (atEnd && waitMs > 0)) {
             failedRounds = 0;
+            compactedSoFar = null;
             resetRound();
         }
         String leader = batch.leaderHost();
@@ -323,6 +334,7 @@ final class LogFetcher implements CommandSource {
                 anyTransient = true;
             }
         }
+        compactedSoFar = longestLog;
         if (anyTransient) {
             return failedRounds < BACKOFF_ROUNDS ? null : longestLog;
         }

@@ -26,6 +26,8 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The calls of a client to a healthy cluster. */
 class ClientCallsTest {
@@ -122,8 +124,9 @@ class ClientCallsTest {
         assertThat(subscriber.items).extracting(LogEntry::index).isEqualTo(written);
     }
 
-    @Test
-    void subscriptionEndsAtACompactedEntry() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void subscriptionEndsAtACompactedEntry(boolean memberHangs) {
         for (int i = 0; i < 5; i++) {
             service.write(client);
         }
@@ -133,10 +136,14 @@ class ClientCallsTest {
         }
         fleet.until(() -> IntStream.rangeClosed(1, 3)
                 .allMatch(host -> fleet.host(host).info(1).firstIndex() > 2));
-        fleet.crash(3);
+        if (memberHangs) {
+            service.stage.hang("h3", "subscriptions");
+        } else {
+            fleet.crash(3);
+        }
         var subscriber = new RecordingSubscriber<>(client.subscribe(1, 1), 1);
 
-        fleet.until(() -> subscriber.error != null);
+        fleet.until(() -> subscriber.error != null, memberHangs ? 20_000 : 10_000);
         assertThat(subscriber.error).isInstanceOf(FlotillaException.LogCompacted.class);
     }
 
