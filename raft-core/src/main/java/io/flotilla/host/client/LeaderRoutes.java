@@ -29,16 +29,23 @@ final class LeaderRoutes {
     /** A forwarded route is looked up again this often, which also dials its leader again. */
     private static final long RELAY_NS = 5_000_000_000L;
 
+    /** Limits the lookups that repeat a late one, so that an outage of many groups costs one lookup for each. */
+    private static final int MAX_EXTRA_LOOKUPS = 1_024;
+
+    /** Long polls have their own route, because they hold their part of the window for seconds. */
+    record Key(long groupId, boolean longPolls) {}
+
     private final ClientContext client;
     private final CallTable calls;
     private final ServerPool pool;
     private final LongConsumer onDestroyed;
-    private final Map<Long, Route> routes = new LinkedHashMap<>();
+    private final Map<Key, Route> routes = new LinkedHashMap<>();
     /** Includes every route that has waiting calls. */
     private final Set<Route> blocked = new LinkedHashSet<>();
 
     private int sweepAt = MAX_ROUTES;
     private int cursor;
+    private int extraLookups;
 
     LeaderRoutes(ClientContext client, CallTable calls, ServerPool pool, LongConsumer onDestroyed) {
         this.client = client;
@@ -49,7 +56,7 @@ final class LeaderRoutes {
     }
 
     void submit(RemoteCall call, long nowNs) {
-        Route route = routeOf(call.groupId);
+        Route route = routeOf(new Key(call.groupId, call.kind == RemoteCall.Kind.LONG_POLL));
         call.route = route;
         ServerConnection server = route.waiting.isEmpty() ? serverFor(route, nowNs) : null;
         if (server != null && hasWindow(route, server)) {
@@ -115,15 +122,15 @@ final class LeaderRoutes {
         }
     }
 
-    private Route routeOf(long groupId) {
-        Route route = routes.get(groupId);
+    private Route routeOf(Key key) {
+        Route route = routes.get(key);
         if (route == null) {
             if (routes.size() >= sweepAt) {
                 routes.values().removeIf(Route::isIdle);
                 sweepAt = MAX_ROUTES + routes.size();
             }
-            route = new Route(groupId, cursor++);
-            routes.put(groupId, route);
+            route = new Route(key.groupId, cursor++);
+            routes.put(key, route);
         }
         return route;
     }
@@ -208,9 +215,11 @@ final class LeaderRoutes {
     private void lookUp(Route route) {
         scheduleLookup(route, client.responseTimeoutNs() / 2_000_000, false);
         ServerConnection server = pool.anyUsable(route.cursor++);
-        if (server == null) {
+        if (server == null || (route.lookupsInFlight > 0 && extraLookups >= MAX_EXTRA_LOOKUPS)) {
             return;
         }
+        extraLookups += route.lookupsInFlight > 0 ? 1 : 0;
+        route.lookupsInFlight++;
         if (route.lookups++ > 0) {
             pool.widen(route.lookups > LOOKUPS_BEFORE_BALANCER);
         }
@@ -220,15 +229,22 @@ final class LeaderRoutes {
                 ClientServices.LEADER,
                 route.groupId,
                 leader -> {
+                    onLookupEnded(route);
                     if (generation == route.generation) {
                         onLeader(route, leader, server);
                     }
                 },
                 cause -> {
+                    onLookupEnded(route);
                     if (generation == route.generation) {
                         onLookupFailure(route, cause);
                     }
                 });
+    }
+
+    private void onLookupEnded(Route route) {
+        route.lookupsInFlight--;
+        extraLookups -= route.lookupsInFlight > 0 ? 1 : 0;
     }
 
     private void onLeader(Route route, Server leader, ServerConnection namedBy) {

@@ -29,6 +29,8 @@ final class Route {
     TaskLoop.@Nullable Timer nextLookup;
     /** The lookups since the leader last served a call. */
     int lookups;
+
+    int lookupsInFlight;
     /** The lookups in a row that have found no replica. */
     int unknownAnswers;
     /** Selects the server for the next lookup. */
