@@ -74,25 +74,29 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
      * {@code waitMs}; its {@code groupUid} is then 0 if no replica has answered.
      */
     public CompletableFuture<LogFetch.Batch> fetchForClient(LogFetch request) {
-        return serveRemote(request, fetch -> new ClientFetch(host, fetch).start());
+        // The memory share of its connection limits a client, so it takes none of the permits of peers.
+        requireOpen();
+        return onLoop(request, fetch -> new ClientFetch(host, fetch).start());
     }
 
     private CompletableFuture<LogFetch.Batch> serveFetch(LogFetch request) {
-        return serveRemote(request, host.server()::fetch);
-    }
-
-    private CompletableFuture<LogFetch.Batch> serveRemote(
-            LogFetch request, Function<LogFetch, CompletableFuture<LogFetch.Batch>> server) {
-        if (host.loop().isStopped()) {
-            throw closedError();
-        }
+        requireOpen();
         if (!remoteFetches.tryAcquire()) {
             throw new FlotillaException.Busy(
                     "host " + host.hostId() + " already serves " + MAX_REMOTE_FETCHES + " remote subscriptions");
         }
-        return CompletableFuture.completedFuture(request)
-                .thenComposeAsync(server, host.loop()::execute)
-                .whenComplete((batch, cause) -> remoteFetches.release());
+        return onLoop(request, host.server()::fetch).whenComplete((batch, cause) -> remoteFetches.release());
+    }
+
+    private CompletableFuture<LogFetch.Batch> onLoop(
+            LogFetch request, Function<LogFetch, CompletableFuture<LogFetch.Batch>> server) {
+        return CompletableFuture.completedFuture(request).thenComposeAsync(server, host.loop()::execute);
+    }
+
+    private void requireOpen() {
+        if (host.loop().isStopped()) {
+            throw closedError();
+        }
     }
 
     @Override
