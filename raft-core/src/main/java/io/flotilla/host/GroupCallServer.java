@@ -75,8 +75,12 @@ public final class GroupCallServer {
         ReplicaHandle handle = requests.requireMember(groupId);
         if (call instanceof GroupCall.Query query) {
             long index = query.lease() ? ReadRequest.LEASE : ReadRequest.READ_INDEX;
-            return requests.submit(new ReadRequest(groupId, query.query(), index, timeoutNs))
-                    .thenApply(this::bytesOf);
+            ReadRequest read = new ReadRequest(groupId, query.query(), index, timeoutNs);
+            return requests.submit(read).thenApply(answer -> {
+                // The replica keeps a batch of reads until the last is served, and no limit counts their answers.
+                read.obtrudeValue(null);
+                return bytesOf(answer);
+            });
         } else if (call instanceof GroupCall.Change change) {
             return requests.submit(new ReconfigureRequest(groupId, change.edit(), timeoutNs));
         } else if (call instanceof GroupCall.Transfer transfer) {

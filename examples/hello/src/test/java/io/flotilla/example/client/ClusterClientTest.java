@@ -12,6 +12,8 @@ import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.config.ClientConfig;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,6 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A client with the Netty transport, against hosts with LMDB. */
@@ -44,8 +47,8 @@ class ClusterClientTest {
             byte[] large = new byte[6 << 20];
             new Random(1).nextBytes(large);
             try (ClusterClient client = servers.connect("web")) {
-                var subscriber = new Commands(client.subscribe(
-                        GROUP, client.nextIndex(GROUP, TIMEOUT).join()));
+                var subscriber = new Commands(
+                        client.subscribe(GROUP, client.nextIndex(GROUP, TIMEOUT).join()));
                 List<Long> written = new ArrayList<>();
                 for (byte[] payload : List.of(COMMAND, large)) {
                     for (ProposalResult result : List.of(
@@ -118,13 +121,7 @@ class ClusterClientTest {
     @Test
     void killedLeaderLosesAndRepeatsNoCommand() throws Exception {
         try (Servers servers = new Servers(directory, false)) {
-            Process leader = servers.fork(Servers.class, "-Xmx256m");
-            servers.start(2, 3);
-            NodeHost follower = servers.hosts.get(0);
-            await().atMost(TIMEOUT).ignoreExceptions().until(() -> {
-                follower.transferLeadership(GROUP, 1, TIMEOUT).join();
-                return follower.leader(GROUP).hostId().equals("h1");
-            });
+            Process leader = startWithForkedLeader(servers);
             try (var client = ClusterClient.connect(Servers.client(directory, "web", servers.addresses.subList(0, 1))
                     .build())) {
                 var subscriber = new Commands(client.subscribe(GROUP, 1));
@@ -144,6 +141,37 @@ class ClusterClientTest {
                         calls.stream().map(call -> call.join().index()).sorted().toList();
                 await().atMost(TIMEOUT).until(() -> subscriber.indexes.size() >= 1_000);
                 assertThat(subscriber.indexes).containsExactlyElementsOf(indexes);
+            }
+        }
+    }
+
+    @Tag("long")
+    @ParameterizedTest
+    @CsvSource({"reports, false", "reports, true", "forwarded, false"})
+    void burstOfReadsWithLargeAnswersFitsTheHeapOfTheServer(String name, boolean lease) throws Exception {
+        try (Servers servers = new Servers(directory, false)) {
+            Process leader = startWithForkedLeader(servers);
+            byte[] query = ByteBuffer.allocate(Integer.BYTES).putInt(1_000_000).array();
+            if (lease) {
+                servers.hosts
+                        .get(0)
+                        .groups()
+                        .setLease(GROUP, Duration.ofMillis(500), TIMEOUT)
+                        .join();
+            }
+            try (ClusterClient client = servers.connect(name)) {
+                Servers.count(client);
+                List<CompletableFuture<Boolean>> reads = new ArrayList<>();
+                for (int i = 0; i < 2_000; i++) {
+                    var read =
+                            lease ? client.queryWithLease(GROUP, query, TIMEOUT) : client.query(GROUP, query, TIMEOUT);
+                    reads.add(read.handle((answer, cause) -> cause == null || cause instanceof FlotillaException.Busy));
+                }
+
+                assertThat(reads).allMatch(CompletableFuture::join);
+                assertThat(leader.isAlive())
+                        .as(Files.readString(servers.log(Servers.class)))
+                        .isTrue();
             }
         }
     }
@@ -179,12 +207,26 @@ class ClusterClientTest {
             try (ClusterClient client = servers.connect("web")) {
                 assertThat(Servers.count(client))
                         .isBetween(
-                                outcomes.stream().filter(Outcome.APPLIED::equals).count(),
+                                outcomes.stream()
+                                        .filter(Outcome.APPLIED::equals)
+                                        .count(),
                                 outcomes.stream()
                                         .filter(outcome -> outcome != Outcome.NOT_APPLIED)
                                         .count());
             }
         }
+    }
+
+    /** Starts h1 in its own process, which ends if its heap is full, and makes it the leader. */
+    private static Process startWithForkedLeader(Servers servers) throws IOException {
+        Process leader = servers.fork(Servers.class, "-Xmx256m", "-XX:+ExitOnOutOfMemoryError");
+        servers.start(2, 3);
+        NodeHost follower = servers.hosts.get(0);
+        await().atMost(TIMEOUT).ignoreExceptions().until(() -> {
+            follower.transferLeadership(GROUP, 1, TIMEOUT).join();
+            return follower.leader(GROUP).hostId().equals("h1");
+        });
+        return leader;
     }
 
     private static void closeDuringCalls(ClusterClient client, Queue<CompletableFuture<ProposalResult>> all)

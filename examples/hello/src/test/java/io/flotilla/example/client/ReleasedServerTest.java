@@ -79,7 +79,9 @@ class ReleasedServerTest {
         try {
             Path address = directory.resolve("address");
             await().atMost(Servers.TIMEOUT).until(() -> Files.exists(address) || !server.isAlive());
-            assertThat(address).as(Files.readString(directory.resolve("server.log"))).exists();
+            assertThat(address)
+                    .as(Files.readString(directory.resolve("server.log")))
+                    .exists();
             var config = Servers.client(directory, "web", List.of(Files.readString(address)))
                     .build();
 

@@ -32,7 +32,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Hosts h1 to h3 on loopback, with one group. A command returns the count of commands, and its own bytes. An empty
- * query returns the count, and any other itself.
+ * query returns the count, one of four bytes that many bytes, and any other itself.
  */
 final class Servers implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -63,10 +63,11 @@ final class Servers implements AutoCloseable {
     }
 
     private static NodeHost open(Path directory, int id, List<String> addresses) {
+        var roles = ClientAccess.readers("reports").writers("web").admins("ops");
         NodeHost host = NodeHost.open(config(directory, "h" + id)
                 .listenAddress(addresses.get(id - 1))
                 .maxMessageBytes(MAX_MESSAGE_BYTES)
-                .clients(ClientAccess.readers("reports").writers("web").admins("ops"))
+                .clients(id == 1 ? roles : roles.readers("forwarded")) // this client reaches h1 only through others
                 .build());
         host.setAddresses(Map.of("h1", addresses.get(0), "h2", addresses.get(1), "h3", addresses.get(2)));
         host.calls().register("echo", ClientAccess.Role.ADMIN, CompletableFuture::completedFuture);
@@ -139,9 +140,12 @@ final class Servers implements AutoCloseable {
 
         @Override
         public Object lookup(Object query) {
-            return ((byte[]) query).length > 0
-                    ? query
-                    : ByteBuffer.allocate(Long.BYTES).putLong(count).array();
+            byte[] bytes = (byte[]) query;
+            return switch (bytes.length) {
+                case 0 -> ByteBuffer.allocate(Long.BYTES).putLong(count).array();
+                case Integer.BYTES -> new byte[ByteBuffer.wrap(bytes).getInt()];
+                default -> bytes;
+            };
         }
 
         @Override
