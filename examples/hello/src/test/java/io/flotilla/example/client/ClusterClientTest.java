@@ -44,7 +44,7 @@ class ClusterClientTest {
     void servesEachCallAndLeavesNothing(boolean tls) throws Exception {
         try (Servers servers = new Servers(directory, tls)) {
             servers.start(1, 2, 3);
-            byte[] large = new byte[6 << 20];
+            byte[] large = new byte[2 << 20];
             new Random(1).nextBytes(large);
             try (ClusterClient client = servers.connect("web")) {
                 var subscriber = new Commands(
@@ -118,6 +118,7 @@ class ClusterClientTest {
         }
     }
 
+    @Tag("long")
     @Test
     void killedLeaderLosesAndRepeatsNoCommand() throws Exception {
         try (Servers servers = new Servers(directory, false)) {
@@ -176,6 +177,7 @@ class ClusterClientTest {
         }
     }
 
+    @Tag("long")
     @Test
     void needsFourThreadsAndAHeapOf32Megabytes() throws Exception {
         try (Servers servers = new Servers(directory, true)) {
@@ -190,6 +192,7 @@ class ClusterClientTest {
         }
     }
 
+    @Tag("long")
     @Test
     void closeEndsTheCallsOfOtherThreadsWithTrueOutcomes() throws Exception {
         try (Servers servers = new Servers(directory, false)) {

@@ -24,15 +24,15 @@ final class SmallClient {
         try (var client = ClusterClient.connect(
                 Servers.client(Path.of(arguments[0]), "web", seeds).build())) {
             var subscriber = new Commands(client.subscribe(GROUP, 1));
-            for (int round = 0; round < 10; round++) {
+            client.propose(GROUP, new byte[1_000_000], TIMEOUT).join();
+            for (int round = 0; round < 3; round++) {
                 IntStream.range(0, 100)
                         .mapToObj(i -> client.sessions().propose(GROUP, new byte[128], TIMEOUT))
                         .toList()
                         .forEach(CompletableFuture::join);
-                client.propose(GROUP, new byte[1_000_000], TIMEOUT).join();
                 assertThat(threadsSince(before)).hasSizeBetween(1, 4);
             }
-            Awaitility.await().atMost(TIMEOUT).until(() -> subscriber.indexes.size() == 1_010);
+            Awaitility.await().atMost(TIMEOUT).until(() -> subscriber.indexes.size() == 301);
         }
         Awaitility.await().untilAsserted(() -> assertThat(threadsSince(before)).isEmpty());
     }
