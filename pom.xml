@@ -13,6 +13,7 @@
   <modules>
     <module>statemachine</module>
     <module>statemachine/rocksdb</module>
+    <module>statemachine/shards</module>
     <module>raft-core</module>
     <module>raft-core/bom</module>
     <module>raft-core/micrometer</module>
@@ -99,6 +100,7 @@
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-micrometer</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-cli</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-shards</artifactId><version>${project.version}</version></dependency>
       <!-- Agrona: buffers, queues, agents, primitive collections. -->
       <dependency><groupId>org.agrona</groupId><artifactId>agrona</artifactId><version>${agrona.version}</version></dependency>
       <!-- lz4-java: the maintained LZ4 library. Only its bounds-checked pure Java code is loaded. -->

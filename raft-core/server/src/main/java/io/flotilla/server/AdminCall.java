@@ -51,6 +51,8 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
 
     static final AdminCall<BackupPlan> BEGIN_BACKUP = of("begin-backup", ADMIN, BackupPlan.class);
     /** {@code texts} are the tokens of the plan. */
+    static final AdminCall<Done> CONTINUE_BACKUP = of("continue-backup", ADMIN, Done.class);
+    /** {@code texts} are the tokens of the plan. */
     static final AdminCall<Finished> FINISH_BACKUP = of("finish-backup", ADMIN, Finished.class);
     /** {@code text} names the export, and {@code number} is its group. Repeat it until the export is done. */
     static final AdminCall<Export> EXPORT = of("export", ADMIN, Export.class);

@@ -84,6 +84,7 @@ final class AdminServer {
                         .thenComposeAsync(any -> repairs.resume(), administrators));
         serve(AdminCall.REQUIRE_VERSION, request -> requireVersion(request.number(), request.timeout()));
         serve(AdminCall.BEGIN_BACKUP, request -> beginBackup(request.timeout()));
+        serve(AdminCall.CONTINUE_BACKUP, request -> continueBackup(request.texts(), request.timeout()));
         serve(AdminCall.FINISH_BACKUP, request -> finishBackup(request.texts(), request.timeout()));
         serveAsync(AdminCall.EXPORT, request -> exports.export(request.text(), request.number(), request.timeout()));
         serve(AdminCall.READ_EXPORT, request -> exports.read(request.text(), request.number()));
@@ -197,6 +198,13 @@ final class AdminServer {
         int replicas =
                 Math.max(readConfig(timeout).replicas(), server.settings().replicas());
         return new AdminCall.BackupPlan(server.settings().deployment(), replicas, live, destroyed, tokens);
+    }
+
+    private AdminCall.Done continueBackup(List<String> tokens, Duration timeout) {
+        for (int i = 0; i < Math.min(tokens.size(), server.extensions().size()); i++) {
+            server.extensions().get(i).continueBackup(tokens.get(i), timeout);
+        }
+        return new AdminCall.Done();
     }
 
     private AdminCall.Finished finishBackup(List<String> tokens, Duration timeout) {

@@ -32,6 +32,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -48,6 +50,7 @@ final class BackupWriter {
     private static final int CHUNKS_IN_FLIGHT = 3;
     private static final Duration GIVE_UP = Duration.ofMinutes(1);
     private static final Duration PAUSE = Duration.ofMillis(500);
+    private static final long CONTINUE_SECONDS = 10;
     private static final long VIEW_AGE_NS = 1_000_000_000L;
 
     private final AdminCaller caller;
@@ -115,12 +118,22 @@ final class BackupWriter {
         refreshView();
         List<Backup.Group> copied = new ArrayList<>();
         List<Long> destroyed = new ArrayList<>(plan.destroyed());
-        ExecutorService threads = Executors.newFixedThreadPool(GROUPS_AT_ONCE, task -> {
+        Request tokens = new Request("", 1, 0, 0, "", plan.tokens(), false);
+        ThreadFactory daemons = task -> {
             Thread thread = new Thread(task, "flotilla-backup");
             thread.setDaemon(true);
             return thread;
-        });
+        };
+        ExecutorService threads = Executors.newFixedThreadPool(GROUPS_AT_ONCE, daemons);
+        ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(daemons);
         try {
+            var unused = timer.scheduleWithFixedDelay(
+                    () -> {
+                        var ignored = caller.onAny(AdminCall.CONTINUE_BACKUP, tokens, ATTEMPT);
+                    },
+                    CONTINUE_SECONDS,
+                    CONTINUE_SECONDS,
+                    TimeUnit.SECONDS);
             Map<Long, CompletableFuture<Backup.@Nullable Group>> copies = new TreeMap<>();
             plan.groups()
                     .forEach(id -> copies.put(id, CompletableFuture.supplyAsync(() -> copy(id, progress), threads)));
@@ -133,10 +146,10 @@ final class BackupWriter {
                 }
             });
         } finally {
+            timer.shutdownNow();
             stop(threads);
         }
-        Request finish = new Request("", 1, 0, 0, "", plan.tokens(), false);
-        int version = retry(soon(), () -> caller.onAny(AdminCall.FINISH_BACKUP, finish, ATTEMPT))
+        int version = retry(soon(), () -> caller.onAny(AdminCall.FINISH_BACKUP, tokens, ATTEMPT))
                 .requiredVersion();
         String id = UUID.randomUUID().toString();
         return new Backup(Backup.FORMAT, id, plan.deployment(), startedAt, plan.replicas(), version, copied, destroyed);

@@ -38,6 +38,9 @@ public interface ServerExtension {
         return "";
     }
 
+    /** Called on any one server about every ten seconds while a backup runs. The backup ignores an exception. */
+    default void continueBackup(String begun, Duration timeout) {}
+
     /**
      * Called on any one server after the last group was exported, but not if the backup has failed. Throw a {@link
      * io.flotilla.FlotillaException} if the exports may not fit together; the backup then gets no manifest.

@@ -1,0 +1,82 @@
+package io.flotilla.shards;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** Repeats a round of work while a replica leads, one round at a time. Thread safe, and no method blocks. */
+final class LeaderTask {
+    /** The pause of a task that has nothing to do until {@link #wake}. */
+    static final long IDLE = -1;
+
+    private static final long RETRY_MS = 200;
+
+    private final ShardScheduler scheduler;
+    private final Supplier<CompletableFuture<Long>> round;
+    private boolean leading;
+    private boolean running;
+    private boolean woken;
+    /** Only the newest timer starts a round. */
+    private long timer;
+
+    private volatile String obstacle = "";
+
+    /** @param round gives the milliseconds until the next one, or {@link #IDLE} */
+    LeaderTask(ShardScheduler scheduler, Supplier<CompletableFuture<Long>> round) {
+        this.scheduler = scheduler;
+        this.round = round;
+    }
+
+    synchronized void start() {
+        leading = true;
+        wake();
+    }
+
+    synchronized void stop() {
+        leading = false;
+        obstacle = "";
+    }
+
+    /** Starts a round soon, because the state has changed. */
+    synchronized void wake() {
+        if (running) {
+            woken = true;
+        } else {
+            runAfter(0);
+        }
+    }
+
+    /** Why the last round has failed; empty if it has not. */
+    String obstacle() {
+        return obstacle;
+    }
+
+    private void runAfter(long delayMs) {
+        if (leading) {
+            long own = ++timer;
+            scheduler.schedule(delayMs, () -> run(own));
+        }
+    }
+
+    private void run(long own) {
+        synchronized (this) {
+            if (!leading || own != timer) {
+                return;
+            }
+            running = true;
+            woken = false;
+        }
+        var unused = CompletableFuture.completedFuture(round)
+                .thenCompose(Supplier::get)
+                .whenComplete((pauseMs, failure) -> {
+                    synchronized (this) {
+                        running = false;
+                        obstacle = failure == null || !leading ? "" : ShardCalls.describe(failure);
+                        // A failing round may wake itself through its own commands, so it always pauses.
+                        long delayMs = failure != null ? RETRY_MS : woken ? 0 : pauseMs;
+                        if (delayMs != IDLE) {
+                            runAfter(delayMs);
+                        }
+                    }
+                });
+    }
+}

@@ -1,0 +1,174 @@
+package io.flotilla.shards;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.NodeHost;
+import io.flotilla.shards.ShardMap.Move;
+import io.flotilla.shards.ShardState.Role;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The leader task of the map group. It starts and finishes moves, and retires groups. It keeps only timers, and a new
+ * leader starts them again. One round runs at a time.
+ */
+final class MapDriver {
+    private static final long MOVE_POLL_MS = 50;
+    private static final long TIMER_POLL_MS = 1_000;
+
+    private final NodeHost host;
+    private final ShardCalls calls;
+    private final ShardLimits limits;
+    private final ShardScheduler scheduler;
+    private final int firstGroups;
+    /** When this driver has seen each group retired. */
+    private final Map<Long, Long> retiredMs = new TreeMap<>();
+
+    private long suspension;
+    private long suspendedMs;
+
+    MapDriver(NodeHost host, ShardLimits limits, ShardScheduler scheduler, int firstGroups) {
+        this.host = host;
+        this.calls = new ShardCalls(host, limits.step());
+        this.limits = limits;
+        this.scheduler = scheduler;
+        this.firstGroups = firstGroups;
+    }
+
+    /** Returns the pause until the next round. */
+    CompletableFuture<Long> round() {
+        return calls.map().thenCompose(map -> {
+            if (map.isNew()) {
+                return calls.change(map, this::initialize).thenApply(any -> 0L);
+            } else if (map.needsReconciliation()) {
+                retiredMs.clear();
+                return new Reconciliation(host, calls).run(map).thenApply(any -> 0L);
+            } else if (map.move != null) {
+                return advance(map, map.move);
+            } else if (map.suspension != 0) {
+                return expireSuspension(map);
+            }
+            Move next = Planner.next(map);
+            List<Long> emptied = Planner.emptied(map);
+            if (next == null && emptied.isEmpty()) {
+                return removeRetired(map);
+            }
+            return calls.change(map, changed -> {
+                        changed.groups.removeAll(emptied);
+                        changed.retired.addAll(emptied);
+                        if (next != null) {
+                            start(changed, next);
+                        }
+                    })
+                    .thenApply(any -> 0L);
+        });
+    }
+
+    /** The first group gets all hashes, and ordinary moves create the others. */
+    private void initialize(ShardMap map) {
+        map.wanted = map.wanted == 0 ? firstGroups : map.wanted;
+        map.groups.add(++map.lastGroup);
+        map.routes = Ranges.EMPTY.with(0, Ranges.END, ShardMap.ACCEPTED);
+        map.reconciling = true;
+    }
+
+    private static void start(ShardMap map, Move move) {
+        map.number++;
+        map.move = move;
+        if (move.target() > map.lastGroup) {
+            map.lastGroup = move.target();
+            map.groups.add(move.target());
+        }
+    }
+
+    private CompletableFuture<Long> advance(ShardMap map, Move move) {
+        return calls.state(move.source()).thenCompose(source -> {
+            if (!source.isReconciled() || source.move > map.number) {
+                throw ShardCalls.waiting("group " + move.source() + " waits for a reconciliation");
+            } else if (source.move == map.number && source.purged == source.high) {
+                return calls.change(map, changed -> finish(changed, move, source))
+                        .thenApply(any -> 0L);
+            } else if (move.cancelled() && (source.move < map.number || source.given < source.high)) {
+                Step cancel = new Step.Cancel(map.number, move.range().from());
+                return calls.step(move.source(), cancel.encode()).thenApply(any -> 0L);
+            }
+            return source.move < map.number
+                    ? begin(map.number, move).thenApply(any -> 0L)
+                    : completedFuture(MOVE_POLL_MS);
+        });
+    }
+
+    private CompletableFuture<ShardState> begin(long number, Move move) {
+        Step expect = new Step.Expect(number, move.source(), move.range());
+        return host.groups()
+                .create(move.target(), limits.step())
+                .thenCompose(any -> calls.step(move.target(), expect.encode()))
+                .thenCompose(target -> {
+                    if (!target.isIn(number, Role.TARGET)) {
+                        throw ShardCalls.waiting("group " + move.target() + " waits for a reconciliation");
+                    }
+                    return calls.step(move.source(), new Step.Begin(number, move.target(), move.range()).encode());
+                });
+    }
+
+    private static void finish(ShardMap map, Move move, ShardState source) {
+        map.routes = map.routes.with(source.low, source.high, move.target());
+        map.move = null;
+        if (source.tooLarge) {
+            map.leftBehind.add(source.high);
+        } else if (source.high < move.range().to() && !move.cancelled()) {
+            map.reconciling = true; // the source did not own what the map says
+        }
+    }
+
+    private CompletableFuture<Long> expireSuspension(ShardMap map) {
+        if (suspension != map.suspension) {
+            suspension = map.suspension;
+            suspendedMs = scheduler.nowMs();
+        }
+        return scheduler.nowMs() - suspendedMs < limits.suspensionMs()
+                ? completedFuture(TIMER_POLL_MS)
+                : calls.change(map, changed -> changed.suspension = 0).thenApply(any -> 0L);
+    }
+
+    private CompletableFuture<Long> removeRetired(ShardMap map) {
+        long pauseMs = LeaderTask.IDLE;
+        for (long group : map.retired) {
+            Long sinceMs = retiredMs.get(group);
+            long leftMs = sinceMs == null ? 0 : sinceMs + limits.destroyAfterMs() - scheduler.nowMs();
+            if (leftMs <= 0) {
+                return retire(map, group, sinceMs != null).thenApply(any -> 0L);
+            }
+            pauseMs = pauseMs == LeaderTask.IDLE ? leftMs : Math.min(pauseMs, leftMs);
+        }
+        return completedFuture(pauseMs);
+    }
+
+    /** Only a group that has just confirmed its retirement is destroyed. */
+    private CompletableFuture<ShardMap> retire(ShardMap map, long group, boolean destroy) {
+        return host.groups()
+                .create(group, limits.step()) // a cancelled move may not have created its target
+                .thenCompose(any -> calls.step(group, new Step.Retire(map.number).encode()))
+                .thenCompose(state -> {
+                    if (!state.retired || !state.isReconciled()) {
+                        throw ShardCalls.waiting("group " + group + " waits for a reconciliation");
+                    }
+                    retiredMs.putIfAbsent(group, scheduler.nowMs());
+                    return destroy
+                            ? host.groups().destroy(group, limits.step()).thenApply(any -> true)
+                            : completedFuture(false);
+                })
+                .exceptionallyCompose(failure -> ShardCalls.cause(failure) instanceof FlotillaException.GroupDestroyed
+                        ? completedFuture(true)
+                        : CompletableFuture.failedFuture(failure))
+                .thenCompose(destroyed -> destroyed
+                        ? calls.change(map, changed -> {
+                            changed.retired.remove((Long) group);
+                            retiredMs.remove(group);
+                        })
+                        : completedFuture(map));
+    }
+}

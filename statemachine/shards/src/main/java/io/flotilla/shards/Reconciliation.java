@@ -1,0 +1,163 @@
+package io.flotilla.shards;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.flotilla.GroupState;
+import io.flotilla.NodeHost;
+import io.flotilla.shards.ShardState.Role;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Gives each hash one owner again, after a quorum repair or a restore has undone steps of moves. It fences all groups,
+ * gives each hash to the group with the highest rank that holds it, and rebuilds the map from that.
+ *
+ * <p><b>Safety.</b> A repaired group serves nothing and does no step until it is resolved. The invariant is that a
+ * group which serves a hash has a higher rank than any other group has ever had while it held that hash. A move with
+ * the number n keeps it, because it gives the source the rank 2n, and the target 2n + 1. A resolution keeps it, because
+ * its number is above all that exist, and a fence does not change a rank. So a group that serves a hash always wins it,
+ * and a winner that was not serving has the newest complete copy that is left. Once all groups are fenced, no late step
+ * can add a claim. An unfinished reconciliation only raises winners and removes the claims of losers, so the next one
+ * can start from any mix of states. A repair of the map could reuse numbers, so it raises them by 2<sup>32</sup>.
+ */
+record Reconciliation(NodeHost host, ShardCalls calls) {
+    /** Nothing is fenced until all groups answer, so a move between healthy groups can still finish. */
+    CompletableFuture<ShardMap> run(ShardMap map) {
+        return host.groups().listAll(calls.timeout()).thenCompose(registry -> {
+            Set<Long> known = new TreeSet<>(map.groups);
+            known.addAll(map.retired);
+            registry.keySet().stream().filter(Shards::isShard).forEach(known::add);
+            return readAll(known, registry)
+                    .thenCompose(states -> calls.change(map, next -> begin(next, known, states))
+                            .thenCompose(begun -> fence(begun, states.keySet())));
+        });
+    }
+
+    /** Also reads the partners of the groups, and adds them to {@code known}: a repaired registry may lack them. */
+    private CompletableFuture<SortedMap<Long, ShardState>> readAll(Set<Long> known, Map<Long, GroupState> registry) {
+        List<Long> live = known.stream()
+                .filter(id -> registry.get(id) != GroupState.DESTROYED && registry.get(id) != GroupState.FAILED)
+                .toList();
+        return each(
+                        live,
+                        id -> (registry.get(id) == GroupState.ACTIVE
+                                        ? completedFuture(0)
+                                        : host.groups().create(id, calls.timeout()))
+                                .thenCompose(any -> calls.state(id)))
+                .thenCompose(states -> known.addAll(states.values().stream()
+                                .map(state -> state.peer)
+                                .filter(Shards::isShard)
+                                .toList())
+                        ? readAll(known, registry)
+                        : completedFuture(states));
+    }
+
+    private static void begin(ShardMap map, Set<Long> known, Map<Long, ShardState> states) {
+        if (map.repairs != map.reconciledRepairs) {
+            // The operator's consent and the backup belong to the history that was lost.
+            map.routes = map.routes.with(map.routes.of(ShardMap.ACCEPTED), ShardMap.LOST);
+            map.suspension = 0;
+        }
+        long highest =
+                states.values().stream().mapToLong(state -> state.move).max().orElse(0);
+        map.number = Math.max(Math.max(map.number, highest), (long) map.repairs << 32) + 1;
+        map.reconciledRepairs = map.repairs;
+        map.reconciling = true;
+        map.move = null;
+        known.forEach(id -> map.lastGroup = Math.max(map.lastGroup, id));
+        if (states.values().stream().allMatch(state -> state.retired)) {
+            map.groups.add(++map.lastGroup);
+        }
+    }
+
+    private CompletableFuture<ShardMap> fence(ShardMap map, Collection<Long> groups) {
+        return each(groups, id -> calls.step(id, new Step.Fence(map.number).encode()))
+                .thenCompose(states -> {
+                    states.forEach((id, state) -> requireCurrent(id, state, map.number));
+                    List<Long> active = states.entrySet().stream()
+                            .filter(each -> !each.getValue().retired)
+                            .map(Map.Entry::getKey)
+                            .toList();
+                    if (active.isEmpty()) {
+                        return completedFuture(map); // the next round creates the group that begin() has added
+                    }
+                    Ranges winners = winners(states);
+                    Ranges added = acceptedLoss(map, winners);
+                    return each(
+                                    groups,
+                                    id -> resolve(
+                                            id, map.number, winners, id.equals(active.get(0)) ? added : Ranges.EMPTY))
+                            .thenCompose(any -> calls.map())
+                            .thenCompose(now -> now.number != map.number || now.repairs != map.repairs
+                                    ? completedFuture(now)
+                                    : calls.change(now, next -> {
+                                        next.routes = winners.with(added.of(Ranges.IN), active.get(0));
+                                        finish(next, active, groups);
+                                    }));
+                });
+    }
+
+    private static Ranges winners(Map<Long, ShardState> states) {
+        Ranges winners = Ranges.EMPTY;
+        for (Map.Entry<Long, ShardState> group : states.entrySet().stream()
+                .sorted(Comparator.comparingLong(each -> each.getValue().rank))
+                .toList()) {
+            winners = winners.with(group.getValue().held().of(Ranges.IN), group.getKey());
+        }
+        return winners;
+    }
+
+    /** The set of the hashes that have no winner, and whose loss was accepted. */
+    private static Ranges acceptedLoss(ShardMap map, Ranges winners) {
+        Ranges[] accepted = {Ranges.EMPTY.with(map.routes.of(ShardMap.ACCEPTED), Ranges.IN)};
+        winners.forEach((from, to, group) -> {
+            if (group != ShardMap.LOST) {
+                accepted[0] = accepted[0].with(from, to, Ranges.NONE);
+            }
+        });
+        return accepted[0];
+    }
+
+    private CompletableFuture<ShardState> resolve(long group, long number, Ranges winners, Ranges added) {
+        Step resolve = new Step.Resolve(number, Ranges.EMPTY.with(winners.of(group), Ranges.IN), added);
+        return calls.step(group, resolve.encode()).thenCompose(state -> {
+            requireCurrent(group, state, number);
+            return state.role == Role.FENCED ? resolve(group, number, winners, added) : completedFuture(state);
+        });
+    }
+
+    private static void finish(ShardMap map, List<Long> active, Collection<Long> all) {
+        map.groups = new ArrayList<>(active);
+        map.retired = new ArrayList<>(all);
+        map.retired.removeAll(active);
+        map.wanted = map.wanted == 0 ? Math.min(Shards.MAX_GROUPS, active.size()) : map.wanted;
+        map.reconciling = false;
+    }
+
+    private static void requireCurrent(long group, ShardState state, long number) {
+        if (state.move != number || state.fencedRepairs != state.repairs) {
+            throw ShardCalls.waiting("group " + group + " has changed during a reconciliation, which starts again");
+        }
+    }
+
+    private static <T> CompletableFuture<SortedMap<Long, T>> each(
+            Collection<Long> groups, Function<Long, CompletableFuture<T>> call) {
+        SortedMap<Long, CompletableFuture<T>> calls = new TreeMap<>();
+        groups.forEach(id -> calls.put(id, call.apply(id)));
+        return CompletableFuture.allOf(calls.values().toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> {
+                    SortedMap<Long, T> results = new TreeMap<>();
+                    calls.forEach((id, result) -> results.put(id, result.join()));
+                    return results;
+                });
+    }
+}

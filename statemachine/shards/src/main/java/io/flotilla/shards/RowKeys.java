@@ -1,0 +1,73 @@
+package io.flotilla.shards;
+
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
+
+/**
+ * The keys in a group's store. A row's is the byte 1, the hash (u32), the length of the routing key (u8), the routing
+ * key, and the row's own key. So the rows of a range of hashes are adjacent.
+ */
+final class RowKeys {
+    private static final byte ROW = 1;
+    private static final byte PIECE = 2;
+    private static final int START_BYTES = 1 + Integer.BYTES;
+    private static final ThreadLocal<MessageDigest> SHA_256 = ThreadLocal.withInitial(RowKeys::newDigest);
+
+    private RowKeys() {}
+
+    /** The first four bytes of the key's SHA-256, as an unsigned big-endian number. */
+    static long hash(byte[] routingKey) {
+        return Integer.toUnsignedLong(
+                ByteBuffer.wrap(SHA_256.get().digest(routingKey)).getInt());
+    }
+
+    /** The key of the {@link ShardState} or the {@link ShardMap}. */
+    static byte[] state() {
+        return new byte[] {0};
+    }
+
+    /** The key of a piece of the rows in transit. */
+    static byte[] piece(long offset) {
+        return ByteBuffer.allocate(1 + Long.BYTES).put(PIECE).putLong(offset).array();
+    }
+
+    /** A key below all rows of this hash, and above those of lower ones. Also for {@link Ranges#END}. */
+    static byte[] start(long hash) {
+        return hash == Ranges.END
+                ? new byte[] {ROW + 1}
+                : ByteBuffer.allocate(START_BYTES).put(ROW).putInt((int) hash).array();
+    }
+
+    /** What all keys of a partition start with. */
+    static byte[] prefix(long hash, byte[] routingKey) {
+        return ByteBuffer.allocate(START_BYTES + 1 + routingKey.length)
+                .put(ROW)
+                .putInt((int) hash)
+                .put((byte) routingKey.length)
+                .put(routingKey)
+                .array();
+    }
+
+    /** Whether the key is that of a row, or a place among them. */
+    static boolean hasHash(byte[] key) {
+        return key.length >= START_BYTES && key[0] == ROW;
+    }
+
+    static long hashOf(byte[] rowKey) {
+        return Integer.toUnsignedLong(ByteBuffer.wrap(rowKey).getInt(1));
+    }
+
+    static byte[] routingKeyOf(byte[] rowKey) {
+        return Arrays.copyOfRange(rowKey, START_BYTES + 1, START_BYTES + 1 + Byte.toUnsignedInt(rowKey[START_BYTES]));
+    }
+
+    private static MessageDigest newDigest() {
+        try {
+            return MessageDigest.getInstance("SHA-256");
+        } catch (NoSuchAlgorithmException e) {
+            throw new AssertionError("every JDK has SHA-256", e);
+        }
+    }
+}

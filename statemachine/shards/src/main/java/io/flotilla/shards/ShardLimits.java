@@ -1,0 +1,16 @@
+package io.flotilla.shards;
+
+import java.time.Duration;
+
+/**
+ * The sizes and times of moves. Only tests change them.
+ *
+ * @param pageBytes the rows that stop being served at once, and the most bytes of one command
+ * @param partitionBytes the largest partition that moves
+ * @param step the timeout of one call
+ * @param destroyAfterMs how long a retired group keeps its sessions, for retries
+ * @param suspensionMs how long a backup suspends the moves without a sign of life
+ */
+record ShardLimits(int pageBytes, int partitionBytes, Duration step, long destroyAfterMs, long suspensionMs) {
+    static final ShardLimits DEFAULT = new ShardLimits(256 << 10, 16 << 20, Duration.ofSeconds(10), 600_000, 60_000);
+}

@@ -1,0 +1,123 @@
+package io.flotilla.shards;
+
+import io.flotilla.shards.ShardStatus.Range;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of the map group: the routes after the last finished move, and the work in progress. Each reader decodes a
+ * copy of its own. There is one move at a time.
+ */
+final class ShardMap {
+    /** The route of hashes that have no owner. */
+    static final long LOST = Ranges.NONE;
+    /** The route of hashes that the next {@link Reconciliation} may serve empty. */
+    static final long ACCEPTED = -1;
+
+    private static final int FORMAT = 1;
+
+    /** @param cancelled whether it should end at what its source has given */
+    record Move(long source, long target, Range range, boolean cancelled) {}
+
+    /** Counts the changes. */
+    long version;
+    /** The map group's repair count when this map was read. */
+    int repairs;
+    /** The repair count under which it was last reconciled. */
+    int reconciledRepairs;
+    /** Whether a {@link Reconciliation} is wanted or under way. */
+    boolean reconciling;
+    /** The number of the last move or reconciliation. */
+    long number;
+
+    int wanted;
+    Ranges routes = Ranges.EMPTY;
+    /** The groups that have or may get keys, in ascending order. */
+    List<Long> groups = new ArrayList<>();
+    /** The empty groups that wait to be destroyed. */
+    List<Long> retired = new ArrayList<>();
+
+    long lastGroup = Shards.MAP_GROUP;
+    /** The hashes that this resize cannot move. */
+    List<Long> leftBehind = new ArrayList<>();
+    /** Not 0 while a backup suspends the moves. It changes with each sign of life of the backup. */
+    long suspension;
+
+    @Nullable
+    Move move;
+
+    /** Null stands for a new map. */
+    static ShardMap decode(byte @Nullable [] bytes) {
+        ShardMap map = new ShardMap();
+        if (bytes == null) {
+            return map;
+        }
+        Wire.Reader in = new Wire.Reader(bytes);
+        Wire.require(in.unsignedByte() == FORMAT, "the map has a newer format");
+        map.version = in.number();
+        map.repairs = (int) in.number();
+        map.reconciledRepairs = in.count();
+        map.reconciling = in.flag();
+        map.number = in.number();
+        map.wanted = in.count();
+        map.routes = Ranges.read(in);
+        map.groups = in.numbers();
+        map.retired = in.numbers();
+        map.lastGroup = in.number();
+        map.leftBehind = in.numbers();
+        map.suspension = in.number();
+        if (in.flag()) {
+            map.move = new Move(in.number(), in.number(), new Range(in.position(), in.position()), in.flag());
+        }
+        return map;
+    }
+
+    byte[] encode() {
+        Wire.Writer out = new Wire.Writer(FORMAT)
+                .number(version)
+                .number(repairs)
+                .number(reconciledRepairs)
+                .flag(reconciling)
+                .number(number)
+                .number(wanted);
+        routes.write(out);
+        out.numbers(groups)
+                .numbers(retired)
+                .number(lastGroup)
+                .numbers(leftBehind)
+                .number(suspension);
+        out.flag(move != null);
+        if (move != null) {
+            out.number(move.source).number(move.target);
+            out.number(move.range.from()).number(move.range.to()).flag(move.cancelled);
+        }
+        return out.toBytes();
+    }
+
+    /** Whether the first start has not given it a group yet. */
+    boolean isNew() {
+        return lastGroup == Shards.MAP_GROUP && repairs == 0;
+    }
+
+    boolean needsReconciliation() {
+        return reconciling || repairs != reconciledRepairs;
+    }
+
+    /** Whether no group can change what it owns until {@link #number} changes. */
+    boolean isStill() {
+        return !isNew() && !needsReconciliation() && move == null;
+    }
+
+    boolean isSettled() {
+        return isStill() && Planner.next(this) == null && Planner.emptied(this).isEmpty();
+    }
+
+    List<Range> lost() {
+        return isNew() || needsReconciliation() ? List.of() : routes.of(LOST);
+    }
+
+    void cancelMove() {
+        move = move == null ? null : new Move(move.source, move.target, move.range, true);
+    }
+}

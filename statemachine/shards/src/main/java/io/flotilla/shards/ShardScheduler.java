@@ -1,0 +1,27 @@
+package io.flotilla.shards;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** The time of the router and of the tasks that move keys. A test can supply the simulator's. Thread safe. */
+public interface ShardScheduler {
+    /** The JVM's monotonic clock. Tasks run on the JDK's shared timer thread. */
+    ShardScheduler SYSTEM = new ShardScheduler() {
+        @Override
+        public long nowMs() {
+            return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+        }
+
+        @Override
+        public void schedule(long delayMs, Runnable task) {
+            CompletableFuture.delayedExecutor(delayMs, TimeUnit.MILLISECONDS, Runnable::run)
+                    .execute(task);
+        }
+    };
+
+    /** Monotonic milliseconds, from any origin. */
+    long nowMs();
+
+    /** Runs a short task after at least {@code delayMs}, which may be 0, and never within this call. */
+    void schedule(long delayMs, Runnable task);
+}

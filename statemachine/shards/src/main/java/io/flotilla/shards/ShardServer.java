@@ -1,0 +1,103 @@
+package io.flotilla.shards;
+
+import io.flotilla.ClientAccess;
+import io.flotilla.FlotillaException;
+import io.flotilla.ReplicaResolver;
+import io.flotilla.server.ClusterServer;
+import io.flotilla.server.ServerExtension;
+import io.flotilla.server.ServerSettings;
+import io.flotilla.statemachine.StateMachineFactory;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a {@link ShardService} on a {@link ClusterServer}, which then also starts, closes and backs it up.
+ *
+ * <pre>{@code
+ * try (var stores = new RocksDbStores(settings.stateDirectory(), 256 << 20);
+ *         var server = ShardServer.builder(settings, new ShardService(stores, Carts::new, 4)).start()) {
+ *     server.awaitShutdown();
+ * }
+ * }</pre>
+ */
+public final class ShardServer implements ServerExtension {
+    private static final Duration READY_WAIT = Duration.ofMinutes(1);
+
+    private final ShardService service;
+    private final KeyAccess keys;
+
+    /** An extension for a server that also has other groups, or checks routing keys. */
+    public ShardServer(ShardService service, KeyAccess keys) {
+        this.service = Objects.requireNonNull(service, "service");
+        this.keys = Objects.requireNonNull(keys, "keys");
+    }
+
+    /** Returns the builder of a server that has only these shards. */
+    public static ClusterServer.Builder builder(ServerSettings settings, ShardService service) {
+        ReplicaResolver noOtherGroups = group -> null;
+        return ClusterServer.builder(settings, noOtherGroups)
+                .groups(0)
+                .extension(new ShardServer(service, (request, key) -> {}));
+    }
+
+    @Override
+    public @Nullable StateMachineFactory factory(long groupId) {
+        return service.factory(groupId);
+    }
+
+    @Override
+    public ClientAccess access(ClientAccess server) {
+        return service.access(server, keys);
+    }
+
+    @Override
+    public void start(ClusterServer server) {
+        service.attach(server.host());
+        createMapWhenReady(server);
+    }
+
+    @Override
+    public void stop() {
+        service.close();
+    }
+
+    @Override
+    public String beginBackup(Duration timeout) {
+        return await(service.beginBackup(timeout)).toString();
+    }
+
+    @Override
+    public void continueBackup(String begun, Duration timeout) {
+        await(service.continueBackup(timeout));
+    }
+
+    @Override
+    public void finishBackup(String begun, Duration timeout) {
+        if (!begun.matches("[0-9]{1,18}")) {
+            throw new FlotillaException.InvalidRequest("the backup was not begun by the shards");
+        }
+        await(service.finishBackup(Long.parseLong(begun), timeout));
+    }
+
+    /** Until then, the cluster may not know the groups of a restore. */
+    private void createMapWhenReady(ClusterServer server) {
+        var unused = server.ready(READY_WAIT).whenComplete((ready, failure) -> {
+            if (failure == null) {
+                service.createMap();
+            } else if (failure instanceof FlotillaException.DeadlineExceeded) {
+                createMapWhenReady(server);
+            }
+        });
+    }
+
+    private static <T extends @Nullable Object> T await(CompletableFuture<T> future) {
+        try {
+            return future.join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof FlotillaException known ? known : e;
+        }
+    }
+}

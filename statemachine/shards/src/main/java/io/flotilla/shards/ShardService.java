@@ -1,0 +1,196 @@
+package io.flotilla.shards;
+
+import io.flotilla.ClientAccess;
+import io.flotilla.FlotillaException;
+import io.flotilla.NodeHost;
+import io.flotilla.Outcome;
+import io.flotilla.rocksdb.RocksDbStateMachine;
+import io.flotilla.rocksdb.RocksDbStores;
+import io.flotilla.statemachine.StateMachineFactory;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of a sharded service that runs on one host: its state machines, and the tasks that move keys. {@link
+ * ShardServer} adds it to a server. A bare host needs placement with the group registry; give it {@link #factory} as
+ * its resolver and {@link #access} for its clients, and call {@link #start}. Thread safe, and no method blocks.
+ */
+public final class ShardService implements AutoCloseable {
+    private static final long CREATE_RETRY_MS = 500;
+
+    private final int firstGroups;
+    private final ShardScheduler scheduler;
+    private final ShardLimits limits;
+    private final StateMachineFactory factory;
+    private volatile @Nullable NodeHost host;
+    private volatile boolean closed;
+
+    /**
+     * @param machines makes one for each replica, on any thread
+     * @param firstGroups the number of groups of a new cluster, 1 to {@value Shards#MAX_GROUPS}
+     * @throws FlotillaException.InvalidRequest if that is out of range
+     */
+    public ShardService(RocksDbStores stores, Supplier<? extends PartitionMachine> machines, int firstGroups) {
+        this(stores, machines, firstGroups, ShardScheduler.SYSTEM);
+    }
+
+    /** As the other constructor, on other time, such as the simulator's. */
+    public ShardService(
+            RocksDbStores stores,
+            Supplier<? extends PartitionMachine> machines,
+            int firstGroups,
+            ShardScheduler scheduler) {
+        this(stores::factory, machines, firstGroups, scheduler, ShardLimits.DEFAULT);
+    }
+
+    ShardService(
+            Function<StateMachineFactory.Maker<RocksDbStateMachine>, StateMachineFactory> stores,
+            Supplier<? extends PartitionMachine> machines,
+            int firstGroups,
+            ShardScheduler scheduler,
+            ShardLimits limits) {
+        Shards.requireWithin("the number of groups", firstGroups, Shards.MAX_GROUPS);
+        Objects.requireNonNull(machines, "machines");
+        this.firstGroups = firstGroups;
+        this.scheduler = Objects.requireNonNull(scheduler, "scheduler");
+        this.limits = limits;
+        this.factory = stores.apply((group, replica) -> group == Shards.MAP_GROUP
+                ? new MapMachine(new LeaderTask(scheduler, mapRounds()), () -> repairsOf(group))
+                : new ShardMachine(
+                        Objects.requireNonNull(machines.get(), "the supplier returned null"),
+                        new LeaderTask(
+                                scheduler, () -> new SourceDriver(host(), calls(limits.step()), limits, group).round()),
+                        () -> repairsOf(group)));
+    }
+
+    /** Returns the state machines of the map group and of the groups with keys; null for any other group. */
+    public @Nullable StateMachineFactory factory(long groupId) {
+        return groupId == Shards.MAP_GROUP || Shards.isShard(groupId) ? factory : null;
+    }
+
+    /**
+     * Returns the check for clients' requests. {@code server} sees a user's command or query without its envelope, a
+     * question for routes or keys as a {@code LOOKUP}, and a resize as a {@code CALL} that needs an administrator. Then
+     * {@code keys} sees the routing key.
+     */
+    public ClientAccess access(ClientAccess server, KeyAccess keys) {
+        return new ShardAccess(Objects.requireNonNull(server, "server"), Objects.requireNonNull(keys, "keys"));
+    }
+
+    /** Starts serving on this host, and creates the map group in the background if it does not exist. Call it once. */
+    public void start(NodeHost openHost) {
+        attach(openHost);
+        createMap();
+    }
+
+    /**
+     * Suspends the moves for a backup. Then list and export the groups, call {@link #continueBackup} at least every 30
+     * s, and finish with {@link #finishBackup}. The suspension ends by itself after a minute without a call.
+     *
+     * @return a token, once the move in progress has ended
+     */
+    public CompletableFuture<Long> beginBackup(Duration timeout) {
+        return Poll.within(scheduler, timeout)
+                .until(
+                        Outcome.NOT_APPLIED,
+                        attempt -> suspend(attempt).thenApply(map -> {
+                            if (!map.isStill()) {
+                                throw ShardCalls.waiting(
+                                        "a move or a reconciliation of the shards has not ended; see flotilla shards");
+                            }
+                            return map.number;
+                        }));
+    }
+
+    /** Extends the suspension. */
+    public CompletableFuture<@Nullable Void> continueBackup(Duration timeout) {
+        return Poll.within(scheduler, timeout)
+                .until(Outcome.UNKNOWN, this::suspend)
+                .thenAccept(any -> {});
+    }
+
+    /**
+     * Ends the suspension.
+     *
+     * @return fails with {@link FlotillaException.SnapshotFailed} if keys may have moved since {@link #beginBackup}.
+     *     The exports may then lack keys, so discard them
+     */
+    public CompletableFuture<@Nullable Void> finishBackup(long token, Duration timeout) {
+        return Poll.within(scheduler, timeout)
+                .until(
+                        Outcome.UNKNOWN,
+                        attempt -> calls(attempt).map().thenCompose(map -> {
+                            if (!map.isStill() || map.number != token) {
+                                throw new FlotillaException.SnapshotFailed(
+                                        "the shards have changed during the backup; repeat it", null);
+                            }
+                            return calls(attempt).change(map, next -> next.suspension = 0);
+                        }))
+                .thenAccept(any -> {});
+    }
+
+    /** Stops the background work. Close the host afterwards. */
+    @Override
+    public void close() {
+        closed = true;
+    }
+
+    void attach(NodeHost openHost) {
+        host = Objects.requireNonNull(openHost, "host");
+    }
+
+    void createMap() {
+        if (!closed) {
+            var unused = host().groups().create(Shards.MAP_GROUP, limits.step()).whenComplete((done, failure) -> {
+                if (failure != null && !(ShardCalls.cause(failure) instanceof FlotillaException.Stopped)) {
+                    scheduler.schedule(CREATE_RETRY_MS, this::createMap);
+                }
+            });
+        }
+    }
+
+    private CompletableFuture<ShardMap> suspend(Duration timeout) {
+        return calls(timeout)
+                .map()
+                .thenCompose(map -> calls(timeout).change(map, next -> {
+                    next.suspension = next.version + 1;
+                    next.cancelMove();
+                }));
+    }
+
+    /** A replica can start before the host is attached, so its driver is made in the first round after that. */
+    private Supplier<CompletableFuture<Long>> mapRounds() {
+        return new Supplier<>() {
+            private @Nullable MapDriver driver;
+
+            @Override
+            public CompletableFuture<Long> get() {
+                NodeHost open = host();
+                driver = driver == null ? new MapDriver(open, limits, scheduler, firstGroups) : driver;
+                return driver.round();
+            }
+        };
+    }
+
+    private ShardCalls calls(Duration timeout) {
+        return new ShardCalls(host(), timeout);
+    }
+
+    private NodeHost host() {
+        NodeHost open = host;
+        if (open == null || closed) {
+            throw ShardCalls.waiting("the shards do not run on this host");
+        }
+        return open;
+    }
+
+    /** Before the start it matches no stored count, so the replica serves nothing. */
+    private int repairsOf(long group) {
+        NodeHost open = host;
+        return open == null ? -1 : open.leader(group).repairCount();
+    }
+}

@@ -1,0 +1,148 @@
+package io.flotilla.shards;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a group owns, and its part in its last move. It is stored with the rows, so both change together. Only a {@link
+ * Step} changes it, on a copy of its own.
+ *
+ * <p>A source's cursors are {@code low <= purged <= dropped <= given <= high}. It serves nothing below {@code given},
+ * and has all rows from {@code dropped}. A target serves the hashes from {@code low} up to {@code taken}.
+ */
+final class ShardState {
+    private static final int FORMAT = 1;
+
+    /** The order is part of the format. */
+    enum Role {
+        NONE,
+        SOURCE,
+        TARGET,
+        /** Takes part in a {@link Reconciliation}. */
+        FENCED
+    }
+
+    /** The hashes that it serves, as a set. */
+    Ranges owned = Ranges.EMPTY;
+    /** Orders the claims of groups to one hash; see {@link Reconciliation}. */
+    long rank;
+    /** A command's revision is its index plus this. */
+    long revisionOffset;
+
+    boolean retired;
+    /** The group's repair count when this state was read. */
+    int repairs;
+    /** The repair count under which {@link #owned} is known to be right. */
+    int reconciledRepairs;
+    /** The repair count under which it was fenced. */
+    int fencedRepairs;
+
+    /** The highest number of a move or a reconciliation that it has seen. */
+    long move;
+
+    Role role = Role.NONE;
+    long peer;
+    long low;
+    long high;
+    long purged;
+    long dropped;
+    long given;
+    /** The revision at which it has last given. */
+    long givenRevision;
+    /** Whether the move ends early, because the partitions of the hash {@link #high} are too large. */
+    boolean tooLarge;
+
+    long taken;
+    /** How many bytes of the rows from {@link #taken} it has stored as pieces. */
+    long takenBytes;
+
+    /** Null stands for a new group. */
+    static ShardState decode(byte @Nullable [] bytes) {
+        ShardState state = new ShardState();
+        if (bytes == null) {
+            return state;
+        }
+        if (bytes[0] != FORMAT) {
+            throw new IllegalStateException("a shard has format " + bytes[0] + "; use the release that wrote it");
+        }
+        Wire.Reader in = new Wire.Reader(bytes);
+        in.unsignedByte();
+        state.owned = Ranges.read(in);
+        state.rank = in.number();
+        state.revisionOffset = in.number();
+        state.retired = in.flag();
+        state.repairs = (int) in.number();
+        state.reconciledRepairs = in.count();
+        state.fencedRepairs = in.count();
+        state.move = in.number();
+        state.role = Role.values()[in.count()];
+        state.peer = in.number();
+        state.low = in.position();
+        state.high = in.position();
+        state.purged = in.position();
+        state.dropped = in.position();
+        state.given = in.position();
+        state.givenRevision = in.number();
+        state.tooLarge = in.flag();
+        state.taken = in.position();
+        state.takenBytes = in.number();
+        return state;
+    }
+
+    @SuppressWarnings("EnumOrdinal") // the order is pinned by a test
+    byte[] encode() {
+        Wire.Writer out = new Wire.Writer(FORMAT);
+        owned.write(out);
+        return out.number(rank)
+                .number(revisionOffset)
+                .flag(retired)
+                .number(repairs)
+                .number(reconciledRepairs)
+                .number(fencedRepairs)
+                .number(move)
+                .number(role.ordinal())
+                .number(peer)
+                .number(low)
+                .number(high)
+                .number(purged)
+                .number(dropped)
+                .number(given)
+                .number(givenRevision)
+                .flag(tooLarge)
+                .number(taken)
+                .number(takenBytes)
+                .toBytes();
+    }
+
+    boolean isReconciled() {
+        return repairs == reconciledRepairs;
+    }
+
+    boolean serves(long hash, int currentRepairs) {
+        return currentRepairs == reconciledRepairs && owned.at(hash) == Ranges.IN;
+    }
+
+    /** Whether it may do the steps of this move in this role. */
+    boolean isIn(long number, Role wanted) {
+        return isReconciled() && move == number && role == wanted;
+    }
+
+    /** The hashes whose rows it has completely: those that it owns, and those that it has given but not dropped. */
+    Ranges held() {
+        return owned.with(dropped, given, Ranges.IN);
+    }
+
+    /** Forgets the last move. */
+    void enter(long number, Role newRole, long newPeer, long from, long to) {
+        move = number;
+        role = newRole;
+        peer = newPeer;
+        low = from;
+        high = to;
+        purged = from;
+        dropped = from;
+        given = from;
+        taken = from;
+        takenBytes = 0;
+        tooLarge = false;
+    }
+}

@@ -1,0 +1,62 @@
+package io.flotilla.shards;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The groups of a sharded service, and its resize. Its texts come from the servers, so remove control characters before
+ * you show them.
+ *
+ * @param wanted the number of groups that was last asked for; 0 before the first start has finished
+ * @param settled whether there is nothing left to move, retire or reconcile
+ * @param remaining the share of all hashes that has yet to move, from 0 to 1
+ * @param move the move in progress; null if there is none
+ * @param leftBehind the hashes whose partitions were too large for the last resize. They stay in service
+ * @param lost the ranges that have no owner after a repair; see {@link Shards#acceptLoss}
+ * @param problems what is wrong, and what a resize waits for
+ */
+public record ShardStatus(
+        int wanted,
+        boolean settled,
+        double remaining,
+        List<Group> groups,
+        @Nullable Move move,
+        List<Long> leftBehind,
+        List<Range> lost,
+        List<String> problems) {
+    public ShardStatus {
+        groups = List.copyOf(groups);
+        leftBehind = List.copyOf(leftBehind);
+        lost = List.copyOf(lost);
+        problems = List.copyOf(problems);
+    }
+
+    /** The hashes in {@code [from, to)}, of 0 to 2<sup>32</sup>. */
+    public record Range(long from, long to) {
+        /** Whether the routing key has one of these hashes. */
+        public boolean contains(byte[] key) {
+            long hash = RowKeys.hash(key);
+            return from <= hash && hash < to;
+        }
+    }
+
+    /**
+     * One group.
+     *
+     * @param ranges what it serves; if it does not answer, what it had after its last move
+     * @param share their part of all hashes, from 0 to 1
+     * @param bytes its keys and values, estimated from a sample of 1 MiB; -1 if it does not answer
+     */
+    public record Group(long id, List<Range> ranges, double share, long bytes) {
+        public Group {
+            ranges = List.copyOf(ranges);
+        }
+    }
+
+    /**
+     * A move of one range.
+     *
+     * @param done the part of it that the source has given away, from 0 to 1
+     */
+    public record Move(long source, long target, Range range, double done) {}
+}

@@ -1,0 +1,223 @@
+package io.flotilla.shards;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.GroupCaller;
+import io.flotilla.Outcome;
+import io.flotilla.statemachine.Result;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Calls a sharded service by routing key, and resizes it.
+ *
+ * <pre>{@code
+ * Shards carts = Shards.of(client);
+ * carts.propose(user, addItem, timeout).join();
+ * carts.read(user, listItems, timeout).join();
+ * carts.resize(16, timeout).join();
+ * }</pre>
+ *
+ * <p>Thread safe, and no method blocks. Share one instance, because it caches the routes. Arrays are copied before a
+ * call returns. Futures fail with a {@link FlotillaException}; with {@code InvalidRequest}, before anything is sent,
+ * for an argument out of range. Timeouts must be positive, and are capped at one day. Callbacks must not block.
+ */
+public final class Shards {
+    /** The id of the group that stores the routes. The groups with keys have the ids above it, below 2,000,000,000. */
+    public static final long MAP_GROUP = 1_000_000_000;
+
+    /** The most bytes of a routing key. */
+    public static final int MAX_KEY_BYTES = 255;
+
+    /** The most groups of a service. */
+    public static final int MAX_GROUPS = 1_024;
+
+    /** The most keys of a {@link KeyPage}. */
+    public static final int MAX_PAGE_KEYS = 1_000;
+
+    private final GroupCaller caller;
+    private final ShardScheduler scheduler;
+    private final Router router;
+
+    private Shards(GroupCaller caller, ShardScheduler scheduler) {
+        this.caller = Objects.requireNonNull(caller, "caller");
+        this.scheduler = Objects.requireNonNull(scheduler, "scheduler");
+        this.router = new Router(caller, scheduler);
+    }
+
+    /** @param caller a client or a host, which the caller still owns */
+    public static Shards of(GroupCaller caller) {
+        return new Shards(caller, ShardScheduler.SYSTEM);
+    }
+
+    /** As {@link #of(GroupCaller)}, on other time, such as the simulator's. */
+    public static Shards of(GroupCaller caller, ShardScheduler scheduler) {
+        return new Shards(caller, scheduler);
+    }
+
+    /** Whether this id is one of those for groups with keys. */
+    public static boolean isShard(long groupId) {
+        return groupId > MAP_GROUP && groupId < 2 * MAP_GROUP;
+    }
+
+    /**
+     * Applies a command to the partition of a key, at most once, and exactly once if the call succeeds. It waits while
+     * the key moves.
+     *
+     * @param key 1 to {@value #MAX_KEY_BYTES} bytes
+     * @return the state machine's result. After the outcome {@code UNKNOWN}, another call could apply it twice. The
+     *     outcome is never {@code APPLIED}, because a lost result may have been a refusal
+     */
+    public CompletableFuture<Result> propose(byte[] key, byte[] command, Duration timeout) {
+        return checked(() -> router.send(hashOf(key), Envelope.user(key, command), true, Poll.millisOf(timeout)));
+    }
+
+    /** Performs a linearizable read of the partition of a key, and returns the state machine's answer. */
+    public CompletableFuture<byte @Nullable []> read(byte[] key, byte[] query, Duration timeout) {
+        return checked(() -> router.send(hashOf(key), Envelope.user(key, query), false, Poll.millisOf(timeout)))
+                .thenApply(Result::data);
+    }
+
+    /**
+     * Lists the routing keys that have rows, in the order of their hashes. The pages have each key that exists
+     * throughout exactly once, also during moves, and any other at most once.
+     *
+     * @param from null for the first page, and then {@link KeyPage#next}
+     * @param limit 1 to {@value #MAX_PAGE_KEYS}
+     */
+    public CompletableFuture<KeyPage> keys(byte @Nullable [] from, int limit, Duration timeout) {
+        byte[] start = from == null ? RowKeys.start(0) : from;
+        return checked(() -> {
+                    requireWithin("the limit of a page", limit, MAX_PAGE_KEYS);
+                    if (!RowKeys.hasHash(start)) {
+                        throw new FlotillaException.InvalidRequest("from must be null, or the next of a page");
+                    }
+                    byte[] query = new Wire.Writer(Envelope.LIST)
+                            .bytes(start)
+                            .number(limit)
+                            .toBytes();
+                    return router.send(RowKeys.hashOf(start), query, false, Poll.millisOf(timeout));
+                })
+                .thenApply(answer -> {
+                    Wire.Reader in = new Wire.Reader(Objects.requireNonNull(answer.data()));
+                    in.unsignedByte();
+                    byte[] next = in.bytes();
+                    List<byte[]> keys = new ArrayList<>();
+                    while (in.hasMore()) {
+                        keys.add(in.bytes());
+                    }
+                    return new KeyPage(keys, RowKeys.hasHash(next) ? next : null);
+                });
+    }
+
+    /**
+     * Changes the number of groups, and completes when the keys have moved. It replaces an unfinished resize, and
+     * continues without its caller. A client needs the role administrator.
+     *
+     * @param groups 1 to {@value #MAX_GROUPS}
+     * @return the status at the end, which lists the partitions that were too large to move. Fails with {@code
+     *     DeadlineExceeded} and the outcome {@code APPLIED} if the resize continues, and with {@code MembershipChanged}
+     *     if another has replaced it
+     */
+    public CompletableFuture<ShardStatus> resize(int groups, Duration timeout) {
+        return checked(() -> {
+            Poll poll = Poll.within(scheduler, timeout);
+            return startResize(groups, timeout).thenCompose(started -> awaitSettled(poll, groups));
+        });
+    }
+
+    /** As {@link #resize}, but completes once the resize is recorded. {@link #status} shows its progress. */
+    public CompletableFuture<@Nullable Void> startResize(int groups, Duration timeout) {
+        return checked(() -> {
+            requireWithin("the number of groups", groups, MAX_GROUPS);
+            Poll poll = Poll.within(scheduler, timeout);
+            byte[] command = new Wire.Writer(Envelope.RESIZE).number(groups).toBytes();
+            return poll.until(Outcome.NOT_APPLIED, attempt -> new ShardCalls(caller, attempt).map())
+                    .thenCompose(map -> caller.sessions().propose(MAP_GROUP, command, poll.left()))
+                    .thenAccept(ShardCalls::mapOf);
+        });
+    }
+
+    /** Returns the ranges, sizes and moves. It needs the map group, and waits up to 5 s for each of the others. */
+    public CompletableFuture<ShardStatus> status(Duration timeout) {
+        return checked(() -> {
+            Poll poll = Poll.within(scheduler, timeout);
+            return poll.until(Outcome.NOT_APPLIED, attempt -> new ShardCalls(caller, attempt).report(MAP_GROUP))
+                    .thenCompose(map -> poll.until(
+                            Outcome.NOT_APPLIED, attempt -> StatusReader.read(new ShardCalls(caller, attempt), map)));
+        });
+    }
+
+    /**
+     * Serves ranges again, <b>empty</b>, that a quorum repair has lost. A client needs the role administrator.
+     *
+     * @param lost {@link ShardStatus#lost}. Passing it confirms that the caller accepts that loss
+     * @return the status once they are in service. Fails with {@code InvalidRequest} if other ranges are lost by now
+     */
+    public CompletableFuture<ShardStatus> acceptLoss(List<ShardStatus.Range> lost, Duration timeout) {
+        List<ShardStatus.Range> seen = List.copyOf(lost);
+        return checked(() -> {
+            Poll poll = Poll.within(scheduler, timeout);
+            return poll.until(
+                            Outcome.UNKNOWN,
+                            attempt -> new ShardCalls(caller, attempt).map().thenCompose(map -> {
+                                if (map.needsReconciliation()) {
+                                    throw ShardCalls.waiting(
+                                            "the groups are being reconciled, which needs all of them");
+                                } else if (map.lost().isEmpty()) {
+                                    return CompletableFuture.completedFuture(map);
+                                } else if (!map.lost().equals(seen)) {
+                                    throw new FlotillaException.InvalidRequest("the lost ranges are now " + map.lost()
+                                            + ", not " + seen + "; read the status again");
+                                }
+                                byte[] command = new Wire.Writer(Envelope.ACCEPT_LOSS)
+                                        .number(map.number)
+                                        .toBytes();
+                                return caller.propose(MAP_GROUP, command, attempt)
+                                        .thenCompose(any -> CompletableFuture.failedFuture(
+                                                ShardCalls.waiting("the ranges are not in service yet")));
+                            }))
+                    .thenCompose(map -> status(poll.left()));
+        });
+    }
+
+    private CompletableFuture<ShardStatus> awaitSettled(Poll poll, int groups) {
+        return poll.until(
+                Outcome.APPLIED,
+                attempt -> new ShardCalls(caller, attempt).report(MAP_GROUP).thenCompose(report -> {
+                    ShardMap map = ShardMap.decode(report.state());
+                    if (map.wanted != groups) {
+                        throw new FlotillaException.MembershipChanged(
+                                Outcome.APPLIED,
+                                "a resize to " + map.wanted + " groups has replaced the one to " + groups);
+                    } else if (!map.isSettled()) {
+                        throw ShardCalls.waiting(
+                                "the resize to " + groups + " groups continues; the status says how far it is");
+                    }
+                    return StatusReader.read(new ShardCalls(caller, attempt), report);
+                }));
+    }
+
+    static void requireWithin(String name, int value, int most) {
+        if (value < 1 || value > most) {
+            throw new FlotillaException.InvalidRequest(name + " must be within 1.." + most + ", not " + value);
+        }
+    }
+
+    private static long hashOf(byte[] key) {
+        requireWithin("the length of a routing key", key.length, MAX_KEY_BYTES);
+        return RowKeys.hash(key);
+    }
+
+    private static <T extends @Nullable Object> CompletableFuture<T> checked(Supplier<CompletableFuture<T>> call) {
+        try {
+            return call.get();
+        } catch (FlotillaException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+}

@@ -1,0 +1,101 @@
+package io.flotilla.shards;
+
+import io.flotilla.shards.ShardState.Role;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Builds a {@link ShardStatus} from the map and from the groups that answer. */
+final class StatusReader {
+    private record Answer(@Nullable ShardState state, long bytes, String problem) {}
+
+    private StatusReader() {}
+
+    static CompletableFuture<ShardStatus> read(ShardCalls calls, Report mapReport) {
+        ShardMap map = ShardMap.decode(mapReport.state());
+        Map<Long, CompletableFuture<Answer>> asked = new TreeMap<>();
+        for (long id : map.groups) {
+            asked.put(
+                    id,
+                    calls.report(id)
+                            .handle((report, failure) -> failure == null
+                                    ? new Answer(ShardState.decode(report.state()), report.bytes(), report.obstacle())
+                                    : new Answer(null, -1, "it does not answer: " + ShardCalls.describe(failure))));
+        }
+        return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> {
+                    Map<Long, Answer> answers = new TreeMap<>();
+                    asked.forEach((id, answer) -> answers.put(id, answer.join()));
+                    return build(map, mapReport.obstacle(), answers);
+                });
+    }
+
+    private static ShardStatus build(ShardMap map, String obstacle, Map<Long, Answer> answers) {
+        List<String> problems = problemsOf(map, obstacle);
+        List<ShardStatus.Group> groups = new ArrayList<>();
+        boolean settled = map.isSettled();
+        for (Map.Entry<Long, Answer> each : answers.entrySet()) {
+            long id = each.getKey();
+            ShardState state = each.getValue().state;
+            Ranges owned = state == null ? Ranges.EMPTY.with(map.routes.of(id), Ranges.IN) : state.owned;
+            groups.add(new ShardStatus.Group(
+                    id, owned.of(Ranges.IN), share(owned.sizeOf(Ranges.IN)), each.getValue().bytes));
+            if (state != null && !state.isReconciled()) {
+                problems.add("group " + id + " was repaired or restored, and serves nothing until it is reconciled");
+                settled = false;
+            }
+            if (!each.getValue().problem.isEmpty()) {
+                problems.add("group " + id + ": " + each.getValue().problem);
+            }
+        }
+        ShardMap.Move move = map.move;
+        ShardState source = move == null ? null : Objects.requireNonNull(answers.get(move.source())).state;
+        long given = source != null && source.isIn(map.number, Role.SOURCE) ? source.given - source.low : 0;
+        return new ShardStatus(
+                map.wanted,
+                settled,
+                share(Math.max(0, Planner.remaining(map) - given)),
+                groups,
+                move == null
+                        ? null
+                        : new ShardStatus.Move(
+                                move.source(),
+                                move.target(),
+                                move.range(),
+                                given
+                                        / (double) (move.range().to()
+                                                - move.range().from())),
+                map.leftBehind,
+                map.lost(),
+                problems);
+    }
+
+    private static List<String> problemsOf(ShardMap map, String obstacle) {
+        List<String> problems = new ArrayList<>();
+        if (!map.lost().isEmpty()) {
+            problems.add(
+                    map.lost().size() + " ranges were lost in a quorum repair; restore a backup, or accept the loss");
+        }
+        if (map.needsReconciliation()) {
+            problems.add("the groups are being reconciled, which needs all of them");
+        }
+        if (map.suspension != 0 && !map.isSettled()) {
+            problems.add("a backup suspends the moves");
+        }
+        if (!map.leftBehind.isEmpty()) {
+            problems.add(map.leftBehind.size() + " partitions are too large to move; shrink them, and resize again");
+        }
+        if (!obstacle.isEmpty()) {
+            problems.add("the map's leader waits: " + obstacle);
+        }
+        return problems;
+    }
+
+    private static double share(long hashes) {
+        return hashes / (double) Ranges.END;
+    }
+}

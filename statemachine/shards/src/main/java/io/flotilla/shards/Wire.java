@@ -1,0 +1,154 @@
+package io.flotilla.shards;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/** The fields of this module's formats: big-endian 64-bit numbers, and arrays with a 32-bit length. */
+final class Wire {
+    private Wire() {}
+
+    /** The bytes are not in the expected format. Only this module throws it. */
+    static final class Malformed extends IllegalArgumentException {
+        private static final long serialVersionUID = 1;
+
+        Malformed(String problem) {
+            super("malformed request to a shard: " + problem + "; call sharded groups only through Shards");
+        }
+    }
+
+    static void require(boolean holds, String problem) {
+        if (!holds) {
+            throw new Malformed(problem);
+        }
+    }
+
+    static final class Writer {
+        private ByteBuffer out = ByteBuffer.allocate(128);
+
+        /** Starts with the byte that names a kind or a format. */
+        Writer(int first) {
+            out.put((byte) first);
+        }
+
+        Writer number(long value) {
+            room(Long.BYTES).putLong(value);
+            return this;
+        }
+
+        Writer flag(boolean value) {
+            room(1).put((byte) (value ? 1 : 0));
+            return this;
+        }
+
+        Writer bytes(byte[] value) {
+            room(Integer.BYTES + value.length).putInt(value.length).put(value);
+            return this;
+        }
+
+        Writer text(String value) {
+            return bytes(value.getBytes(UTF_8));
+        }
+
+        Writer numbers(List<Long> values) {
+            number(values.size());
+            values.forEach(this::number);
+            return this;
+        }
+
+        byte[] toBytes() {
+            return Arrays.copyOf(out.array(), out.position());
+        }
+
+        private ByteBuffer room(int bytes) {
+            if (out.remaining() < bytes) {
+                out = ByteBuffer.allocate(Math.max(2 * out.capacity(), out.position() + bytes))
+                        .put(out.flip());
+            }
+            return out;
+        }
+    }
+
+    /** Every method throws {@link Malformed}. */
+    static final class Reader {
+        private final ByteBuffer in;
+
+        Reader(ByteBuffer in) {
+            this.in = in;
+        }
+
+        Reader(byte[] bytes) {
+            this(ByteBuffer.wrap(bytes));
+        }
+
+        int unsignedByte() {
+            need(1);
+            return Byte.toUnsignedInt(in.get());
+        }
+
+        boolean flag() {
+            return unsignedByte() != 0;
+        }
+
+        long number() {
+            need(Long.BYTES);
+            return in.getLong();
+        }
+
+        long number(long least, long most) {
+            long value = number();
+            if (value < least || value > most) {
+                throw new Malformed(value + " is outside " + least + ".." + most);
+            }
+            return value;
+        }
+
+        int count() {
+            return (int) number(0, Integer.MAX_VALUE);
+        }
+
+        /** A hash, or the end of all hashes. */
+        long position() {
+            return number(0, Ranges.END);
+        }
+
+        byte[] bytes() {
+            need(Integer.BYTES);
+            return bytes(in.getInt());
+        }
+
+        byte[] bytes(int length) {
+            need(length);
+            byte[] value = new byte[length];
+            in.get(value);
+            return value;
+        }
+
+        byte[] rest() {
+            return bytes(in.remaining());
+        }
+
+        String text() {
+            return new String(bytes(), UTF_8);
+        }
+
+        List<Long> numbers() {
+            List<Long> values = new ArrayList<>();
+            for (int left = count(); left > 0; left--) {
+                values.add(number());
+            }
+            return values;
+        }
+
+        boolean hasMore() {
+            return in.hasRemaining();
+        }
+
+        private void need(int bytes) {
+            require(bytes >= 0 && bytes <= in.remaining(), "it ends early");
+        }
+    }
+}

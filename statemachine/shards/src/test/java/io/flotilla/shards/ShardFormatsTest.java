@@ -1,0 +1,94 @@
+package io.flotilla.shards;
+
+import static io.flotilla.shards.Lists.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.shards.ShardStatus.Range;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Pins what the groups store, and the commands in their logs. A change to these bytes needs a new format. */
+class ShardFormatsTest {
+    private static final Path GOLDEN = Path.of("src/test/resources/format-v1.txt");
+    private static final Range RANGE = new Range(5, 9);
+    private static final Ranges SET = Ranges.EMPTY.with(5, 9, Ranges.IN);
+
+    private final List<String> lines = new ArrayList<>();
+
+    @Test
+    void hashIsTheStartOfSha256() {
+        assertThat(RowKeys.hash(bytes("abc"))).isEqualTo(0xba7816bfL);
+    }
+
+    @Test
+    void bytesAreUnchanged() throws IOException {
+        add("row prefix", RowKeys.prefix(0xba7816bfL, bytes("abc")));
+        add("piece key", RowKeys.piece(7));
+        add("user", Envelope.user(bytes("abc"), bytes("x")));
+        for (Step step : List.of(
+                new Step.Expect(1, 2, RANGE),
+                new Step.Begin(1, 2, RANGE),
+                new Step.Cancel(1, 2),
+                new Step.Give(1, 2, 3, 4, 5),
+                new Step.Take(1, RANGE, 2, true, 3, bytes("x")),
+                new Step.Drop(1, 2),
+                new Step.Retire(1),
+                new Step.Fence(1),
+                new Step.Resolve(1, SET, Ranges.EMPTY))) {
+            Wire.Reader in = new Wire.Reader(step.encode());
+            assertThat(Step.decode(in.unsignedByte(), in).encode()).isEqualTo(step.encode());
+            add(step.getClass().getSimpleName(), step.encode());
+        }
+        add("state", ShardState.decode(state().encode()).encode());
+        add("map", ShardMap.decode(map().encode()).encode());
+
+        assertThat(ShardState.Role.values())
+                .extracting(Enum::name)
+                .containsExactly("NONE", "SOURCE", "TARGET", "FENCED");
+        assertThat(lines).isEqualTo(Files.readAllLines(GOLDEN));
+    }
+
+    private static ShardState state() {
+        ShardState state = new ShardState();
+        state.enter(1, ShardState.Role.SOURCE, 2, 3, 14);
+        state.owned = SET;
+        state.purged = 4;
+        state.dropped = 5;
+        state.given = 6;
+        state.taken = 7;
+        state.takenBytes = 8;
+        state.givenRevision = 9;
+        state.revisionOffset = 10;
+        state.rank = 11;
+        state.repairs = 15;
+        state.reconciledRepairs = 12;
+        state.fencedRepairs = 13;
+        state.tooLarge = true;
+        return state;
+    }
+
+    private static ShardMap map() {
+        ShardMap map = new ShardMap();
+        map.version = 1;
+        map.repairs = 2;
+        map.reconciledRepairs = 3;
+        map.number = 4;
+        map.wanted = 5;
+        map.routes = SET;
+        map.groups.add(6L);
+        map.retired.add(7L);
+        map.leftBehind.add(8L);
+        map.suspension = 9;
+        map.move = new ShardMap.Move(10, 11, RANGE, true);
+        return map;
+    }
+
+    private void add(String name, byte[] encoded) {
+        lines.add(name + ": " + HexFormat.of().formatHex(encoded));
+    }
+}

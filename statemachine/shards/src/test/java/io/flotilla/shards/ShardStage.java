@@ -1,0 +1,142 @@
+package io.flotilla.shards;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.ClientAccess;
+import io.flotilla.ClusterClient;
+import io.flotilla.NodeHost;
+import io.flotilla.config.EngineConfig;
+import io.flotilla.placement.PlacementConfig;
+import io.flotilla.sim.Stage;
+import io.flotilla.statemachine.StateMachineFactory;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+
+/** Four simulated hosts with a sharded {@link Lists}, in small pages. */
+final class ShardStage {
+    static final List<String> HOSTS = List.of("h1", "h2", "h3", "h4");
+    static final Duration TIMEOUT = Duration.ofMinutes(2);
+    static final ShardLimits LIMITS = new ShardLimits(600, 100_000, Duration.ofSeconds(3), 30_000, 3_000);
+
+    final Stage stage;
+    final ShardScheduler scheduler = schedulerWhile(() -> true);
+
+    MemoryReplica.Around around = (group, command, store, update) -> update.call();
+    Function<ShardScheduler, ShardService> services;
+    ClientAccess clients = ClientAccess.writers("web").admins("ops");
+    KeyAccess keys = (request, key) -> {};
+    int applicationVersion;
+
+    private final Map<String, ShardService> running = new TreeMap<>();
+
+    ShardStage(long seed, int firstGroups) {
+        stage = new Stage(HOSTS.size(), seed, EngineConfig.DEFAULT);
+        services = time -> new ShardService(
+                maker -> StateMachineFactory.inMemory((group, replica) -> new MemoryReplica(
+                        group,
+                        maker.make(group, replica),
+                        (g, command, store, update) -> around.update(g, command, store, update))),
+                Lists::new,
+                firstGroups,
+                time,
+                LIMITS);
+        stage.configure((id, config) -> config.placement(true)
+                .applicationVersion(applicationVersion)
+                .resolver(service(id)::factory)
+                .clients(service(id).access(clients, keys)));
+    }
+
+    /** Starts a new cluster, and waits for its first groups. */
+    ShardStage bootstrap() {
+        Map<String, PlacementConfig.Host> hosts = new TreeMap<>();
+        for (String id : HOSTS) {
+            start(id);
+            hosts.put(id, new PlacementConfig.Host("", "", false));
+        }
+        HOSTS.forEach(id -> stage.host(id).placement().bootstrap(HOSTS));
+        await(stage.host("h1").placement().update(PlacementConfig.ofRegistry(3, hosts), TIMEOUT));
+        awaitSettled();
+        return this;
+    }
+
+    void start(String id) {
+        ShardService[] own = new ShardService[1];
+        own[0] = services.apply(schedulerWhile(() -> Objects.equals(running.get(id), own[0])));
+        running.put(id, own[0]);
+        NodeHost host = stage.start(id);
+        own[0].start(host);
+        var unused = host.groups().startAllAsync(own[0]::factory);
+    }
+
+    void crash(String id) {
+        running.remove(id);
+        stage.crash(id);
+    }
+
+    List<String> up() {
+        return List.copyOf(running.keySet());
+    }
+
+    ShardService service(String id) {
+        return Objects.requireNonNull(running.get(id));
+    }
+
+    /** A router on a host. Its calls never end if that host crashes. */
+    Shards on(String id) {
+        ShardService own = service(id);
+        return Shards.of(stage.host(id), schedulerWhile(() -> own.equals(running.get(id))));
+    }
+
+    ClusterClient client(String name) {
+        return stage.startClient("h1", HOSTS.stream().map(id -> id + ":1").toList(), config -> config.name(name))
+                .client();
+    }
+
+    ShardStatus awaitSettled() {
+        ShardStatus status = await(on(up().get(0)).status(TIMEOUT));
+        for (long endMs = stage.nowMs() + 5 * TIMEOUT.toMillis(); !status.settled() || hasSilentGroup(status); ) {
+            assertThat(stage.nowMs()).as("not settled: %s", status).isLessThan(endMs);
+            stage.runFor(300);
+            status = await(on(up().get(0)).status(TIMEOUT));
+        }
+        return status;
+    }
+
+    String read(Shards shards, String key) {
+        return new String(Objects.requireNonNull(await(shards.read(Lists.bytes(key), new byte[0], TIMEOUT))), UTF_8);
+    }
+
+    <T> T await(CompletableFuture<T> future) {
+        assertThat(stage.runUntil(future::isDone, 2 * TIMEOUT.toMillis())).isTrue();
+        return future.join();
+    }
+
+    private static boolean hasSilentGroup(ShardStatus status) {
+        return status.groups().stream().anyMatch(group -> group.bytes() < 0);
+    }
+
+    private ShardScheduler schedulerWhile(BooleanSupplier alive) {
+        return new ShardScheduler() {
+            @Override
+            public long nowMs() {
+                return stage.nowMs();
+            }
+
+            @Override
+            public void schedule(long delayMs, Runnable task) {
+                stage.world().after(delayMs * 1_000_000, () -> {
+                    if (alive.getAsBoolean()) {
+                        task.run();
+                    }
+                });
+            }
+        };
+    }
+}
