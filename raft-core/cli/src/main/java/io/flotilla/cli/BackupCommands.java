@@ -1,5 +1,6 @@
 package io.flotilla.cli;
 
+import io.flotilla.ClusterClient;
 import io.flotilla.server.Backup;
 import io.flotilla.server.ClusterAdmin;
 import io.flotilla.server.ServerSettings;
@@ -25,7 +26,8 @@ final class BackupCommands {
         Path directory = Path.of("");
 
         @Override
-        int run(ClusterAdmin admin) {
+        int run(ClusterClient client) {
+            ClusterAdmin admin = ClusterAdmin.of(client);
             Backup backup = admin.backup(directory, longTimeout(admin), this::progress);
             print(backup, "Wrote " + describe(backup));
             return 0;

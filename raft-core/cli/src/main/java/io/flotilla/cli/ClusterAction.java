@@ -63,7 +63,7 @@ abstract class ClusterAction extends Action {
     @Nullable
     Duration timeout;
 
-    abstract int run(ClusterAdmin admin) throws InterruptedException;
+    abstract int run(ClusterClient client) throws InterruptedException;
 
     @Override
     public final Integer call() throws InterruptedException {
@@ -76,7 +76,7 @@ abstract class ClusterAction extends Action {
                 .name(name)
                 .build();
         try (ClusterClient client = ClusterClient.connect(config)) {
-            return run(ClusterAdmin.of(client));
+            return run(client);
         }
     }
 

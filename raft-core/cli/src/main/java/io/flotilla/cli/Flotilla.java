@@ -32,6 +32,8 @@ import picocli.CommandLine.Option;
             ReplicaCommands.Rebuild.class,
             ReplicaCommands.Resume.class,
             ReplicaCommands.RequireVersion.class,
+            ShardCommands.Show.class,
+            ShardCommands.Resize.class,
             BackupCommands.Take.class,
             BackupCommands.Verify.class,
             BackupCommands.Restore.class,

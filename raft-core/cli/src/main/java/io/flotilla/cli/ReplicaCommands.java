@@ -1,5 +1,6 @@
 package io.flotilla.cli;
 
+import io.flotilla.ClusterClient;
 import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.server.ClusterAdmin;
@@ -31,7 +32,8 @@ final class ReplicaCommands {
         List<Long> ids = new ArrayList<>();
 
         @Override
-        int run(ClusterAdmin admin) {
+        int run(ClusterClient client) {
+            ClusterAdmin admin = ClusterAdmin.of(client);
             SortedMap<Long, GroupStatus> known = new TreeMap<>();
             admin.groups(SHORT).forEach(group -> known.put(group.id(), group));
             List<Long> all = ids.isEmpty() ? List.copyOf(known.keySet()) : ids;
@@ -89,7 +91,8 @@ final class ReplicaCommands {
         Long group;
 
         @Override
-        int run(ClusterAdmin admin) {
+        int run(ClusterClient client) {
+            ClusterAdmin admin = ClusterAdmin.of(client);
             OptionalLong only = group == null ? OptionalLong.empty() : OptionalLong.of(group);
             SortedMap<Long, String> failures = admin.rebuild(server, only, longTimeout(admin), this::progress);
             print(
@@ -107,7 +110,8 @@ final class ReplicaCommands {
         String only;
 
         @Override
-        int run(ClusterAdmin admin) {
+        int run(ClusterClient client) {
+            ClusterAdmin admin = ClusterAdmin.of(client);
             List<String> servers = only != null
                     ? List.of(only)
                     : admin.status(SHORT).servers().stream()
@@ -136,7 +140,8 @@ final class ReplicaCommands {
         int version;
 
         @Override
-        int run(ClusterAdmin admin) {
+        int run(ClusterClient client) {
+            ClusterAdmin admin = ClusterAdmin.of(client);
             admin.requireVersion(version, longTimeout(admin), this::progress);
             print(Map.of("requiredVersion", version), "All groups require at least version " + version + ".");
             return 0;

@@ -1,5 +1,6 @@
 package io.flotilla.cli;
 
+import io.flotilla.ClusterClient;
 import io.flotilla.server.ClusterAdmin;
 import java.time.Duration;
 import java.util.List;
@@ -26,7 +27,8 @@ final class ServerCommands {
                     "Check that every group keeps its quorum without a server. Drain it first. Exits with 3 if not.")
     static final class CheckStop extends OnServer {
         @Override
-        int run(ClusterAdmin admin) {
+        int run(ClusterClient client) {
+            ClusterAdmin admin = ClusterAdmin.of(client);
             SortedMap<Long, String> risks = admin.checkStop(server, timeout());
             print(
                     Map.of("safe", risks.isEmpty(), "groups", risks),
@@ -41,7 +43,8 @@ final class ServerCommands {
     @Command(name = "drain", description = "Move the leaders off a server, until undrain or its restart (waits 1m).")
     static final class Drain extends OnServer {
         @Override
-        int run(ClusterAdmin admin) {
+        int run(ClusterClient client) {
+            ClusterAdmin admin = ClusterAdmin.of(client);
             List<Long> led = admin.drain(server, Objects.requireNonNullElse(timeout, Duration.ofMinutes(1)));
             print(
                     Map.of("stillLed", led),
@@ -56,7 +59,8 @@ final class ServerCommands {
     @Command(name = "undrain", description = "Let a drained server lead again.")
     static final class Undrain extends OnServer {
         @Override
-        int run(ClusterAdmin admin) {
+        int run(ClusterClient client) {
+            ClusterAdmin admin = ClusterAdmin.of(client);
             admin.undrain(server, timeout());
             print(Map.of("undrained", server), server + " may lead groups again.");
             return 0;
@@ -71,7 +75,8 @@ final class ServerCommands {
         boolean force;
 
         @Override
-        int run(ClusterAdmin admin) {
+        int run(ClusterClient client) {
+            ClusterAdmin admin = ClusterAdmin.of(client);
             Optional<String> risk = admin.remove(server, force, longTimeout(admin), this::progress);
             if (risk.isPresent()) {
                 return refuse(server, risk.get());

@@ -1,5 +1,6 @@
 package io.flotilla.cli;
 
+import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
 import io.flotilla.server.ClusterAdmin;
 import io.flotilla.server.ClusterStatus;
@@ -35,7 +36,8 @@ final class StatusCommands {
         boolean wait;
 
         @Override
-        int run(ClusterAdmin admin) throws InterruptedException {
+        int run(ClusterClient client) throws InterruptedException {
+            ClusterAdmin admin = ClusterAdmin.of(client);
             Duration limit = wait ? Objects.requireNonNullElse(timeout, WAIT) : timeout();
             long endNs = System.nanoTime() + limit.toNanos();
             ClusterStatus status = admin.status(limit);
@@ -125,7 +127,8 @@ final class StatusCommands {
     @Command(name = "groups", description = "List the groups. Exits with 1 if one has no leader.")
     static final class Groups extends ClusterAction {
         @Override
-        int run(ClusterAdmin admin) {
+        int run(ClusterClient client) {
+            ClusterAdmin admin = ClusterAdmin.of(client);
             List<GroupStatus> groups = admin.groups(timeout());
             Table table = new Table("GROUP", "LEADER", "TERM", "COMMIT", "LAG", "REPLICAS");
             for (GroupStatus group : groups) {
@@ -156,7 +159,8 @@ final class StatusCommands {
         long id;
 
         @Override
-        int run(ClusterAdmin admin) {
+        int run(ClusterClient client) {
+            ClusterAdmin admin = ClusterAdmin.of(client);
             Optional<GroupStatus> found = admin.group(id, timeout());
             if (found.isEmpty()) {
                 throw FlotillaException.UnknownGroup.remote(

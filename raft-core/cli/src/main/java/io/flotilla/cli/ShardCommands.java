@@ -1,0 +1,147 @@
+package io.flotilla.cli;
+
+import io.flotilla.ClusterClient;
+import io.flotilla.FlotillaException;
+import io.flotilla.server.ClusterAdmin;
+import io.flotilla.shards.ShardStatus;
+import io.flotilla.shards.Shards;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The commands for a sharded service. */
+final class ShardCommands {
+    private static final int SHOWN_RANGES = 3;
+
+    private ShardCommands() {}
+
+    abstract static class OnShards extends ClusterAction {
+        final Shards shards(ClusterClient client) {
+            ClusterAdmin admin = ClusterAdmin.of(client);
+            if (admin.group(Shards.MAP_GROUP, SHORT).isEmpty()) {
+                throw new FlotillaException.Unsupported(
+                        "no server that answers knows the map of the shards; a sharded service runs on ShardServer");
+            }
+            return Shards.of(client);
+        }
+
+        final int show(ShardStatus status) {
+            Table table = new Table("GROUP", "SHARE", "SIZE", "RANGES");
+            status.groups()
+                    .forEach(group -> table.row(
+                            group.id(), percent(group.share()), size(group.bytes()), describe(group.ranges())));
+            List<String> problems = new ArrayList<>(status.problems());
+            if (!status.lost().isEmpty()) {
+                problems.add("Lost: " + describe(status.lost()) + ". flotilla shards --accept-loss serves that empty.");
+            }
+            print(status, summary(status), "", table, "", problems.isEmpty() ? "No problems." : problems);
+            return problems.isEmpty() ? 0 : Flotilla.PROBLEM;
+        }
+    }
+
+    @Command(name = "shards", description = "Show the ranges, sizes and moves of shards. Exits with 1 on a problem.")
+    static final class Show extends OnShards {
+        @Option(names = "--accept-loss", description = "Serve the ranges that a repair has lost again, empty.")
+        boolean acceptLoss;
+
+        @Option(names = "--force", description = "Go ahead with that.")
+        boolean force;
+
+        @Override
+        int run(ClusterClient client) {
+            Shards shards = shards(client);
+            ShardStatus status = await(shards.status(timeout()));
+            if (!acceptLoss || status.lost().isEmpty()) {
+                return show(status);
+            } else if (!force) {
+                return refuse(
+                        status.lost(),
+                        "the keys with the hashes " + describe(status.lost()) + " would be served as if"
+                                + " they had never been written. A backup may still have them");
+            }
+            return show(await(shards.acceptLoss(status.lost(), longTimeout(ClusterAdmin.of(client)))));
+        }
+    }
+
+    @Command(
+            name = "resize",
+            description = "Change the number of groups with keys, and wait until the keys have moved.")
+    static final class Resize extends OnShards {
+        @Parameters(paramLabel = "N")
+        int groups;
+
+        @Override
+        int run(ClusterClient client) throws InterruptedException {
+            Shards shards = shards(client);
+            CompletableFuture<ShardStatus> resize = shards.resize(groups, longTimeout(ClusterAdmin.of(client)));
+            String shown = "";
+            while (!endsWithin(resize, Duration.ofSeconds(1))) {
+                String line = await(shards.status(SHORT)
+                        .handle((status, failure) -> failure == null
+                                ? summary(status)
+                                        + status.problems().stream()
+                                                .findFirst()
+                                                .map("; "::concat)
+                                                .orElse("")
+                                : "the map of the shards does not answer"));
+                if (!line.equals(shown)) {
+                    progress(line);
+                    shown = line;
+                }
+            }
+            return show(await(resize));
+        }
+    }
+
+    private static String summary(ShardStatus status) {
+        ShardStatus.Move move = status.move();
+        String groups = status.groups().size() + " groups";
+        if (status.settled()) {
+            return groups + ", and nothing moves";
+        }
+        return groups + " of " + status.wanted() + " wanted, " + percent(status.remaining())
+                + " of the hashes left to move"
+                + (move == null
+                        ? ""
+                        : ", now from " + move.source() + " to " + move.target() + " (" + percent(move.done()) + ")");
+    }
+
+    private static String describe(List<ShardStatus.Range> ranges) {
+        return ranges.stream()
+                        .limit(SHOWN_RANGES)
+                        .map(range -> String.format(Locale.ROOT, "%08x-%08x", range.from(), range.to() - 1))
+                        .collect(Collectors.joining(" "))
+                + (ranges.size() > SHOWN_RANGES ? " and " + (ranges.size() - SHOWN_RANGES) + " more" : "");
+    }
+
+    private static String percent(double share) {
+        return String.format(Locale.ROOT, "%.1f%%", 100 * share);
+    }
+
+    private static boolean endsWithin(CompletableFuture<?> future, Duration time) throws InterruptedException {
+        try {
+            future.get(time.toMillis(), TimeUnit.MILLISECONDS);
+            return true;
+        } catch (ExecutionException | TimeoutException e) {
+            return future.isDone();
+        }
+    }
+
+    private static <T> T await(CompletableFuture<T> future) {
+        try {
+            return future.join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof FlotillaException known ? known : e;
+        }
+    }
+}

@@ -1,0 +1,124 @@
+package io.flotilla.cli;
+
+import static io.flotilla.server.TestCluster.TIMEOUT;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.flotilla.rocksdb.ReadView;
+import io.flotilla.rocksdb.RocksDbStores;
+import io.flotilla.rocksdb.WriteView;
+import io.flotilla.server.ServerSettings;
+import io.flotilla.server.StoppedServer;
+import io.flotilla.server.TestCluster;
+import io.flotilla.shards.PartitionCommand;
+import io.flotilla.shards.PartitionMachine;
+import io.flotilla.shards.ShardServer;
+import io.flotilla.shards.ShardService;
+import io.flotilla.shards.Shards;
+import io.flotilla.statemachine.Result;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The tool against real servers with shards on RocksDB. */
+@Tag("long")
+class ShardToolTest {
+    private static final int KEYS = 1_000;
+
+    private final List<RocksDbStores> stores = new ArrayList<>();
+
+    private static final class Values implements PartitionMachine {
+        @Override
+        public Result update(PartitionCommand command, WriteView partition) {
+            partition.put(new byte[0], command.payload());
+            return Result.NONE;
+        }
+
+        @Override
+        public byte @Nullable [] lookup(byte[] query, ReadView partition) {
+            return partition.get(new byte[0]);
+        }
+    }
+
+    @AfterEach
+    void closeStores() {
+        stores.forEach(RocksDbStores::close);
+    }
+
+    @Test
+    void backupDuringAResizeIsRestoredAndFinishesIt(@TempDir Path root) {
+        Path backup = root.resolve("backup");
+        try (TestCluster old = new TestCluster(root, "old", "a", "b", "c")) {
+            start(old, "a", "b", "c");
+            Map<String, String> first = Map.of("FLOTILLA_DEPLOYMENT", "old", "FLOTILLA_SEEDS", old.address("a"));
+            Shards shards = Shards.of(old.client());
+            IntStream.range(0, KEYS)
+                    .mapToObj(i -> shards.propose(keyOf(i), valueOf(i), TIMEOUT))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+            assertThat(run(first, 0, "resize", "2")).contains("2 groups, and nothing moves", "50.0%");
+            assertThat(run(first, 2, "resize", "0")).contains("1..1024");
+
+            shards.startResize(5, TIMEOUT).join();
+            await().atMost(TIMEOUT).until(() -> shards.status(TIMEOUT).join().remaining() < 0.59);
+            run(first, 0, "backup", backup.toString());
+            run(first, 0, "require-version", "1");
+            run(first, 0, "resize", "3");
+            run(first, 0, "check");
+        }
+        try (TestCluster next = new TestCluster(root, "new", "a", "b")) {
+            for (String id : List.of("a", "b")) {
+                StoppedServer.restore(next.settings(id).build(), backup, line -> {});
+            }
+            start(next, "a", "b");
+            Shards shards = Shards.of(next.client());
+
+            assertThat(IntStream.range(0, KEYS))
+                    .allSatisfy(i -> assertThat(
+                                    shards.read(keyOf(i), new byte[0], TIMEOUT).join())
+                            .isEqualTo(valueOf(i)));
+            await().atMost(TIMEOUT).until(() -> shards.status(TIMEOUT).join().settled());
+            assertThat(run(Map.of(), 0, "shards", "--deployment=new", "--seeds=" + next.address("b")))
+                    .contains("5 groups, and nothing moves", "No problems.");
+        }
+    }
+
+    private void start(TestCluster cluster, String... ids) {
+        for (String id : ids) {
+            ServerSettings settings = cluster.settings(id).build();
+            RocksDbStores own = new RocksDbStores(settings.stateDirectory(), 16 << 20);
+            stores.add(own);
+            cluster.adjust = builder -> builder.groups(0)
+                    .host(config -> config.applicationVersion(1))
+                    .extension(new ShardServer(new ShardService(own, Values::new, 1), (request, key) -> {}));
+            cluster.start(settings);
+        }
+        List.of(ids).forEach(id -> cluster.server(id).ready(TIMEOUT).join());
+    }
+
+    private static byte[] keyOf(int number) {
+        return ("key" + number).getBytes(UTF_8);
+    }
+
+    private static byte[] valueOf(int number) {
+        return Integer.toString(number).repeat(2_000).getBytes(UTF_8);
+    }
+
+    private static String run(Map<String, String> environment, int exitCode, String... arguments) {
+        StringWriter out = new StringWriter();
+        int found = Flotilla.run(arguments, environment, new PrintWriter(out), new PrintWriter(out));
+        assertThat(found).as("%s:%n%s", List.of(arguments), out).isEqualTo(exitCode);
+        return out.toString();
+    }
+}
