@@ -10,6 +10,7 @@
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-rocksdb</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId><version>${project.version}</version></dependency>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-shards</artifactId></dependency>
     <!-- Only the demo and the benchmark use it, to start and call host processes. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-infrastructure</artifactId><version>${project.version}</version></dependency>
     <!-- Only the benchmark uses it, to take a backup. -->

@@ -11,7 +11,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The code of the manual's pages on directories, RocksDB and the server is this module's, and passes the contract. */
+/**
+ * The code of the manual's pages on directories, RocksDB, servers and shards is this module's, and passes the contract.
+ */
 class ManualTest extends DirectoryStateMachineContract {
     @Override
     protected StateMachineFactory factory(Path directory) {
@@ -38,7 +40,8 @@ class ManualTest extends DirectoryStateMachineContract {
         }
         String page = Files.readString(Path.of("../../raft-core/docs/directories.md"))
                 + Files.readString(Path.of("../../raft-core/docs/rocksdb.md"))
-                + Files.readString(Path.of("../../raft-core/docs/server.md"));
+                + Files.readString(Path.of("../../raft-core/docs/server.md"))
+                + Files.readString(Path.of("../../raft-core/docs/shards.md"));
 
         assertThat(Pattern.compile("(?s)```java\n(.*?)```").matcher(page).results())
                 .isNotEmpty()

@@ -31,7 +31,7 @@ final class BackupRun {
     private BackupRun() {}
 
     static String measure(Path directory) throws IOException {
-        try (var servers = new Servers(directory);
+        try (var servers = new Servers(DocumentsServer.class, directory, 3);
                 var client = servers.connect()) {
             for (String id : Servers.INITIAL) {
                 servers.start(id);

@@ -44,7 +44,7 @@ public final class DocumentsDemo {
     /** The argument is an empty directory. Exits with 1 if a write is lost or the replicas differ. */
     public static void main(String[] args) throws IOException {
         boolean passed;
-        try (var servers = new Servers(Path.of(args[0]));
+        try (var servers = new Servers(DocumentsServer.class, Path.of(args[0]), Servers.ALL.size());
                 var client = servers.connect()) {
             passed = new DocumentsDemo(servers, client).run();
         }

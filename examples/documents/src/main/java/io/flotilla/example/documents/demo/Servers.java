@@ -2,7 +2,6 @@ package io.flotilla.example.documents.demo;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.config.ClientConfig;
-import io.flotilla.example.documents.DocumentsServer;
 import io.flotilla.example.infrastructure.ChildJvm;
 import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.transport.NettyTransport;
@@ -21,11 +20,16 @@ public final class Servers implements AutoCloseable {
     public static final List<String> INITIAL = List.of("h1", "h2", "h3");
     static final List<String> ALL = List.of("h1", "h2", "h3", "h4");
 
+    private final Class<?> main;
     private final Path directory;
+    private final int replicas;
     private final List<Integer> ports = Ports.nonEphemeral(ALL.size());
     private final Map<String, Process> running = new HashMap<>();
 
-    public Servers(Path directory) throws IOException {
+    /** @param main takes a settings file */
+    public Servers(Class<?> main, Path directory, int replicas) throws IOException {
+        this.main = main;
+        this.replicas = replicas;
         this.directory = Files.createDirectories(directory);
     }
 
@@ -53,8 +57,8 @@ public final class Servers implements AutoCloseable {
                         "directory = " + id,
                         "listen = " + address(id),
                         "initial.members = " + initial,
-                        "replicas = " + ALL.size()));
-        List<String> command = ChildJvm.command(DocumentsServer.class, "-Xmx256m");
+                        "replicas = " + replicas));
+        List<String> command = ChildJvm.command(main, "-Xmx256m");
         command.add(settings.toString());
         running.put(
                 id,
