@@ -72,6 +72,11 @@ class EpisodeTest {
     }
 
     @Test
+    void stalledClientReportsTrueOutcomes() {
+        forEachSeed(StalledClient::run);
+    }
+
+    @Test
     void directoriesStayWhole() {
         forEachSeed(DirectoryFaults::run);
     }
