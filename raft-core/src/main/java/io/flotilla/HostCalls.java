@@ -29,7 +29,8 @@ public interface HostCalls {
 
     /**
      * As {@link #register(String, Service)}, and opens the service to {@link ClusterClient#call}. All other services
-     * are closed to clients.
+     * are closed to clients. If its answer is too large, the call fails with
+     * {@link FlotillaException.ResultUnavailable}, because the service has run.
      *
      * @param role the role that a client needs
      * @since 0.7

@@ -12,6 +12,7 @@ import io.flotilla.model.MembershipEntry;
 import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.FeatureRequest;
 import io.flotilla.request.Futures;
+import io.flotilla.request.GroupCallRequest;
 import io.flotilla.request.MembershipRequest;
 import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReconfigureRequest;
@@ -38,11 +39,12 @@ public final class GroupCallServer {
 
     /** Starts the call. The returned future fails only with a {@link FlotillaException}. */
     @SuppressWarnings("unchecked") // run() returns each call's own result type
-    public <R extends @Nullable Object> CompletableFuture<R> serve(long groupId, GroupCall<R> call, long remainingNs) {
+    public <R extends @Nullable Object> CompletableFuture<R> serve(GroupCallRequest<R> request, long remainingNs) {
+        long groupId = request.groupId();
         CompletableFuture<R> result;
         try {
             long timeoutNs = remainingNs - Math.min(REPLY_MARGIN_NS, remainingNs / 10);
-            result = (CompletableFuture<R>) run(groupId, call, timeoutNs);
+            result = (CompletableFuture<R>) run(request, timeoutNs);
         } catch (RuntimeException e) {
             result = CompletableFuture.failedFuture(e);
         }
@@ -71,11 +73,16 @@ public final class GroupCallServer {
         return failure;
     }
 
-    private CompletableFuture<?> run(long groupId, GroupCall<?> call, long timeoutNs) {
+    private CompletableFuture<?> run(GroupCallRequest<?> request, long timeoutNs) {
+        long groupId = request.groupId();
+        GroupCall<?> call = request.call();
         ReplicaHandle handle = requests.requireMember(groupId);
         if (call instanceof GroupCall.Query query) {
             long index = query.lease() ? ReadRequest.LEASE : ReadRequest.READ_INDEX;
             ReadRequest read = new ReadRequest(groupId, query.query(), index, timeoutNs);
+            if (request.isForRemoteCaller()) {
+                read.markForRemoteCaller();
+            }
             return requests.submit(read).thenApply(answer -> {
                 // The replica keeps a batch of reads until the last is served, and no limit counts their answers.
                 read.obtrudeValue(null);

@@ -1,6 +1,5 @@
 package io.flotilla.host;
 
-import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.GroupUid;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.codec.StoredRecord.GroupRecord;
@@ -16,6 +15,7 @@ import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.GroupCallRequest;
 import io.flotilla.snapshot.SnapshotMeter;
 import java.util.Map;
 import java.util.TreeMap;
@@ -98,9 +98,8 @@ public final class HostEvents implements GroupEvents {
     }
 
     @Override
-    public <R extends @Nullable Object> CompletableFuture<R> onGroupCall(
-            long groupId, GroupCall<R> call, long timeoutNs) {
-        return server.join().serve(groupId, call, timeoutNs);
+    public <R extends @Nullable Object> CompletableFuture<R> onGroupCall(GroupCallRequest<R> request, long timeoutNs) {
+        return server.join().serve(request, timeoutNs);
     }
 
     @Override

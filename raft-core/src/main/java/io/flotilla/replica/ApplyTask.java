@@ -176,7 +176,8 @@ public final class ApplyTask implements ReplicaMachine.Results {
         if (batch == null) {
             return;
         }
-        if (completions.hasExecutor()) {
+        if (completions.hasExecutor()
+                && !batch.proposal((int) (index - batch.firstIndex())).isForRemoteCaller()) {
             deferCompletion(() -> batch.complete(index, value, data));
         } else {
             batch.complete(index, value, data);

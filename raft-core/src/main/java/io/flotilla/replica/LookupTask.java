@@ -56,7 +56,7 @@ public final class LookupTask implements GroupWork {
         } catch (Throwable e) { // an exception in user code fails the read, not the thread
             failure = handle.lookupFailure(e);
         }
-        if (!completions.hasExecutor()) {
+        if (!completions.hasExecutor() || read.isForRemoteCaller()) {
             complete(read, answer, failure);
             return;
         }

@@ -11,6 +11,8 @@ public abstract non-sealed class TimedRequest<T extends @Nullable Object> extend
      */
     private long timeNs;
 
+    private boolean forRemoteCaller;
+
     TimedRequest(long groupId, long timeoutNs) {
         this.groupId = groupId;
         this.timeNs = timeoutNs;
@@ -39,6 +41,20 @@ public abstract non-sealed class TimedRequest<T extends @Nullable Object> extend
     @Override
     public final TimedRequest<?> future() {
         return this;
+    }
+
+    /**
+     * Marks a request that this host serves for a client or a peer. Its callbacks are not the application's, and do not
+     * block. So its result is delivered on the thread that has it, and does not wait in an executor, where no limit
+     * would count it. Call this before the request is submitted.
+     */
+    public final void markForRemoteCaller() {
+        forRemoteCaller = true;
+    }
+
+    /** See {@link #markForRemoteCaller}. */
+    public final boolean isForRemoteCaller() {
+        return forRemoteCaller;
     }
 
     /** Releases the memory permit, if the request holds one. See {@link RoutedRequest}. */

@@ -155,6 +155,7 @@ public final class PeerRequestServer {
                 timeoutNs(propose),
                 Routing.LOCAL_ONLY,
                 timers.nowNs());
+        proposal.markForRemoteCaller();
         respondWhenDone(proposal, propose, fromHost, result -> responseTo(propose, result));
         acquirePermitAndSubmit(proposal, handle);
     }
@@ -196,6 +197,7 @@ public final class PeerRequestServer {
         }
         GroupCallRequest<R> local =
                 new GroupCallRequest<>(request.groupId(), call, timeoutNs(request), Routing.LOCAL_ONLY);
+        local.markForRemoteCaller();
         respondWhenDone(local, request, fromHost, result -> GroupCallCodec.encodeResult(request.requestId(), result));
         acquirePermitAndSubmit(local, handle);
     }

@@ -236,10 +236,9 @@ public final class RequestRouter {
             forwardToLeader(call, replica);
             return;
         }
-        CompletableFuture<R> result =
-                host.events().onGroupCall(call.groupId(), call.call(), call.deadlineNs() - timers.nowNs());
+        CompletableFuture<R> result = host.events().onGroupCall(call, call.deadlineNs() - timers.nowNs());
         // The call may have failed already, and the caller's code must not run on this thread.
-        userCode.run(() -> call.follow(result));
+        userCode.deliver(call, () -> call.follow(result));
     }
 
     /**
@@ -620,7 +619,7 @@ public final class RequestRouter {
                 routed.permit().onProgress();
             }
             request.future().releasePermit();
-            userCode.run(() -> Forwarding.complete(request, response));
+            userCode.deliver(request, () -> Forwarding.complete(request, response));
         }
     }
 

@@ -42,6 +42,15 @@ public final class CallbackExecutor {
         }
     }
 
+    /** Runs {@code work}, which passes a result to {@code request}. A remote caller's request gets it at once. */
+    public void deliver(Request request, Runnable work) {
+        if (request.future().isForRemoteCaller()) {
+            work.run();
+        } else {
+            run(work);
+        }
+    }
+
     /** Releases the memory permit of a request, and fails it. */
     public void fail(Request request, FlotillaException cause) {
         request.future().releasePermit();

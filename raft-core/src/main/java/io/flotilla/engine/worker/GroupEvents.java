@@ -1,13 +1,13 @@
 package io.flotilla.engine.worker;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.codec.GroupCall;
 import io.flotilla.codec.HostMessage;
 import io.flotilla.model.Membership;
 import io.flotilla.model.Message;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.InitialState;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.GroupCallRequest;
 import io.flotilla.snapshot.SnapshotMeter;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -91,9 +91,8 @@ public interface GroupEvents {
     default void onDestroyedWhileInactive(HostMessage.Destroyed group) {}
 
     /** Starts a group call for the local leader. Called on the step worker; must not block. */
-    default <R extends @Nullable Object> CompletableFuture<R> onGroupCall(
-            long groupId, GroupCall<R> call, long timeoutNs) {
-        return CompletableFuture.failedFuture(new FlotillaException.NoLeader(groupId));
+    default <R extends @Nullable Object> CompletableFuture<R> onGroupCall(GroupCallRequest<R> request, long timeoutNs) {
+        return CompletableFuture.failedFuture(new FlotillaException.NoLeader(request.groupId()));
     }
 
     /** Starts a call to a service of this host. Called on an apply thread. */

@@ -88,6 +88,17 @@ public final class HostCallRouter implements HostCalls {
         return send(hostId, service, request, timeout, 0);
     }
 
+    /** Calls a service of this host for a client. Takes over {@code request}. */
+    public CompletableFuture<byte[]> callForClient(String service, byte[] request, Duration timeout) {
+        FlotillaException malformed = malformed(service, request);
+        if (malformed != null) {
+            return CompletableFuture.failedFuture(malformed);
+        }
+        var call = new HostCallRequest(engine.identity().hostId(), service, request, Request.timeoutNs(timeout));
+        call.markForRemoteCaller();
+        return offer(call);
+    }
+
     private CompletableFuture<byte[]> send(
             String hostId, String service, byte[] request, Duration timeout, long allowanceNs) {
         long timeoutNs = Request.timeoutNs(timeout);
@@ -96,11 +107,14 @@ public final class HostCallRouter implements HostCalls {
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
         }
-        HostCallRequest call = new HostCallRequest(hostId, service, request.clone(), timeoutNs, allowanceNs);
+        return offer(new HostCallRequest(hostId, service, request.clone(), timeoutNs, allowanceNs));
+    }
+
+    private CompletableFuture<byte[]> offer(HostCallRequest call) {
         requests.offer(call);
         CompletableFuture<byte[]> result = call.exceptionally(cause -> {
             throw cause instanceof FlotillaException.LeadershipLost lost
-                    ? notConnected(hostId, lost.outcome())
+                    ? notConnected(call.hostId(), lost.outcome())
                     : Futures.toFlotillaException(cause);
         });
         return Futures.relay(result, new CallerFuture<>());
@@ -144,10 +158,18 @@ public final class HostCallRouter implements HostCalls {
                 .thenCompose(bytes -> service(name).serve(bytes));
         return Futures.map(result, answer -> {
             if (answer.length > RequestCodec.MAX_RESULT_BYTES && !name.equals(LogFetch.SERVICE)) {
-                throw new FlotillaException.PayloadTooBig(answer.length, RequestCodec.MAX_RESULT_BYTES);
+                throw answerTooBig(name, answer.length);
             }
             return answer;
         });
+    }
+
+    /** The service has run, so the outcome is {@code APPLIED}. Services without a role keep their released error. */
+    private FlotillaException answerTooBig(String name, int bytes) {
+        return clientRoles.containsKey(name)
+                ? new FlotillaException.ResultUnavailable("the service " + name + " has run, but its answer of " + bytes
+                        + " bytes exceeds the limit of " + RequestCodec.MAX_RESULT_BYTES + "; return less")
+                : new FlotillaException.PayloadTooBig(bytes, RequestCodec.MAX_RESULT_BYTES);
     }
 
     private Service service(String name) {

@@ -75,10 +75,11 @@ final class ClientErrors {
 
     static FlotillaException resultTooLarge(RemoteCall call, long index, int bytes) {
         String text = "its result of " + bytes + " bytes does not fit in this client's heap; raise the heap";
+        String done =
+                call.kind == RemoteCall.Kind.HOST ? "the service has run" : "the command was applied at index " + index;
         return call.isReadOnly()
                 ? new FlotillaException.PayloadTooBig("a read has succeeded, but " + text)
-                : new FlotillaException.ResultUnavailable(
-                        "the command was applied at index " + index + ", but " + text);
+                : new FlotillaException.ResultUnavailable(done + ", but " + text);
     }
 
     /** Nobody sees this error, because the caller has completed the future. */

@@ -13,7 +13,9 @@ import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.ClientChannel;
 import io.flotilla.spi.HandshakeRefusedException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -47,6 +49,9 @@ final class ClientConnection implements ClientChannel.Listener {
     /** Whether bytes have arrived since the last turn. */
     private final AtomicBoolean received = new AtomicBoolean();
 
+    /** The actions that end running requests early. Guarded by itself. */
+    private final Map<Running, Runnable> onAbandoned = new LinkedHashMap<>();
+
     private volatile boolean closed;
     /** Guarded by {@code this}. */
     private int queuedBytes;
@@ -71,6 +76,59 @@ final class ClientConnection implements ClientChannel.Listener {
         LargeRequest(long requestId, int totalBytes) {
             this.requestId = requestId;
             this.buffer = new PieceBuffer(totalBytes);
+        }
+    }
+
+    /** A request that has started. It holds its memory until it ends, also after the connection has closed. */
+    private final class Running implements ClientRequests.Reply {
+        private final long requestId;
+        private final boolean mayHaveEffect;
+        private final long bytes;
+        private volatile boolean abandonable;
+
+        Running(HostRequest request, long bytes) {
+            this.requestId = request.requestId();
+            this.mayHaveEffect = ClientRequests.mayHaveEffect(request);
+            this.bytes = bytes;
+        }
+
+        @Override
+        public void succeed(HostResponse.ProposeOk response) {
+            end();
+            responses.add(response, mayHaveEffect);
+            schedule();
+        }
+
+        @Override
+        public void fail(FlotillaException cause) {
+            end();
+            responses.refuse(requestId, cause);
+            schedule();
+        }
+
+        @Override
+        public boolean isAwaited() {
+            return !closed;
+        }
+
+        @Override
+        public void ifAbandoned(Runnable action) {
+            abandonable = true;
+            synchronized (onAbandoned) {
+                onAbandoned.put(this, action);
+            }
+            if (closed) {
+                abandonRequests();
+            }
+        }
+
+        private void end() {
+            memory.release(bytes);
+            if (abandonable) {
+                synchronized (onAbandoned) {
+                    onAbandoned.remove(this);
+                }
+            }
         }
     }
 
@@ -119,6 +177,8 @@ final class ClientConnection implements ClientChannel.Listener {
         gateway.onClosed(this);
         dropFrames();
         responses.close();
+        abandonRequests();
+        memory.close();
         schedule();
     }
 
@@ -178,6 +238,7 @@ final class ClientConnection implements ClientChannel.Listener {
         try {
             if (client == null) {
                 client = requests.accept(HandshakeCodec.decode(buffer, 0, frame.length), certifiedName);
+                memory.assignTo(client);
                 send(requests.handshake());
                 return;
             }
@@ -218,23 +279,7 @@ final class ClientConnection implements ClientChannel.Listener {
 
     /** Starts a request whose memory is acquired. */
     private void start(String name, HostRequest request, long bytes) {
-        long requestId = request.requestId();
-        boolean isCommand = request instanceof HostRequest.Propose;
-        requests.serve(name, request, new ClientRequests.Reply() {
-            @Override
-            public void succeed(HostResponse.ProposeOk response) {
-                memory.release(bytes);
-                responses.add(response, isCommand);
-                schedule();
-            }
-
-            @Override
-            public void fail(FlotillaException cause) {
-                memory.release(bytes);
-                responses.refuse(requestId, cause);
-                schedule();
-            }
-        });
+        requests.serve(name, request, new Running(request, bytes));
     }
 
     /** A client sends one large request at a time. The later pieces of a refused one are ignored. */
@@ -268,6 +313,15 @@ final class ClientConnection implements ClientChannel.Listener {
             large = null;
             start(name, next.whole(current.buffer.bytes()), bytes);
         }
+    }
+
+    private void abandonRequests() {
+        List<Runnable> actions;
+        synchronized (onAbandoned) {
+            actions = List.copyOf(onAbandoned.values());
+            onAbandoned.clear();
+        }
+        actions.forEach(Runnable::run);
     }
 
     private void dropLarge() {

@@ -32,6 +32,7 @@ import io.flotilla.spi.HandshakeRefusedException;
 import io.flotilla.spi.HandshakeRefusedException.Reason;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -43,12 +44,23 @@ final class ClientRequests {
     private static final Logger LOG = LoggerFactory.getLogger(ClientRequests.class);
     private static final long LOG_INTERVAL_NS = 10_000_000_000L;
     private static final ByteBuffer NO_PAYLOAD = ByteBuffer.allocate(0);
+    private static final List<String> READING_SERVICES = List.of(
+            ClientServices.CLUSTER.name(),
+            ClientServices.LEADER.name(),
+            ClientServices.NEXT_INDEX.name(),
+            ClientServices.FETCH.name());
 
     /** Receives the end of a request, once and on any thread. */
     interface Reply {
         void succeed(HostResponse.ProposeOk response);
 
         void fail(FlotillaException cause);
+
+        /** Whether the connection is still open. */
+        boolean isAwaited();
+
+        /** Runs {@code action} if the connection is closed, or closes before the request ends. Call it at most once. */
+        void ifAbandoned(Runnable action);
     }
 
     private final GatewayContext host;
@@ -112,6 +124,13 @@ final class ClientRequests {
                 "a client may not send a " + request.getClass().getSimpleName());
     }
 
+    /** Whether a request that has succeeded may have changed something, so that it must not be reported as refused. */
+    static boolean mayHaveEffect(HostRequest request) {
+        return request instanceof HostRequest.CallHost call
+                ? !READING_SERVICES.contains(call.service())
+                : request instanceof HostRequest.Propose;
+    }
+
     /** The error for a command or query that is too large; null if it is not. */
     @Nullable
     FlotillaException sizeRefusal(Content content, int bytes) {
@@ -132,7 +151,7 @@ final class ClientRequests {
             } else {
                 long requestId = request.requestId();
                 replyWhenDone(
-                        call(client, (HostRequest.CallHost) request),
+                        call(client, (HostRequest.CallHost) request, reply),
                         reply,
                         answer -> HostCallCodec.encodeResult(requestId, answer));
             }
@@ -158,6 +177,7 @@ final class ClientRequests {
             throw new FlotillaException.InvalidRequest("malformed session entry of " + payload.length + " bytes");
         }
         Proposal proposal = new Proposal(groupId, request.kind(), payload, timeoutNs(request), routing(request), 0);
+        proposal.markForRemoteCaller();
         host.requests().metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
         long requestId = request.requestId();
         replyWhenDone(proposal, reply, result -> response(requestId, result));
@@ -165,7 +185,9 @@ final class ClientRequests {
             host.requests().offer(proposal);
             return;
         }
-        var unused = host.calls().useSessions(groupId, timeout(request)).whenComplete((nothing, cause) -> {
+        LeaderWait<@Nullable Void> enabled = new LeaderWait<>(
+                host.requests(), groupId, reply, timeout -> host.calls().useSessions(groupId, timeout));
+        var unused = enabled.start(timeoutNs(request)).whenComplete((nothing, cause) -> {
             if (cause == null) {
                 host.requests().offer(proposal);
             } else {
@@ -190,29 +212,40 @@ final class ClientRequests {
         requireSize(Content.QUERY, query.query().length);
         checkForGroup(client, Operation.READ, request.groupId(), ByteBuffer.wrap(query.query()));
         var read = new GroupCallRequest<>(request.groupId(), query, timeoutNs(request), routing(request));
+        read.markForRemoteCaller();
         long requestId = request.requestId();
         replyWhenDone(read, reply, answer -> GroupCallCodec.encodeResult(requestId, answer));
         host.requests().offer(read);
     }
 
-    private CompletableFuture<byte[]> call(String client, HostRequest.CallHost call) {
+    private CompletableFuture<byte[]> call(String client, HostRequest.CallHost call, Reply reply) {
         String service = call.service();
         if (service.equals(ClientServices.CLUSTER.name())) {
             return serve(ClientServices.CLUSTER, call, none -> CompletableFuture.completedFuture(directory.cluster()));
         } else if (service.equals(ClientServices.LEADER.name())) {
             return serve(ClientServices.LEADER, call, groupId -> {
                 checkForGroup(client, Operation.LOOKUP, groupId, NO_PAYLOAD);
-                return directory.leader(groupId, timeoutNs(call));
+                return new LeaderWait<>(
+                                host.requests(),
+                                groupId,
+                                reply,
+                                timeout -> directory.leader(groupId, timeout.toNanos()))
+                        .start(timeoutNs(call));
             });
         } else if (service.equals(ClientServices.NEXT_INDEX.name())) {
             return serve(ClientServices.NEXT_INDEX, call, groupId -> {
                 checkForGroup(client, Operation.SUBSCRIBE, groupId, NO_PAYLOAD);
-                return host.subscriptions().nextIndex(groupId, timeout(call));
+                return new LeaderWait<>(
+                                host.requests(),
+                                groupId,
+                                reply,
+                                timeout -> host.subscriptions().nextIndex(groupId, timeout))
+                        .start(timeoutNs(call));
             });
         } else if (service.equals(ClientServices.FETCH.name())) {
             return serve(ClientServices.FETCH, call, (LogFetch fetch) -> {
                 checkForGroup(client, Operation.SUBSCRIBE, fetch.groupId(), NO_PAYLOAD);
-                return host.subscriptions().fetchForClient(fetch);
+                return host.subscriptions().fetchForClient(fetch, reply::ifAbandoned);
             });
         }
         Role role = host.hostCalls().clientRole(service);
@@ -221,7 +254,7 @@ final class ClientRequests {
                     + service.replaceAll("[^ -~]", "?") + " for clients; register it with a role");
         }
         check(new ClientAccess.Request(client, Operation.CALL, role, 0, service, ByteBuffer.wrap(call.request())));
-        return host.hostCalls().call(host.config().hostId(), service, call.request(), timeout(call));
+        return host.hostCalls().callForClient(service, call.request(), timeout(call));
     }
 
     private static <Q, R> CompletableFuture<byte[]> serve(

@@ -42,18 +42,19 @@ final class ClientResponses {
                 "the server's memory for this connection, or for all clients, is in use; back off");
     }
 
-    void add(HostResponse.ProposeOk ok, boolean isCommand) {
+    void add(HostResponse.ProposeOk ok, boolean mayHaveEffect) {
         int length = resultBytes(ok);
         if (length <= SMALL_RESULT_BYTES) {
             addUnconditionally(ok);
         } else if (memory.tryAcquire(weight(ok))) {
             enqueue(ok);
-        } else if (isCommand) {
+        } else if (mayHaveEffect) {
+            String done = ok.index() > 0 ? "the command was applied at index " + ok.index() : "the service has run";
             refuse(
                     ok.requestId(),
-                    new FlotillaException.ResultUnavailable("the command was applied at index " + ok.index()
+                    new FlotillaException.ResultUnavailable(done
                             + ", but the server has no memory for its result of " + length
-                            + " bytes; keep fewer such commands in flight"));
+                            + " bytes; keep fewer such requests in flight"));
         } else {
             refuse(ok.requestId(), busy());
         }

@@ -34,13 +34,18 @@ final class ClientFetch {
         return result;
     }
 
+    /** Ends the fetch without commands, unless it has ended. */
+    void endEmpty() {
+        answer(List.of());
+    }
+
     /** The next fetch would repeat the search, so members that do not answer get no more time than this. */
     private void onTimeout() {
         FlotillaException.LogCompacted compacted = fetcher.compactedSoFar();
         if (compacted != null) {
             onError(compacted);
         } else {
-            answer(List.of());
+            endEmpty();
         }
     }
 

@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -72,11 +73,17 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
     /**
      * Serves one fetch of a client from any replica of the group. The batch is empty if no command was found within
      * {@code waitMs}; its {@code groupUid} is then 0 if no replica has answered.
+     *
+     * @param onStart gets an action that ends the fetch early, and that any thread may run
      */
-    public CompletableFuture<LogFetch.Batch> fetchForClient(LogFetch request) {
+    public CompletableFuture<LogFetch.Batch> fetchForClient(LogFetch request, Consumer<Runnable> onStart) {
         // The memory share of its connection limits a client, so it takes none of the permits of peers.
         requireOpen();
-        return onLoop(request, fetch -> new ClientFetch(host, fetch).start());
+        return onLoop(request, each -> {
+            ClientFetch fetch = new ClientFetch(host, each);
+            onStart.accept(() -> host.loop().execute(fetch::endEmpty));
+            return fetch.start();
+        });
     }
 
     private CompletableFuture<LogFetch.Batch> serveFetch(LogFetch request) {
