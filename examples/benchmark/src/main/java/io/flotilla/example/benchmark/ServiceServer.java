@@ -2,13 +2,12 @@ package io.flotilla.example.benchmark;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.flotilla.NodeHost;
-import io.flotilla.FlotillaException;
 import com.google.gson.Gson;
 import io.flotilla.ClientAccess;
+import io.flotilla.FlotillaException;
 import io.flotilla.HostInfo;
-import io.flotilla.HostListener;
 import io.flotilla.LeaderInfo;
+import io.flotilla.NodeHost;
 import io.flotilla.server.ClusterServer;
 import io.flotilla.server.ServerSettings;
 import io.flotilla.statemachine.StateMachineFactory;

@@ -107,7 +107,8 @@ public final class ShardedDemo {
         } while (from != null);
         boolean consistent = status.groups().stream()
                 .map(group -> admin.check(group.id(), Hosts.TIMEOUT))
-                .allMatch(report -> report.divergent().isEmpty() && report.hashes().size() >= 3);
+                .allMatch(report ->
+                        report.divergent().isEmpty() && report.hashes().size() >= 3);
         System.out.printf(
                 "{\"groups\":%s,\"acked\":%s,\"listed\":%s,\"lost\":%s,\"consistent\":%s}%n",
                 status.groups().size(), acked, listed, lost, consistent);
