@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 public final class ServiceBench {
     private static final List<String> WORKLOADS = List.of("process", "failover", "crowd", "churn", "status");
     private static final int CROWD = 2_000;
-    private static final int CHURN_ROUNDS = 10;
+    private static final int CHURN_ROUNDS = 15;
     private static final int CHURN_CLIENTS = 1_000;
     private static final int STATUS_GROUPS = 10_000;
     private static final double MB = 1e6;
@@ -83,7 +83,7 @@ public final class ServiceBench {
                     .leader());
             ServiceClients.writeOnce(List.of(cluster.client()));
             long servedAtMs = System.currentTimeMillis();
-            Thread.sleep(500); // lets the leader note the time of its election
+            Thread.sleep(20); // lets the leader note the time of its election
             delays.add(servedAtMs - max(cluster.usage(false), Usage::ledAtMs));
         }
         line.put("write_ms_after_election", delays);
@@ -108,12 +108,12 @@ public final class ServiceBench {
         clients.parallelStream().forEach(ClusterClient::close);
     }
 
-    /** Each figure is the sum over the servers: at first, after the first process, at half time, and at the end. */
+    /** Each figure is the sum over the servers: at first, and after each 5,000 clients. */
     private void churn() throws IOException, InterruptedException {
         List<List<Usage>> samples = new ArrayList<>(List.of(cluster.usage(true)));
         for (int round = 1; round <= CHURN_ROUNDS; round++) {
             ServiceCluster.run(ServiceClients.class, "2g", cluster.settings(), "leave", CHURN_CLIENTS);
-            if (round == 1 || round % (CHURN_ROUNDS / 2) == 0) {
+            if (round % 5 == 0) {
                 Thread.sleep(2_000);
                 samples.add(cluster.usage(true));
             }

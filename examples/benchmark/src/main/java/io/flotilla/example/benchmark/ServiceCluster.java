@@ -58,6 +58,8 @@ final class ServiceCluster implements AutoCloseable {
             run(Flotilla.class, "128m", "certs", directory, "--deployment=flotilla", servers, "--clients=web");
         }
         this.client = connect(settings());
+        // Ctrl-C does not reach another session.
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly)));
     }
 
     /** Opens a client of the cluster that has this server. */
@@ -100,6 +102,8 @@ final class ServiceCluster implements AutoCloseable {
             if (!running.containsKey(id)) {
                 List<String> command = ChildJvm.command(ServiceServer.class, "-Xmx512m", "-XX:+ExitOnOutOfMemoryError");
                 command.addAll(List.of(directory.resolve(id + ".conf").toString(), Integer.toString(groups)));
+                // Linux shares the CPU between sessions, so thousands of clients' threads do not starve the server.
+                command.add(0, "setsid");
                 running.put(id, new ProcessBuilder(command).inheritIO().start());
             }
         }
