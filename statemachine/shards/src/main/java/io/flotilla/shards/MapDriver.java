@@ -3,6 +3,7 @@ package io.flotilla.shards;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.GroupState;
 import io.flotilla.NodeHost;
 import io.flotilla.shards.ShardMap.Move;
 import io.flotilla.shards.ShardState.Role;
@@ -10,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The leader task of the map group. It starts and finishes moves, and retires groups. It keeps only timers, and a new
@@ -29,6 +32,8 @@ final class MapDriver {
 
     private long suspension;
     private long suspendedMs;
+    /** When this driver has first seen that the map was repaired. */
+    private @Nullable Long repairedMs;
 
     MapDriver(NodeHost host, ShardLimits limits, ShardScheduler scheduler, int firstGroups) {
         this.host = host;
@@ -45,7 +50,9 @@ final class MapDriver {
                 return calls.change(map, this::initialize).thenApply(any -> 0L);
             } else if (map.needsReconciliation()) {
                 retiredMs.clear();
-                return new Reconciliation(host, calls).run(map).thenApply(any -> 0L);
+                return new Reconciliation(host, calls, awaitsHosts(map))
+                        .run(map)
+                        .thenApply(any -> 0L);
             } else if (map.move != null) {
                 return advance(map, map.move);
             } else if (map.suspension != 0) {
@@ -65,6 +72,16 @@ final class MapDriver {
                     })
                     .thenApply(any -> 0L);
         });
+    }
+
+    /** A repaired map leads before the other survivors have connected. The wait ends, because some hosts are lost. */
+    private boolean awaitsHosts(ShardMap map) {
+        if (map.repairs == map.reconciledRepairs) {
+            return false;
+        } else if (repairedMs == null) {
+            repairedMs = scheduler.nowMs();
+        }
+        return scheduler.nowMs() - repairedMs < limits.step().toMillis();
     }
 
     /** The first group gets all hashes, and ordinary moves create the others. */
@@ -96,7 +113,9 @@ final class MapDriver {
                 return calls.step(move.source(), cancel.encode()).thenApply(any -> 0L);
             }
             return source.move < map.number
-                    ? begin(map.number, move).thenApply(any -> 0L)
+                    ? begin(map.number, move)
+                            .thenApply(any -> 0L)
+                            .exceptionallyCompose(failure -> ifGone(move.target(), failure, () -> reconcile(map)))
                     : completedFuture(MOVE_POLL_MS);
         });
     }
@@ -112,6 +131,19 @@ final class MapDriver {
                     }
                     return calls.step(move.source(), new Step.Begin(number, move.target(), move.range()).encode());
                 });
+    }
+
+    /** Continues with {@code then} if a call has failed because its group was destroyed, or could not be created. */
+    private <T> CompletableFuture<T> ifGone(long group, Throwable failure, Supplier<CompletableFuture<T>> then) {
+        return host.groups()
+                .state(group, limits.step())
+                .handle((state, unknown) -> state == GroupState.FAILED || state == GroupState.DESTROYED)
+                .thenCompose(gone -> gone ? then.get() : CompletableFuture.failedFuture(failure));
+    }
+
+    /** A reconciliation removes the groups that are gone from the map, and the planner then takes a new id. */
+    private CompletableFuture<Long> reconcile(ShardMap map) {
+        return calls.change(map, changed -> changed.reconciling = true).thenApply(any -> 0L);
     }
 
     private static void finish(ShardMap map, Move move, ShardState source) {
@@ -163,7 +195,7 @@ final class MapDriver {
                 })
                 .exceptionallyCompose(failure -> ShardCalls.cause(failure) instanceof FlotillaException.GroupDestroyed
                         ? completedFuture(true)
-                        : CompletableFuture.failedFuture(failure))
+                        : ifGone(group, failure, () -> completedFuture(true)))
                 .thenCompose(destroyed -> destroyed
                         ? calls.change(map, changed -> {
                             changed.retired.remove((Long) group);

@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -28,11 +29,17 @@ import java.util.function.Function;
  * and a winner that was not serving has the newest complete copy that is left. Once all groups are fenced, no late step
  * can add a claim. An unfinished reconciliation only raises winners and removes the claims of losers, so the next one
  * can start from any mix of states. A repair of the map could reuse numbers, so it raises them by 2<sup>32</sup>.
+ *
+ * <p>A repair can also undo a fence, so a resolution holds only under the repair count of the state that it was
+ * computed from. "All groups" are those that the map, the registry, a partner or a reachable host knows. Any other
+ * starts a further reconciliation through its {@link Registration}, and loses to the groups that were resolved.
+ *
+ * @param needsAllHosts whether to fail while a host does not say which replicas it has
  */
-record Reconciliation(NodeHost host, ShardCalls calls) {
+record Reconciliation(NodeHost host, ShardCalls calls, boolean needsAllHosts) {
     /** Nothing is fenced until all groups answer, so a move between healthy groups can still finish. */
     CompletableFuture<ShardMap> run(ShardMap map) {
-        return host.groups().listAll(calls.timeout()).thenCompose(registry -> {
+        return listGroups().thenCompose(registry -> {
             Set<Long> known = new TreeSet<>(map.groups);
             known.addAll(map.retired);
             registry.keySet().stream().filter(Shards::isShard).forEach(known::add);
@@ -40,6 +47,23 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
                     .thenCompose(states -> calls.change(map, next -> begin(next, known, states))
                             .thenCompose(begun -> fence(begun, states.keySet())));
         });
+    }
+
+    /** The registry, and the groups that it has lost in a repair but of which a host has a replica. */
+    private CompletableFuture<Map<Long, GroupState>> listGroups() {
+        return host.placement()
+                .observe(calls.timeout())
+                .thenCompose(view -> host.groups().listAll(calls.timeout()).thenApply(registry -> {
+                    Map<Long, GroupState> all = new TreeMap<>(registry);
+                    view.groups().forEach(group -> all.putIfAbsent(group.groupId(), GroupState.ACTIVE));
+                    view.hosts().forEach((id, each) -> {
+                        if (needsAllHosts && !each.up()) {
+                            throw ShardCalls.waiting("host " + id + " may have groups that the repaired map lacks");
+                        }
+                        each.stoppedGroups().forEach(group -> all.putIfAbsent(group, GroupState.ACTIVE));
+                    });
+                    return all;
+                }));
     }
 
     /** Also reads the partners of the groups, and adds them to {@code known}: a repaired registry may lack them. */
@@ -92,10 +116,12 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
                     }
                     Ranges winners = winners(states);
                     Ranges added = acceptedLoss(map, winners);
-                    return each(
-                                    groups,
-                                    id -> resolve(
-                                            id, map.number, winners, id.equals(active.get(0)) ? added : Ranges.EMPTY))
+                    Function<Long, Step.Resolve> resolution = id -> new Step.Resolve(
+                            map.number,
+                            Objects.requireNonNull(states.get(id)).repairs,
+                            Ranges.EMPTY.with(winners.of(id), Ranges.IN),
+                            id.equals(active.get(0)) ? added : Ranges.EMPTY);
+                    return each(groups, id -> resolve(id, resolution.apply(id)))
                             .thenCompose(any -> calls.map())
                             .thenCompose(now -> now.number != map.number || now.repairs != map.repairs
                                     ? completedFuture(now)
@@ -127,11 +153,14 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
         return accepted[0];
     }
 
-    private CompletableFuture<ShardState> resolve(long group, long number, Ranges winners, Ranges added) {
-        Step resolve = new Step.Resolve(number, Ranges.EMPTY.with(winners.of(group), Ranges.IN), added);
+    private CompletableFuture<ShardState> resolve(long group, Step.Resolve resolve) {
         return calls.step(group, resolve.encode()).thenCompose(state -> {
-            requireCurrent(group, state, number);
-            return state.role == Role.FENCED ? resolve(group, number, winners, added) : completedFuture(state);
+            requireCurrent(group, state, resolve.move());
+            if (state.repairs != resolve.repairs()) {
+                throw ShardCalls.waiting(
+                        "group " + group + " was repaired during a reconciliation, which starts again");
+            }
+            return state.role == Role.FENCED ? resolve(group, resolve) : completedFuture(state);
         });
     }
 

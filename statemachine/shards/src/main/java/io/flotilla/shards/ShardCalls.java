@@ -2,6 +2,7 @@ package io.flotilla.shards;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupCaller;
+import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import java.time.Duration;
@@ -24,8 +25,11 @@ record ShardCalls(GroupCaller caller, Duration timeout) {
         return query(group, new byte[] {Envelope.REPORT}).thenApply(Report::decode);
     }
 
+    /** Asks the leader: only it knows the obstacle of its task, and a host's own replica may be far behind. */
     CompletableFuture<byte[]> query(long group, byte[] query) {
-        return caller.query(group, query, timeout).thenApply(answer -> open(group, answer));
+        return caller instanceof NodeHost host
+                ? host.reads().onLeader(group, query, timeout).thenApply(answer -> open(group, (byte[]) answer))
+                : caller.query(group, query, timeout).thenApply(answer -> open(group, answer));
     }
 
     /** Returns the state after the step, which may have done nothing. */

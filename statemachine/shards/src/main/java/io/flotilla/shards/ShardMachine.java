@@ -24,13 +24,15 @@ final class ShardMachine implements RocksDbStateMachine, LeaderAware {
 
     private final PartitionMachine application;
     private final LeaderTask task;
+    private final LeaderTask registration;
     private final IntSupplier repairs;
     private volatile Decoded decoded = new Decoded(null, new ShardState());
 
     /** @param repairs the local replica's repair count */
-    ShardMachine(PartitionMachine application, LeaderTask task, IntSupplier repairs) {
+    ShardMachine(PartitionMachine application, LeaderTask task, LeaderTask registration, IntSupplier repairs) {
         this.application = application;
         this.task = task;
+        this.registration = registration;
         this.repairs = repairs;
     }
 
@@ -68,11 +70,13 @@ final class ShardMachine implements RocksDbStateMachine, LeaderAware {
     @Override
     public void onLeaderStart(long term) {
         task.start();
+        registration.start();
     }
 
     @Override
     public void onLeaderStop(long term) {
         task.stop();
+        registration.stop();
     }
 
     private Result updatePartition(Wire.Reader in, Command command, WriteView store) throws Exception {

@@ -59,11 +59,11 @@ public final class ShardService implements AutoCloseable {
         this.scheduler = Objects.requireNonNull(scheduler, "scheduler");
         this.limits = limits;
         this.factory = stores.apply((group, replica) -> group == Shards.MAP_GROUP
-                ? new MapMachine(new LeaderTask(scheduler, mapRounds()), () -> repairsOf(group))
+                ? new MapMachine(driving(group, mapRounds()), () -> repairsOf(group))
                 : new ShardMachine(
                         Objects.requireNonNull(machines.get(), "the supplier returned null"),
-                        new LeaderTask(
-                                scheduler, () -> new SourceDriver(host(), calls(limits.step()), limits, group).round()),
+                        driving(group, () -> new SourceDriver(host(), calls(limits.step()), limits, group).round()),
+                        new LeaderTask(scheduler, () -> new Registration(calls(limits.step()), group).round()),
                         () -> repairsOf(group)));
     }
 
@@ -153,13 +153,25 @@ public final class ShardService implements AutoCloseable {
         }
     }
 
+    /**
+     * A suspension expires only while the map is still. Until then it is not renewed, because each change would fail
+     * the compare-and-set of the work that the backup waits for.
+     */
     private CompletableFuture<ShardMap> suspend(Duration timeout) {
-        return calls(timeout)
-                .map()
-                .thenCompose(map -> calls(timeout).change(map, next -> {
-                    next.suspension = next.version + 1;
-                    next.cancelMove();
-                }));
+        return calls(timeout).map().thenCompose(map -> {
+            if (map.suspension != 0 && !map.isStill() && (map.move == null || map.move.cancelled())) {
+                return CompletableFuture.completedFuture(map);
+            }
+            return calls(timeout).change(map, next -> {
+                next.suspension = next.version + 1;
+                next.cancelMove();
+            });
+        });
+    }
+
+    private LeaderTask driving(long group, Supplier<CompletableFuture<Long>> rounds) {
+        Handover handover = new Handover(group, scheduler, limits.step());
+        return new LeaderTask(scheduler, () -> handover.watch(host(), rounds.get()));
     }
 
     /** A replica can start before the host is attached, so its driver is made in the first round after that. */

@@ -126,7 +126,7 @@ public final class Shards {
     public CompletableFuture<ShardStatus> resize(int groups, Duration timeout) {
         return checked(() -> {
             Poll poll = Poll.within(scheduler, timeout);
-            return startResize(groups, timeout).thenCompose(started -> awaitSettled(poll, groups));
+            return startResize(groups, timeout).thenCompose(started -> afterChange(awaitSettled(poll, groups)));
         });
     }
 
@@ -181,7 +181,7 @@ public final class Shards {
                                         .thenCompose(any -> CompletableFuture.failedFuture(
                                                 ShardCalls.waiting("the ranges are not in service yet")));
                             }))
-                    .thenCompose(map -> status(poll.left()));
+                    .thenCompose(map -> afterChange(status(poll.left())));
         });
     }
 
@@ -200,6 +200,23 @@ public final class Shards {
                     }
                     return StatusReader.read(new ShardCalls(caller, attempt), report);
                 }));
+    }
+
+    /** Gives the outcome {@code APPLIED} to the failure of a read that follows a change. */
+    private static <T> CompletableFuture<T> afterChange(CompletableFuture<T> read) {
+        return read.exceptionally(failure -> {
+            Throwable cause = ShardCalls.cause(failure);
+            if (cause instanceof FlotillaException known && known.outcome() == Outcome.APPLIED) {
+                throw known;
+            }
+            String message = "the change is recorded, but its status is not known: " + ShardCalls.describe(cause);
+            if (cause instanceof FlotillaException.Stopped) {
+                throw new FlotillaException.Stopped(Outcome.APPLIED, message);
+            } else if (cause instanceof FlotillaException.DeadlineExceeded) {
+                throw new FlotillaException.DeadlineExceeded(Outcome.APPLIED, message);
+            }
+            throw new FlotillaException.Unavailable(Outcome.APPLIED, message, cause);
+        });
     }
 
     static void requireWithin(String name, int value, int most) {

@@ -29,7 +29,7 @@ sealed interface Step {
             case Drop.KIND -> new Drop(move, in.position());
             case Retire.KIND -> new Retire(move);
             case Fence.KIND -> new Fence(move);
-            case Resolve.KIND -> new Resolve(move, Ranges.read(in), Ranges.read(in));
+            case Resolve.KIND -> new Resolve(move, in.count(), Ranges.read(in), Ranges.read(in));
             default -> throw new Wire.Malformed("it has the unknown kind " + kind);
         };
     }
@@ -248,15 +248,16 @@ sealed interface Step {
     /**
      * Sets what a fenced group owns, and deletes its other rows. Repeat it until the group is no longer fenced.
      *
+     * @param repairs the repair count under which the group has reported what it holds
      * @param kept a part of what it holds
      * @param added hashes that start empty
      */
-    record Resolve(long move, Ranges kept, Ranges added) implements Step {
+    record Resolve(long move, int repairs, Ranges kept, Ranges added) implements Step {
         static final int KIND = 24;
 
         @Override
         public void apply(ShardState state, Command command, WriteView store) {
-            if (state.move != move || state.role != Role.FENCED || state.fencedRepairs != state.repairs) {
+            if (state.move != move || state.role != Role.FENCED || state.repairs != repairs) {
                 return;
             }
             state.enter(move, Role.FENCED, 0, 0, 0);
@@ -275,7 +276,7 @@ sealed interface Step {
 
         @Override
         public byte[] encode() {
-            Wire.Writer out = start(KIND, move);
+            Wire.Writer out = start(KIND, move).number(repairs);
             kept.write(out);
             added.write(out);
             return out.toBytes();

@@ -39,7 +39,7 @@ class ShardFormatsTest {
                 new Step.Drop(1, 2),
                 new Step.Retire(1),
                 new Step.Fence(1),
-                new Step.Resolve(1, SET, Ranges.EMPTY))) {
+                new Step.Resolve(1, 2, SET, Ranges.EMPTY))) {
             Wire.Reader in = new Wire.Reader(step.encode());
             assertThat(Step.decode(in.unsignedByte(), in).encode()).isEqualTo(step.encode());
             add(step.getClass().getSimpleName(), step.encode());

@@ -1,0 +1,209 @@
+package io.flotilla.shards;
+
+import static io.flotilla.shards.Lists.bytes;
+import static io.flotilla.shards.ShardStage.HOSTS;
+import static io.flotilla.shards.ShardStage.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.ClusterClient;
+import io.flotilla.FlotillaException;
+import io.flotilla.NodeHost;
+import io.flotilla.Outcome;
+import io.flotilla.RepairPlan;
+import io.flotilla.StoppedHost;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongPredicate;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Resizes that meet slow links, disabled replicas, groups that are gone, and repairs. */
+class ShardFaultsTest {
+    private static final long FIRST = Shards.MAP_GROUP + 1;
+
+    private final ShardStage cluster = new ShardStage(1, 2);
+
+    @Test
+    void waitingBackupDoesNotStarveAReconciliation() {
+        cluster.bootstrap().stage.setDelays(80);
+        for (String id : HOSTS) {
+            ShardCalls calls = new ShardCalls(cluster.stage.host(id), TIMEOUT);
+            cluster.await(calls.map().thenCompose(map -> calls.change(map, next -> next.reconciling = true)));
+
+            long token = cluster.await(cluster.service(id).beginBackup(Duration.ofSeconds(30)));
+
+            cluster.await(cluster.service(id).finishBackup(token, TIMEOUT));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void oneQuarantinedReplicaStopsNoResize(int replica) {
+        List<MemoryStore> stores = new ArrayList<>();
+        List<MemoryStore> broken = new ArrayList<>();
+        cluster.around = (group, command, store, update) -> {
+            if (broken.contains(store)) {
+                throw new IllegalStateException("planted");
+            } else if (group == FIRST && !stores.contains(store)) {
+                stores.add(store);
+            }
+            return update.call();
+        };
+        Shards shards = Shards.of(cluster.bootstrap().client("ops"), cluster.scheduler);
+        cluster.stage.runFor(5_000);
+        broken.add(stores.get(replica));
+
+        for (int groups : List.of(3, 1)) {
+            assertThat(cluster.await(shards.resize(groups, TIMEOUT)).groups()).hasSize(groups);
+        }
+    }
+
+    @Test
+    void everyHostSaysWhatAMoveWaitsFor() {
+        cluster.bootstrap();
+        hostsOf(FIRST).forEach(id -> cluster.await(host(id).groups().stopReplica(FIRST)));
+        cluster.await(cluster.on("h1").startResize(1, TIMEOUT));
+        cluster.stage.runFor(10_000);
+
+        for (String id : HOSTS) {
+            assertThat(cluster.await(cluster.on(id).status(TIMEOUT)).problems())
+                    .anyMatch(line -> line.startsWith("the map's leader waits"));
+        }
+    }
+
+    @Test
+    void recordedResizeNeverFailsAsNotApplied() {
+        ClusterClient client = cluster.bootstrap().client("ops");
+        cluster.await(cluster.service("h1").beginBackup(TIMEOUT));
+        CompletableFuture<ShardStatus> resize =
+                Shards.of(client, cluster.scheduler).resize(3, TIMEOUT);
+        cluster.stage.runFor(1_000);
+
+        client.close();
+
+        assertThatThrownBy(() -> cluster.await(resize))
+                .cause()
+                .isInstanceOfSatisfying(
+                        FlotillaException.Stopped.class,
+                        e -> assertThat(e.outcome()).isEqualTo(Outcome.APPLIED));
+    }
+
+    @Test
+    void resizeReplacesATargetThatIsGone() {
+        Shards shards = cluster.bootstrap().on("h1");
+        cluster.await(host("h1").groups().create(FIRST + 2, TIMEOUT));
+        cluster.await(host("h1").groups().destroy(FIRST + 2, TIMEOUT));
+
+        assertThat(cluster.await(shards.resize(3, TIMEOUT)).groups())
+                .extracting(ShardStatus.Group::id)
+                .containsExactly(FIRST, FIRST + 1, FIRST + 3);
+    }
+
+    @Test
+    void repairedGroupIgnoresAnOldReconciliation() {
+        Map<Long, byte[]> steps = new LinkedHashMap<>();
+        cluster.bootstrap();
+        String survivor = hostsOf(FIRST + 1).get(0);
+        cluster.around = (group, command, store, update) -> {
+            byte[] step = command.copyBytes();
+            if (group == FIRST + 1 && (step[0] == Step.Fence.KIND || step[0] == Step.Resolve.KIND)) {
+                steps.putIfAbsent((long) step[0], step);
+            }
+            return update.call();
+        };
+        String other = stop(survivor);
+        ShardCalls calls = new ShardCalls(host(other), TIMEOUT);
+        cluster.await(calls.map().thenCompose(map -> calls.change(map, next -> next.reconciling = true)));
+        cluster.await(cluster.on(other).resize(1, TIMEOUT));
+        repair(survivor, group -> group == FIRST + 1);
+        HOSTS.forEach(cluster::start);
+        cluster.stage.runFor(100);
+        hostsOf(Shards.MAP_GROUP).forEach(id -> cluster.await(host(id).groups().stopReplica(Shards.MAP_GROUP)));
+        ShardCalls late = new ShardCalls(host(survivor), TIMEOUT);
+        assertThat(cluster.await(late.state(FIRST + 1)).isReconciled()).isFalse();
+
+        assertThat(steps.values()).hasSize(2).allSatisfy(step -> cluster.await(late.step(FIRST + 1, step)));
+
+        assertThat(cluster.await(late.state(FIRST + 1)).isReconciled()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void groupThatARepairHasForgottenIsReconciled(boolean returnsLater) {
+        cluster.bootstrap();
+        cluster.await(cluster.on("h1").resize(1, TIMEOUT));
+        cluster.stage.runFor(2 * ShardStage.LIMITS.destroyAfterMs());
+        String survivor = hostsOf(FIRST).stream()
+                .filter(hostsOf(Shards.MAP_GROUP)::contains)
+                .findFirst()
+                .orElseThrow();
+        Shards before = cluster.on(stop(survivor));
+        cluster.await(before.resize(2, TIMEOUT));
+        Workload.KEYS.forEach(key -> cluster.await(before.propose(bytes(key), bytes("1,"), TIMEOUT)));
+        repair(survivor, group -> true);
+        (returnsLater ? List.of(survivor) : HOSTS).forEach(cluster::start);
+        cluster.stage.runFor(30_000);
+        HOSTS.stream().filter(id -> !cluster.up().contains(id)).forEach(cluster::start);
+        cluster.stage.runFor(60_000);
+
+        ShardCalls calls = new ShardCalls(host(survivor), TIMEOUT);
+        long served = 0;
+        for (long group : cluster.await(host(survivor).groups().list(TIMEOUT)).keySet()) {
+            served += Shards.isShard(group)
+                    ? cluster.await(calls.state(group)).owned.sizeOf(Ranges.IN)
+                    : 0;
+        }
+        assertThat(served).isEqualTo(Ranges.END);
+        Shards after = cluster.on(survivor);
+        if (!returnsLater) {
+            assertThat(Workload.KEYS).anyMatch(key -> cluster.read(after, key).equals("1,"));
+        }
+        assertThat(cluster.await(after.resize(3, TIMEOUT)).groups()).hasSize(3);
+    }
+
+    /** Crashes a host that has caught up, and returns another. */
+    private String stop(String id) {
+        cluster.stage.runFor(3_000);
+        cluster.crash(id);
+        cluster.stage.runFor(10_000);
+        return cluster.up().get(0);
+    }
+
+    /** Stops all hosts, and repairs groups from their replicas on one. */
+    private void repair(String survivor, LongPredicate wanted) {
+        cluster.up().forEach(cluster::crash);
+        List<Long> repaired = new ArrayList<>();
+        try (StoppedHost host = cluster.stage.stopped(survivor)) {
+            for (RepairPlan plan : host.plans()) {
+                if (wanted.test(plan.groupId())) {
+                    host.repair(plan);
+                    repaired.add(plan.groupId());
+                }
+            }
+        }
+        for (String id : HOSTS.stream().filter(each -> !each.equals(survivor)).toList()) {
+            try (StoppedHost host = cluster.stage.stopped(id)) {
+                host.plans().stream()
+                        .map(RepairPlan::groupId)
+                        .filter(repaired::contains)
+                        .forEach(host::discard);
+            }
+        }
+    }
+
+    private List<String> hostsOf(long group) {
+        return cluster.up().stream()
+                .filter(id -> host(id).info().groups().stream().anyMatch(each -> each.groupId() == group))
+                .toList();
+    }
+
+    private NodeHost host(String id) {
+        return cluster.stage.host(id);
+    }
+}
