@@ -5,6 +5,7 @@ import static io.flotilla.shards.ShardStage.TIMEOUT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Set;
 import io.flotilla.GroupCaller;
 import io.flotilla.GroupInfo;
 import io.flotilla.GroupState;
@@ -280,7 +281,7 @@ final class ShardRun {
     }
 
     /** Only what a repaired group has held may be reported as lost. */
-    private void acceptLoss(TreeSet<Long> repaired) {
+    private void acceptLoss(Set<Long> repaired) {
         ShardStatus status = cluster.awaitSettled();
         for (Workload.Append append : workload.appends) {
             byte[] key = Lists.bytes(append.key);

@@ -3,6 +3,7 @@ package io.flotilla.shards;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Set;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.history.Event;
@@ -130,7 +131,7 @@ final class Workload {
                         list == null || list.length == 0 ? null : new String(list, UTF_8)));
     }
 
-    private void list(Shards shards, byte @Nullable [] from, long startMs, TreeSet<String> seen) {
+    private void list(Shards shards, byte @Nullable [] from, long startMs, Set<String> seen) {
         var unused = shards.keys(from, 1 + random.nextInt(5), TIMEOUT).thenAccept(page -> {
             for (byte[] key : page.keys()) {
                 if (!seen.add(new String(key, UTF_8))) {
