@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * you show them.
  *
  * @param wanted the number of groups that was last asked for; 0 before the first start has finished
- * @param settled whether there is nothing left to move, retire or reconcile
+ * @param settled whether all groups have answered, and there is nothing left to move or reconcile
  * @param remaining the share of all hashes that has yet to move, from 0 to 1
  * @param move the move in progress; null if there is none
  * @param leftBehind the hashes whose partitions were too large for the last resize. They stay in service

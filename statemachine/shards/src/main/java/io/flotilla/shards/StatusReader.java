@@ -46,8 +46,8 @@ final class StatusReader {
                     id, owned.of(Ranges.IN), share(owned.sizeOf(Ranges.IN)), each.getValue().bytes));
             if (state != null && !state.isReconciled()) {
                 problems.add("group " + id + " was repaired or restored, and serves nothing until it is reconciled");
-                settled = false;
             }
+            settled &= state != null && state.isReconciled();
             if (!each.getValue().problem.isEmpty()) {
                 problems.add("group " + id + ": " + each.getValue().problem);
             }

@@ -78,6 +78,19 @@ class ShardFaultsTest {
     }
 
     @Test
+    void statusIsNotSettledWhileARepairedGroupIsSilent() {
+        cluster.bootstrap();
+        String survivor = hostsOf(FIRST).get(0);
+        repair(survivor, group -> group == FIRST);
+        HOSTS.stream().filter(id -> !id.equals(survivor)).forEach(cluster::start);
+        cluster.stage.runFor(10_000);
+
+        assertThat(cluster.await(cluster.on(cluster.up().get(0)).status(TIMEOUT))
+                        .settled())
+                .isFalse();
+    }
+
+    @Test
     void recordedResizeNeverFailsAsNotApplied() {
         ClusterClient client = cluster.bootstrap().client("ops");
         cluster.await(cluster.service("h1").beginBackup(TIMEOUT));
