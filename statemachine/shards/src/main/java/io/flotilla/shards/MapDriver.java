@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The leader task of the map group. It starts and finishes moves, and retires groups. It keeps only timers, and a new
@@ -32,8 +31,6 @@ final class MapDriver {
 
     private long suspension;
     private long suspendedMs;
-    /** When this driver has first seen that the map was repaired. */
-    private @Nullable Long repairedMs;
 
     MapDriver(NodeHost host, ShardLimits limits, ShardScheduler scheduler, int firstGroups) {
         this.host = host;
@@ -50,9 +47,7 @@ final class MapDriver {
                 return calls.change(map, this::initialize).thenApply(any -> 0L);
             } else if (map.needsReconciliation()) {
                 retiredMs.clear();
-                return new Reconciliation(host, calls, awaitsHosts(map))
-                        .run(map)
-                        .thenApply(any -> 0L);
+                return new Reconciliation(host, calls).run(map).thenApply(any -> 0L);
             } else if (map.move != null) {
                 return advance(map, map.move);
             } else if (map.suspension != 0) {
@@ -72,16 +67,6 @@ final class MapDriver {
                     })
                     .thenApply(any -> 0L);
         });
-    }
-
-    /** A repaired map leads before the other survivors have connected. The wait ends, because some hosts are lost. */
-    private boolean awaitsHosts(ShardMap map) {
-        if (map.repairs == map.reconciledRepairs) {
-            return false;
-        } else if (repairedMs == null) {
-            repairedMs = scheduler.nowMs();
-        }
-        return scheduler.nowMs() - repairedMs < limits.step().toMillis();
     }
 
     /** The first group gets all hashes, and ordinary moves create the others. */

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.flotilla.GroupState;
 import io.flotilla.NodeHost;
+import io.flotilla.placement.PlacementConfig;
 import io.flotilla.shards.ShardState.Role;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -31,15 +32,14 @@ import java.util.function.Function;
  * can start from any mix of states. A repair of the map could reuse numbers, so it raises them by 2<sup>32</sup>.
  *
  * <p>A repair can also undo a fence, so a resolution holds only under the repair count of the state that it was
- * computed from. "All groups" are those that the map, the registry, a partner or a reachable host knows. Any other
- * starts a further reconciliation through its {@link Registration}, and loses to the groups that were resolved.
- *
- * @param needsAllHosts whether to fail while a host does not say which replicas it has
+ * computed from. A repair can make both the map and the registry forget a group. So a repaired map waits until each
+ * configured host has said which replicas it has, or is being removed. A group that is still missed starts a further
+ * reconciliation through its {@link Registration}, and loses to the groups that were resolved.
  */
-record Reconciliation(NodeHost host, ShardCalls calls, boolean needsAllHosts) {
+record Reconciliation(NodeHost host, ShardCalls calls) {
     /** Nothing is fenced until all groups answer, so a move between healthy groups can still finish. */
     CompletableFuture<ShardMap> run(ShardMap map) {
-        return listGroups().thenCompose(registry -> {
+        return listGroups(map.repairs != map.reconciledRepairs).thenCompose(registry -> {
             Set<Long> known = new TreeSet<>(map.groups);
             known.addAll(map.retired);
             registry.keySet().stream().filter(Shards::isShard).forEach(known::add);
@@ -50,20 +50,27 @@ record Reconciliation(NodeHost host, ShardCalls calls, boolean needsAllHosts) {
     }
 
     /** The registry, and the groups that it has lost in a repair but of which a host has a replica. */
-    private CompletableFuture<Map<Long, GroupState>> listGroups() {
+    private CompletableFuture<Map<Long, GroupState>> listGroups(boolean needsAllHosts) {
         return host.placement()
                 .observe(calls.timeout())
                 .thenCompose(view -> host.groups().listAll(calls.timeout()).thenApply(registry -> {
                     Map<Long, GroupState> all = new TreeMap<>(registry);
                     view.groups().forEach(group -> all.putIfAbsent(group.groupId(), GroupState.ACTIVE));
                     view.hosts().forEach((id, each) -> {
-                        if (needsAllHosts && !each.up()) {
-                            throw ShardCalls.waiting("host " + id + " may have groups that the repaired map lacks");
+                        if (needsAllHosts && !each.up() && !isLeaving(id)) {
+                            throw ShardCalls.waiting("host " + id + " may have groups that the repaired map lacks;"
+                                    + " start it, or remove it if it is lost");
                         }
                         each.stoppedGroups().forEach(group -> all.putIfAbsent(group, GroupState.ACTIVE));
                     });
                     return all;
                 }));
+    }
+
+    private boolean isLeaving(String hostId) {
+        PlacementConfig config = host.placement().cached();
+        PlacementConfig.Host entry = config == null ? null : config.hosts().get(hostId);
+        return entry != null && entry.leaving();
     }
 
     /** Also reads the partners of the groups, and adds them to {@code known}: a repaired registry may lack them. */
@@ -97,6 +104,10 @@ record Reconciliation(NodeHost host, ShardCalls calls, boolean needsAllHosts) {
         map.reconciledRepairs = map.repairs;
         map.reconciling = true;
         map.move = null;
+        Set<Long> groups = new TreeSet<>(map.groups);
+        groups.addAll(states.keySet());
+        groups.removeAll(map.retired);
+        map.groups = new ArrayList<>(groups); // a later attempt may not reach all hosts
         known.forEach(id -> map.lastGroup = Math.max(map.lastGroup, id));
         if (states.values().stream().allMatch(state -> state.retired)) {
             map.groups.add(++map.lastGroup);

@@ -12,11 +12,14 @@ import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.RepairPlan;
 import io.flotilla.StoppedHost;
+import io.flotilla.placement.PlacementConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongPredicate;
 import org.junit.jupiter.api.Test;
@@ -174,10 +177,32 @@ class ShardFaultsTest {
         }
         assertThat(served).isEqualTo(Ranges.END);
         Shards after = cluster.on(survivor);
-        if (!returnsLater) {
-            assertThat(Workload.KEYS).anyMatch(key -> cluster.read(after, key).equals("1,"));
-        }
+        assertThat(Workload.KEYS).anyMatch(key -> cluster.read(after, key).equals("1,"));
         assertThat(cluster.await(after.resize(3, TIMEOUT)).groups()).hasSize(3);
+    }
+
+    @Test
+    void repairedMapWaitsUntilLostHostsAreRemoved() {
+        cluster.await(cluster.bootstrap().on("h1").resize(1, TIMEOUT));
+        cluster.stage.runFor(2 * ShardStage.LIMITS.destroyAfterMs());
+        String survivor = hostsOf(FIRST).stream()
+                .filter(hostsOf(Shards.MAP_GROUP)::contains)
+                .findFirst()
+                .orElseThrow();
+        repair(survivor, group -> true);
+        cluster.start(survivor);
+        cluster.stage.runFor(60_000);
+        Shards shards = cluster.on(survivor);
+        assertThat(cluster.await(shards.status(TIMEOUT)).problems())
+                .anyMatch(line -> line.contains("remove it if it is lost"));
+
+        PlacementConfig config =
+                Objects.requireNonNull(host(survivor).placement().cached());
+        Map<String, PlacementConfig.Host> hosts = new TreeMap<>(config.hosts());
+        hosts.replaceAll((id, each) -> each.withLeaving(!id.equals(survivor)));
+        cluster.await(host(survivor).placement().update(config.withReplicas(1).withHosts(hosts), TIMEOUT));
+
+        cluster.await(shards.propose(bytes("a"), bytes("1,"), TIMEOUT));
     }
 
     /** Crashes a host that has caught up, and returns another. */
