@@ -32,7 +32,7 @@ final class ShardsRun {
     private static final int DOCUMENT_BYTES = 4_000;
     private static final int SMALL_BYTES = 100;
     private static final int OUTSTANDING = 256;
-    private static final int LIGHT_LOAD_PER_SECOND = 1_000;
+    private static final int LIGHT_LOAD_PER_SECOND = 200;
     private static final Duration WARM_UP = Duration.ofSeconds(10);
     private static final Duration MEASURED = Duration.ofSeconds(10);
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -73,7 +73,7 @@ final class ShardsRun {
                     number -> shards.propose(nameOf(number), random(DOCUMENT_BYTES), Hosts.TIMEOUT),
                     () -> left.getAndDecrement() > 0);
             double writeMbPerS = DOCUMENTS * (double) DOCUMENT_BYTES * 1e3 / (System.nanoTime() - startNs);
-            lightLoad(shards, within(WARM_UP));
+            lightLoad(shards, within(WARM_UP.multipliedBy(3))); // the compactions catch up
             double restMs = percentile(lightLoad(shards, within(MEASURED)), number -> true, 0.99);
 
             startNs = System.nanoTime();
