@@ -5,6 +5,7 @@ import io.flotilla.RepairPlan;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.server.ServerRecord.Origin;
+import io.flotilla.spi.LockFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,6 +15,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Works on the directory of a server that does not run. It needs none of the application's classes, and no network.
@@ -23,6 +25,9 @@ import java.util.stream.Collectors;
  * @since 0.7
  */
 public final class StoppedServer {
+    /** Keeps a second restore out, also before the first has opened the log. */
+    private static final String RESTORE_LOCK = "restore.lock";
+
     private StoppedServer() {}
 
     /** Opens the directory to inspect, repair or discard replicas. Refuses one in which no server has run. */
@@ -78,15 +83,44 @@ public final class StoppedServer {
             throw new FlotillaException.InvalidRequest("server " + settings.id() + " is not in initial.members "
                     + members + "; restore on those, and let this one join afterwards");
         }
-        ServerRecord record = ServerRecord.read(settings);
-        if (record == null || record.restore() == null) {
-            requireEmpty(settings);
-        }
+        readEarlierRestore(settings);
         Backup backup = Backup.verify(directory, progress);
         if (backup.deployment().equals(settings.deployment())) {
             throw new FlotillaException.InvalidRequest("the backup is of deployment " + settings.deployment()
                     + "; give the restored cluster a new name, so that no old server or client can reach it");
         }
+        progress.accept("the backup is intact");
+        try {
+            DurableFiles.createDirectories(settings.directory());
+            try (LockFile lock = LockFile.tryLock(settings.directory().resolve(RESTORE_LOCK))) {
+                if (lock == null) {
+                    throw new FlotillaException.BadDirectory(
+                            "another restore is writing to " + settings.directory() + "; wait for it", null);
+                }
+                fill(settings, members, backup, directory, progress);
+            }
+        } catch (IOException e) {
+            throw new FlotillaException.BadDirectory(
+                    "cannot write to directory " + settings.directory() + ": " + e
+                            + "; check its permissions and space",
+                    e);
+        }
+        return backup;
+    }
+
+    /** Returns null if the directories are empty, and throws if anything but a restore has filled them. */
+    private static @Nullable ServerRecord readEarlierRestore(ServerSettings settings) {
+        ServerRecord record = ServerRecord.read(settings);
+        if (record == null || record.restore() == null) {
+            requireEmpty(settings);
+        }
+        return record;
+    }
+
+    private static void fill(
+            ServerSettings settings, List<String> members, Backup backup, Path directory, Consumer<String> progress) {
+        // A server or another restore may have used the directory during the verification, which can take hours.
+        ServerRecord record = readEarlierRestore(settings);
         var restore =
                 new ServerRecord.Restore(backup.id(), members, backup.requiredVersion(), backup.destroyedGroups());
         if (record != null && (!restore.equals(record.restore()) || record.joined())) {
@@ -103,7 +137,6 @@ public final class StoppedServer {
                 ServerRecord.of(settings, Origin.RESTORED, restore).write(settings);
             }
         }
-        return backup;
     }
 
     /** Every server derives the same members for a group, from the manifest and the initial members alone. */
@@ -140,6 +173,7 @@ public final class StoppedServer {
                 throw new FlotillaException.BadDirectory("cannot read directory " + each + ": " + e, e);
             }
             names.removeIf(name -> name.equals(ServerRecord.NAME + DurableFiles.TEMPORARY)
+                    || name.equals(RESTORE_LOCK)
                     || each.resolve(name).equals(settings.stateDirectory()));
             if (!names.isEmpty()) {
                 throw new FlotillaException.BadDirectory(

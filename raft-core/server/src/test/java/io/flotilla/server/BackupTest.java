@@ -148,6 +148,26 @@ class BackupTest {
         }
     }
 
+    @Test
+    @Tag("slow")
+    void directoryThatIsUsedDuringTheVerificationIsLeftAlone() {
+        takeBackup();
+        try (TestCluster next = new TestCluster(root, "new")) {
+            ServerSettings settings = next.settings("a").build();
+            Consumer<String> startServer = line -> {
+                if (line.equals("the backup is intact")) {
+                    next.startReady("a").write(1);
+                    next.stop("a");
+                }
+            };
+
+            assertThatThrownBy(() -> StoppedServer.restore(settings, backup, startServer))
+                    .hasMessageContaining("overwrites nothing");
+
+            assertThat(next.startReady("a").count(1)).isEqualTo(1);
+        }
+    }
+
     private Backup takeBackup() {
         try (TestCluster alone = new TestCluster(root, "old").startReady("a")) {
             alone.write(GROUPS);
