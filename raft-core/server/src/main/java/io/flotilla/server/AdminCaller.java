@@ -8,6 +8,8 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Makes an {@link AdminCall}. It reaches a named server directly if it can, and otherwise through any other. */
@@ -60,14 +62,40 @@ final class AdminCaller {
         return probe.direct;
     }
 
-    /** Repeats an idempotent call while its failures are transient, and throws the last one at the deadline. Blocks. */
+    /** Repeats a call that changes nothing while its failures are transient, and throws the last at the deadline. */
     static <R> R retry(Deadline deadline, Supplier<CompletableFuture<R>> call) {
+        return repeat(deadline, call, failure -> Outcome.NOT_APPLIED);
+    }
+
+    /** As {@link #retry}, for an idempotent change. Its outcome is unknown if that of any attempt was. */
+    static <R> R change(Deadline deadline, Supplier<CompletableFuture<R>> call) {
+        AtomicBoolean unknown = new AtomicBoolean();
+        return repeat(deadline, call, failure -> {
+            unknown.compareAndSet(false, failure.outcome() != Outcome.NOT_APPLIED);
+            return unknown.get() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
+        });
+    }
+
+    /** As {@link #retry}, for a question about a change that has begun, and that goes on without an answer. */
+    static <R> R watch(Deadline deadline, Supplier<CompletableFuture<R>> call) {
+        return repeat(deadline, call, failure -> Outcome.UNKNOWN);
+    }
+
+    /** {@code outcomeAfter} gets each transient failure, and returns the outcome of the whole operation. Blocks. */
+    private static <R> R repeat(
+            Deadline deadline, Supplier<CompletableFuture<R>> call, Function<FlotillaException, Outcome> outcomeAfter) {
         while (true) {
             try {
                 return Await.get(call.get());
             } catch (FlotillaException e) {
-                if (!Await.isTransient(e) || deadline.hasPassed()) {
+                if (!Await.isTransient(e)) {
                     throw e;
+                }
+                Outcome outcome = outcomeAfter.apply(e);
+                if (deadline.hasPassed()) {
+                    throw outcome == e.outcome()
+                            ? e
+                            : new FlotillaException.Unavailable(outcome, String.valueOf(e.getMessage()), e);
                 }
                 Await.pause(PAUSE);
             }
@@ -79,6 +107,12 @@ final class AdminCaller {
         static Deadline after(Duration timeout) {
             Duration capped = timeout.compareTo(Duration.ofDays(365)) > 0 ? Duration.ofDays(365) : timeout;
             return new Deadline(System.nanoTime() + capped.toNanos());
+        }
+
+        /** This deadline, or the end of {@code limit} from now if that is earlier. */
+        Deadline atMost(Duration limit) {
+            Deadline other = after(limit);
+            return other.atNs - atNs < 0 ? other : this;
         }
 
         boolean hasPassed() {

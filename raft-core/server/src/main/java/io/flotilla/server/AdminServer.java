@@ -156,7 +156,11 @@ final class AdminServer {
             return new AdminCall.Risk("without " + id + ", each group has " + next.replicas() + " copies in place of "
                     + config.replicas() + ", and survives fewer failures; add a server first");
         }
-        Await.get(ServiceState.removing(id).store(host, timeout));
+        if (!Await.get(ServiceState.removing(removed).store(host, timeout))
+                .removed()
+                .contains(id)) {
+            throw new FlotillaException.Busy("another server was removed at the same time; repeat the command");
+        }
         return new AdminCall.Risk("");
     }
 

@@ -293,8 +293,7 @@ final class BackupWriter {
     }
 
     private Deadline soon() {
-        Deadline limit = Deadline.after(GIVE_UP);
-        return limit.atNs() - deadline.atNs() < 0 ? limit : deadline;
+        return deadline.atMost(GIVE_UP);
     }
 
     private FlotillaException cannotWrite(IOException cause) {

@@ -1,6 +1,8 @@
 package io.flotilla.server;
 
+import static io.flotilla.server.AdminCaller.change;
 import static io.flotilla.server.AdminCaller.retry;
+import static io.flotilla.server.AdminCaller.watch;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.ConsistencyReport;
@@ -18,6 +20,7 @@ import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Operates a cluster of {@link ClusterServer}s through any of them. The tool {@code flotilla} is built on it.
@@ -25,7 +28,8 @@ import java.util.function.Function;
  * <p>Thread safe. Every method blocks, repeats its calls while servers fail or elect leaders, and throws a {@link
  * FlotillaException}; {@link FlotillaException.Unsupported} also if the hosts are not such servers. A timeout below
  * five seconds may be exceeded by one attempt. Long operations pass lines about their progress to a consumer, one at a
- * time. Those that change the cluster continue after a timeout, and another call resumes the wait.
+ * time. Those that change the cluster continue after a timeout, and another call resumes the wait. A removal
+ * or a new version that the cluster does not accept within 15 seconds, as without a quorum, fails whatever the timeout.
  *
  * <p>{@link #status}, {@link #groups}, {@link #group} and {@link #checkStop} need the role reader, and the others
  * administrator.
@@ -35,6 +39,9 @@ import java.util.function.Function;
 public final class ClusterAdmin {
     private static final Duration POLL = Duration.ofMillis(500);
     private static final Duration CHECK_STOP = Duration.ofSeconds(5);
+    /** A change is not offered for longer, so that it does not begin long after the operator has moved on. */
+    private static final Duration ACCEPT = Duration.ofSeconds(15);
+
     private static final int PAGE = 20_000;
 
     private final AdminCaller caller;
@@ -83,7 +90,11 @@ public final class ClusterAdmin {
         return status;
     }
 
-    /** Returns the application's groups, by id. It needs no quorum, but may then miss groups whose servers are down. */
+    /**
+     * Returns the application's groups, by id. It needs no quorum, but may then miss groups whose servers are down.
+     *
+     * @throws FlotillaException.Unavailable if the server that answers is not part of a cluster yet
+     */
     public List<GroupStatus> groups(Duration timeout) {
         Deadline deadline = Deadline.after(timeout);
         List<GroupStatus> all = new ArrayList<>();
@@ -107,7 +118,10 @@ public final class ClusterAdmin {
      * {@link io.flotilla.NodeHost#checkStop}. Throws if the server does not answer.
      */
     public SortedMap<Long, String> checkStop(String server, Duration timeout) {
-        return onServer(server, timeout, deadline -> caller.on(server, AdminCall.CHECK_STOP, Request.NONE, CHECK_STOP))
+        return onServer(
+                        server,
+                        timeout,
+                        soon -> retry(soon, () -> caller.on(server, AdminCall.CHECK_STOP, Request.NONE, CHECK_STOP)))
                 .byGroup();
     }
 
@@ -120,7 +134,7 @@ public final class ClusterAdmin {
         Deadline deadline = Deadline.after(timeout);
         List<Long> led;
         do {
-            led = onServer(server, timeout, any -> caller.on(server, AdminCall.DRAIN, Request.NONE, deadline.attempt()))
+            led = changeOn(server, timeout, () -> caller.on(server, AdminCall.DRAIN, Request.NONE, deadline.attempt()))
                     .groups();
             Await.pause(led.isEmpty() ? Duration.ZERO : POLL);
         } while (!led.isEmpty() && !deadline.hasPassed());
@@ -129,7 +143,8 @@ public final class ClusterAdmin {
 
     /** Lets a drained server lead again. */
     public void undrain(String server, Duration timeout) {
-        onServer(server, timeout, deadline -> caller.on(server, AdminCall.UNDRAIN, Request.NONE, deadline.attempt()));
+        Duration attempt = Deadline.after(timeout).attempt();
+        changeOn(server, timeout, () -> caller.on(server, AdminCall.UNDRAIN, Request.NONE, attempt));
     }
 
     /**
@@ -143,7 +158,7 @@ public final class ClusterAdmin {
     public Optional<String> remove(String server, boolean force, Duration timeout, Consumer<String> progress) {
         Deadline deadline = Deadline.after(timeout);
         Request request = new Request("", 1, 0, 0, server, List.of(), force);
-        String risk = retry(deadline, () -> caller.onAny(AdminCall.REMOVE, request, deadline.attempt()))
+        String risk = change(deadline.atMost(ACCEPT), () -> caller.onAny(AdminCall.REMOVE, request, deadline.attempt()))
                 .text();
         if (!risk.isEmpty()) {
             return Optional.of(risk);
@@ -190,7 +205,7 @@ public final class ClusterAdmin {
             changes.accept(line);
             deadline.check(line);
             Await.pause(POLL);
-            state = retry(deadline, () -> caller.on(server, AdminCall.REBUILDS, Request.NONE, deadline.attempt()));
+            state = watch(deadline, () -> caller.on(server, AdminCall.REBUILDS, Request.NONE, deadline.attempt()));
             if (!state.job().equals(job)) {
                 throw new FlotillaException.Unavailable(
                         Outcome.UNKNOWN,
@@ -204,7 +219,7 @@ public final class ClusterAdmin {
     /** Starts a server's quarantined replicas again, and those that have failed to start. Fix the cause first. */
     public Resumed resume(String server, Duration timeout) {
         AdminCall.Resumed answer =
-                onServer(server, timeout, deadline -> caller.on(server, AdminCall.RESUME, Request.NONE, timeout));
+                changeOn(server, timeout, () -> caller.on(server, AdminCall.RESUME, Request.NONE, timeout));
         return new Resumed(answer.started(), answer.failures());
     }
 
@@ -216,7 +231,9 @@ public final class ClusterAdmin {
      */
     public void requireVersion(int version, Duration timeout, Consumer<String> progress) {
         Deadline deadline = Deadline.after(timeout);
-        retry(deadline, () -> caller.onAny(AdminCall.REQUIRE_VERSION, Request.of(version, ""), deadline.attempt()));
+        change(
+                deadline.atMost(ACCEPT),
+                () -> caller.onAny(AdminCall.REQUIRE_VERSION, Request.of(version, ""), deadline.attempt()));
         await(deadline, progress, status -> {
             List<String> waiting = status.servers().stream()
                     .filter(server -> server.up()
@@ -251,11 +268,15 @@ public final class ClusterAdmin {
                 .groups();
     }
 
+    private <R> R changeOn(String server, Duration timeout, Supplier<CompletableFuture<R>> call) {
+        return onServer(server, timeout, soon -> change(soon, call));
+    }
+
     /** Calls a named server. One that is down fails the call within seconds, whatever the timeout. */
-    private <R> R onServer(String server, Duration timeout, Function<Deadline, CompletableFuture<R>> call) {
+    private <R> R onServer(String server, Duration timeout, Function<Deadline, R> callUntil) {
         Deadline deadline = Deadline.after(timeout);
         try {
-            return retry(Deadline.after(Duration.ofSeconds(2)), () -> call.apply(deadline));
+            return callUntil.apply(Deadline.after(Duration.ofSeconds(2)));
         } catch (FlotillaException.Unavailable e) {
             requireKnown(server, deadline);
             throw e;
@@ -280,7 +301,7 @@ public final class ClusterAdmin {
         Consumer<String> changes = distinct(progress);
         while (true) {
             ClusterStatus status =
-                    retry(deadline, () -> CompletableFuture.completedFuture(status(AdminCaller.ATTEMPT)));
+                    watch(deadline, () -> CompletableFuture.completedFuture(status(AdminCaller.ATTEMPT)));
             Optional<String> line = status.replicas() == 0 && status.groups() == 0
                     ? Optional.of("server " + status.answeredBy() + " knows no cluster")
                     : remaining.apply(status);

@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 
 /**
  * What the servers of a cluster store in their own group. A command is another such state, which is merged in. So all
@@ -27,7 +26,8 @@ import java.util.stream.Stream;
  * @param complete whether those groups were created, and the destroyed ids of a backup recorded
  * @param backupId the backup from which the cluster was restored; empty for none
  * @param requiredVersion the application version that every group must require
- * @param removed the servers that may not add themselves again
+ * @param removed the servers that may not add themselves again. A command's list is ignored unless it has all the
+ *     stored ones, because the risk of a removal was judged without those that it lacks
  */
 record ServiceState(int firstGroups, boolean complete, String backupId, int requiredVersion, List<String> removed) {
     static final ServiceState EMPTY = new ServiceState(-1, false, "", 0, List.of());
@@ -42,42 +42,45 @@ record ServiceState(int firstGroups, boolean complete, String backupId, int requ
         return new ServiceState(-1, false, "", version, List.of());
     }
 
-    static ServiceState removing(String id) {
-        return new ServiceState(-1, false, "", 0, List.of(id));
+    static ServiceState removing(List<String> allRemoved) {
+        return new ServiceState(-1, false, "", 0, allRemoved);
     }
 
     /** A linearizable read. Fails with {@code Unavailable} while the group does not exist. */
     static CompletableFuture<ServiceState> read(NodeHost host, Duration timeout) {
-        return decoded(host.query(ClusterServer.SERVER_GROUP, new byte[0], timeout));
+        return decoded(host.query(ClusterServer.SERVER_GROUP, new byte[0], timeout), false);
     }
 
     /** Merges this state into the stored one, and returns the result. */
     CompletableFuture<ServiceState> store(NodeHost host, Duration timeout) {
-        return decoded(host.propose(ClusterServer.SERVER_GROUP, Json.encode(this), timeout)
-                .thenApply(result -> Objects.requireNonNull(result.data())));
+        return decoded(
+                host.propose(ClusterServer.SERVER_GROUP, Json.encode(this), timeout)
+                        .thenApply(result -> Objects.requireNonNull(result.data())),
+                true);
     }
 
-    private static CompletableFuture<ServiceState> decoded(CompletableFuture<byte[]> answer) {
+    private static CompletableFuture<ServiceState> decoded(CompletableFuture<byte[]> answer, boolean isWrite) {
         return answer.handle((bytes, cause) -> {
             if (cause != null) {
                 FlotillaException failure = Await.unwrap(cause);
                 throw new FlotillaException.Unavailable(
-                        Outcome.UNKNOWN, "the servers' own group does not answer: " + failure.getMessage(), failure);
+                        isWrite ? failure.outcome() : Outcome.NOT_APPLIED,
+                        "the servers' own group does not answer: " + failure.getMessage(),
+                        failure);
             }
             return Json.decode(bytes, ServiceState.class);
         });
     }
 
-    private ServiceState merge(ServiceState other) {
+    ServiceState merge(ServiceState other) {
         return new ServiceState(
                 firstGroups >= 0 ? firstGroups : other.firstGroups,
                 complete || other.complete,
                 firstGroups >= 0 ? backupId : other.backupId,
                 Math.max(requiredVersion, other.requiredVersion),
-                Stream.concat(removed.stream(), other.removed.stream())
-                        .distinct()
-                        .sorted()
-                        .toList());
+                other.removed.containsAll(removed)
+                        ? other.removed.stream().sorted().toList()
+                        : removed);
     }
 
     private static final class Machine implements StateMachine {

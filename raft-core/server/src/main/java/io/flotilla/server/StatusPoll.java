@@ -1,7 +1,9 @@
 package io.flotilla.server;
 
+import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
 import io.flotilla.NodeHost;
+import io.flotilla.Outcome;
 import io.flotilla.model.MemberRole;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.GroupCondition;
@@ -73,6 +75,12 @@ record StatusPoll(ServerParts server, LocalReport local) {
     }
 
     AdminCall.Groups groups(long firstId, int limit) {
+        if (server.host().placement().cached() == null) {
+            throw new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED,
+                    "server " + server.id() + " is not part of a cluster yet; flotilla status says why",
+                    null);
+        }
         Found found = find();
         return new AdminCall.Groups(found.groups.stream()
                 .filter(group -> group.groupId() >= firstId)
