@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
         name = "certs",
         description = {
             "Create a CA, and certificates for servers and clients that last a year.",
-            "Existing files are kept, so run it again to add some."
+            "Existing files are kept, so run it again to add some. Exits with 1 if one needs replacing."
         },
         footerHeading = "%nExample:%n",
         footer = "  flotilla certs pki --deployment=orders --servers=a=10.0.0.1,b=b.example.org --clients=web,ops")
@@ -72,6 +72,6 @@ final class CertsCommand extends Action {
                         ? "All files exist already; delete a certificate and its key to renew them."
                         : "Wrote to " + directory + ": " + String.join(" ", written)
                                 + ". Keep ca.key off the servers.");
-        return 0;
+        return report.warnings().isEmpty() ? 0 : Flotilla.PROBLEM;
     }
 }

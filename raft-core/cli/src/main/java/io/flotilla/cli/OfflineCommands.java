@@ -9,6 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -63,12 +66,23 @@ final class OfflineCommands {
         @Option(names = "--force", description = "Go ahead. Without it, only the plan and the risk are shown.")
         boolean force;
 
+        /** The plans of the chosen groups that the server has. */
         final List<RepairPlan> chosen(StoppedHost host) {
             if (all == !ids.isEmpty()) {
                 throw new FlotillaException.InvalidRequest(
                         "name the groups, or give --all; flotilla inspect lists them");
             }
-            return all ? host.plans() : ids.stream().distinct().map(host::plan).toList();
+            Set<Long> named = Set.copyOf(ids);
+            return host.plans().stream()
+                    .filter(plan -> all || named.contains(plan.groupId()))
+                    .toList();
+        }
+
+        /** The named groups that the server lacks. */
+        final SortedSet<Long> absent(List<RepairPlan> chosen) {
+            SortedSet<Long> absent = new TreeSet<>(ids);
+            chosen.forEach(plan -> absent.remove(plan.groupId()));
+            return absent;
         }
 
         final int showRisk(List<Replica> replicas, String risk) {
@@ -127,8 +141,13 @@ final class OfflineCommands {
     static final class Repair extends Risky {
         @Override
         int run(StoppedHost host, ServerSettings settings) {
+            List<RepairPlan> chosen = chosen(host);
+            if (!absent(chosen).isEmpty()) {
+                throw new FlotillaException.InvalidRequest("server " + settings.id() + " has no replica of the groups "
+                        + absent(chosen) + "; flotilla inspect lists its groups");
+            }
             // A group that it already has alone needs nothing, so the command can be repeated after a crash.
-            List<RepairPlan> plans = chosen(host).stream()
+            List<RepairPlan> plans = chosen.stream()
                     .filter(plan -> !List.copyOf(plan.before().all().values()).equals(List.of(settings.id())))
                     .toList();
             List<Replica> replicas = plans.stream()
@@ -158,9 +177,14 @@ final class OfflineCommands {
     static final class Discard extends Risky {
         @Override
         int run(StoppedHost host, ServerSettings settings) {
+            // A group that it lacks needs nothing, so the command can be repeated after a crash.
+            List<RepairPlan> chosen = chosen(host);
+            if (!absent(chosen).isEmpty()) {
+                progress("server " + settings.id() + " has no replica of the groups " + absent(chosen));
+            }
             List<Replica> replicas =
-                    chosen(host).stream().map(plan -> Replica.of(plan, "")).toList();
-            if (!force) {
+                    chosen.stream().map(plan -> Replica.of(plan, "")).toList();
+            if (!force && !replicas.isEmpty()) {
                 return showRisk(
                         replicas,
                         "this deletes these copies and their votes. A group without a majority on other servers stops, and"

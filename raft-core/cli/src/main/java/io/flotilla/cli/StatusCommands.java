@@ -105,8 +105,12 @@ final class StatusCommands {
             return table;
         }
 
-        private static List<String> problems(ClusterStatus status) {
+        private List<String> problems(ClusterStatus status) {
             List<String> lines = new ArrayList<>(status.problems());
+            if (ready != null
+                    && status.servers().stream().noneMatch(server -> server.id().equals(ready))) {
+                lines.add(0, "there is no server " + ready + "; check its id, or its log if it should have joined");
+            }
             for (ClusterStatus.Server server : status.servers()) {
                 if (!server.moves().isEmpty()) {
                     lines.add(server.id()

@@ -44,6 +44,44 @@ class ToolTest {
     }
 
     @Test
+    void certificateOfAnotherDeploymentIsAProblem() {
+        run(0, "certs", root.toString(), "--deployment=old", "--clients=ops");
+        assertThat(run(1, "certs", root.toString(), "--deployment=new", "--clients=ops"))
+                .contains("another deployment");
+    }
+
+    @Test
+    @Tag("slow")
+    void serverWithoutAClusterPassesNoCheckAndBeginsNothing() {
+        try (TestCluster cluster = new TestCluster(root, "orders", "a")) {
+            cluster.start("a");
+            environment.putAll(Map.of("FLOTILLA_DEPLOYMENT", "orders", "FLOTILLA_SEEDS", cluster.address("a")));
+
+            assertThat(run(4, "groups", "--timeout=1s")).contains("not part of a cluster");
+            assertThat(run(1, "status", "--ready=z")).contains("there is no server z");
+            run(4, "backup", root + "/backup", "--timeout=1s");
+            run(4, "require-version", "1");
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void discardCanBeRepeatedAndRepairNamesAbsentGroups() throws IOException {
+        try (TestCluster cluster = new TestCluster(root, "orders").startReady("a")) {
+            cluster.write(1);
+            cluster.write(2);
+            cluster.stop("a");
+            environment.put(
+                    "FLOTILLA_SETTINGS",
+                    settings(cluster, "orders", "a", List.of(), "").toString());
+            run(0, "discard", "1", "--force");
+
+            assertThat(run(0, "discard", "1", "2", "--force")).contains("Discarded 1 replicas");
+            assertThat(run(2, "repair", "2", "--force")).contains("no replica of the groups [2]");
+        }
+    }
+
+    @Test
     @Tag("slow")
     void rolesApplyOverTls() throws IOException {
         String pki = root.resolve("pki").toString();

@@ -286,7 +286,9 @@ public final class ServerSettings {
         public ServerSettings build() {
             ServerSettings settings = new ServerSettings(this);
             List<String> problems = new ArrayList<>();
-            if (settings.isStandalone() && !settings.listenAddress.matches(LOOPBACK)) {
+            if (!settings.listenAddress.matches(".+:[0-9]+")) {
+                problems.add("the server's address must be host:port, not " + settings.listenAddress);
+            } else if (settings.isStandalone() && !settings.listenAddress.matches(LOOPBACK)) {
                 problems.add("initial.members is not set, so the server would run alone, which needs a loopback address"
                         + " and not " + settings.listenAddress + "; set initial.members, or seeds to join a cluster");
             }

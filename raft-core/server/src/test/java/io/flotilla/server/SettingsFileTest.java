@@ -108,6 +108,8 @@ class SettingsFileTest {
         assertThatThrownBy(() -> load("id = a", Map.of())).hasMessageContaining("directory is not set");
         assertThatThrownBy(() -> load("directory = d\nlisten = 10.0.0.1:7001", Map.of()))
                 .hasMessageContaining("set initial.members");
+        assertThatThrownBy(() -> load("directory = d\nlisten = 127.0.0.1", Map.of()))
+                .hasMessageContaining("host:port, not 127.0.0.1");
         assertThatThrownBy(() -> load(CLUSTER.replace("id = a", ""), Map.of())).hasMessageContaining("id is not set");
         assertThatThrownBy(() -> load(CLUSTER.replace("id = a", "id = A"), Map.of()))
                 .hasMessageContaining("server A is not in initial.members [a, b]");
