@@ -52,11 +52,19 @@ final class ReplicaCommands {
                     progress("checked " + (i + 1) + " of " + all.size() + " groups");
                 }
             }
+            // Without a quorum, the list lacks the groups that only such servers have.
+            List<String> down = admin.status(SHORT).servers().stream()
+                    .filter(server -> ids.isEmpty() && !server.up())
+                    .map(ClusterStatus.Server::id)
+                    .toList();
             print(
-                    Map.of("checked", all.size(), "problems", problems),
+                    Map.of("checked", all.size(), "problems", problems, "down", down),
                     byGroup(problems),
+                    down.stream()
+                            .map(id -> "server " + id + " is down, so none of its replicas was compared")
+                            .toList(),
                     (all.size() - problems.size()) + " of " + all.size() + " groups have equal replicas.");
-            return problems.isEmpty() ? 0 : Flotilla.PROBLEM;
+            return problems.isEmpty() && down.isEmpty() ? 0 : Flotilla.PROBLEM;
         }
 
         private String check(ClusterAdmin admin, long id) {

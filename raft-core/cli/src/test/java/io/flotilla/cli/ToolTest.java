@@ -143,6 +143,7 @@ class ToolTest {
             cluster.stop("b", "c");
             assertThat(run(1, "status")).contains("server b is down");
             run(4, "check-stop", "b");
+            assertThat(run(1, "check", "--timeout=1s")).contains("server b is down, so none");
             cluster.stop("a");
             run(4, "status", "--timeout=1s");
             assertThat(run(0, "inspect")).contains("has 6 replicas", "the metadata group");

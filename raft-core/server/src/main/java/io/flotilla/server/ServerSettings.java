@@ -302,6 +302,9 @@ public final class ServerSettings {
                 problems.add("server " + id + " is not in initial.members " + settings.initialMembers.keySet()
                         + "; correct its id, or set listen so that it joins them");
             }
+            if (settings.directory.startsWith(settings.stateDirectory)) {
+                problems.add("state.directory must not contain directory " + settings.directory + "; omit it");
+            }
             if (replicas < 1 || replicas > 31) {
                 problems.add("replicas must be within 1..31, not " + replicas);
             }

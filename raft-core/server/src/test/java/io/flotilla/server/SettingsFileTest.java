@@ -94,6 +94,7 @@ class SettingsFileTest {
             tls.ca = ca.pem                 | TLS needs all of
             insecure = yes                  | insecure: it must be true or false
             state.directory = ~/state       | not expanded
+            state.directory = /             | must not contain directory
             clients.admins = CN=ops         | the name of a client
             listen = 7001                   | must be host:port
             """)
