@@ -59,7 +59,9 @@ final class ServiceCluster implements AutoCloseable {
         }
         this.client = connect(settings());
         // Ctrl-C does not reach another session.
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly)));
+        Runtime.getRuntime()
+                .addShutdownHook(
+                        new Thread(() -> ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly)));
     }
 
     /** Opens a client of the cluster that has this server. */
