@@ -93,7 +93,7 @@ class DecoderTest {
     }
 
     @Test
-    void aTruthThatIsNeitherYesNorNoIsRefused() {
+    void invalidBooleanIsRefused() {
         byte[] vote = Frames.of(FrameType.CONTROL, List.of(new VoteResponse(1, UID, 2, 1, 3, true)));
         assertBad(changed(vote, vote.length - 1, 2), "a boolean must be 0 or 1, found 2");
         byte[] answer = answer(new HostResponse.ProposeOk(1, 2, 3, 4, null));

@@ -32,7 +32,7 @@ class FrameProperties {
     }
 
     @Property(tries = 200)
-    void aFrameThatIsCutOffIsBadOrAnEarlierEnd(@ForAll long seed, @ForAll @IntRange(min = 1, max = 8) int count) {
+    void truncatedFrameIsRejectedOrEndsEarly(@ForAll long seed, @ForAll @IntRange(min = 1, max = 8) int count) {
         List<Message> messages = messages(seed, count);
         byte[] frame = Frames.of(FrameType.MESSAGES, messages);
         UnsafeBuffer buffer = new UnsafeBuffer(frame);
@@ -54,7 +54,7 @@ class FrameProperties {
     }
 
     @Property(tries = 2_000)
-    void aFlippedBitBehindTheChecksumIsAValueOrABadFrame(
+    void flippedBitWithAValidChecksumDecodesOrIsABadFrame(
             @ForAll long seed, @ForAll @IntRange(min = 1, max = 4) int count, @ForAll @IntRange(min = 0) int bit) {
         byte[] frame = Frames.of(FrameType.MESSAGES, messages(seed, count));
         flip(frame, bit);

@@ -62,7 +62,7 @@ class GoldenBytesTest {
     }
 
     @Test
-    void everyKindOfMessageIsAmongThem() {
+    void goldenBytesCoverEveryMessageKind() {
         assertThat(messages()).extracting(Message::kind).containsExactlyInAnyOrder(MessageKind.values());
     }
 

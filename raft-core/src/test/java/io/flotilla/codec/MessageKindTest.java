@@ -33,7 +33,7 @@ class MessageKindTest {
     /** Two of them, so that a length that is too short for the fields shows. */
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "REPLICATE")
-    void aRunOfAnyKindHasItsLengthAndKeepsEveryField(MessageKind kind) throws BadFrameException {
+    void messagesOfEveryKindRoundTrip(MessageKind kind) throws BadFrameException {
         List<Message> run = List.of(any.ofKind(kind), any.ofKind(kind));
         byte[] frame = Frames.of(FrameType.CONTROL, run);
         assertThat(frame).hasSize(FrameCodec.HEADER_LENGTH + RecordWalker.HEADER_LENGTH + 2 * kind.length());

@@ -20,7 +20,7 @@ class ReceiptTest {
             HexFormat.of().parseHex("44000000010a0000373cabba" + REQUEST_FIELDS + "06000000000000000700000000000000");
 
     @Test
-    void theBytesAreFixed() throws BadFrameException {
+    void encodingMatchesTheGoldenBytes() throws BadFrameException {
         assertThat(TestFrames.bytes(RECEIPT.request().encode())).isEqualTo(request);
         assertThat(TestFrames.bytes(RECEIPT.encode())).isEqualTo(receipt);
         assertThat(Receipt.Request.decode(new UnsafeBuffer(request), 0, request.length))

@@ -98,7 +98,7 @@ class StoredProperties {
 
     /** The reason comes from an exception in user code. The quarantine must be stored whatever that text is. */
     @Example
-    void aReasonThatIsTooLongIsStoredWithoutItsEnd() {
+    void longReasonIsTruncated() {
         byte[] bytes = RecordCodec.encode(new QuarantineRecord(1, 2, "r".repeat(3_000)));
         assertThat(RecordCodec.decode(bytes, QuarantineRecord.class))
                 .isEqualTo(new QuarantineRecord(1, 2, "r".repeat(Limits.MAX_REASON_BYTES)));

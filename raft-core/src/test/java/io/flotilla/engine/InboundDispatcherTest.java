@@ -211,7 +211,7 @@ class InboundDispatcherTest {
      * fault.
      */
     @Test
-    void anAnswerThatBelongsToNoWorkerIsLeftAlone() throws HandshakeRefusedException {
+    void responseForAnUnknownWorkerIsIgnored() throws HandshakeRefusedException {
         FrameWriter writer = new FrameWriter();
         writer.begin(FrameType.RESPONSE);
         writer.add(new HostResponse.TransferOk(Long.MAX_VALUE));

@@ -51,14 +51,14 @@ class StepWorkerInboxTest {
 
     /** Timers and callers have their turn between. */
     @Test
-    void aTurnDoesNotTakeAllOfAFlood() {
+    void oneIterationDoesNotDrainAFullInbox() {
         offerUntilFull(10);
         assertThat(worker.doWork()).isPositive();
         assertThat(waitingBytes()).isPositive();
     }
 
     @Test
-    void aFewLargeFramesFillItAsWell() {
+    void largeFramesFillTheInbox() {
         int bytes = 16 << 20;
         int taken = offerUntilFull(bytes);
         assertThat(taken).isBetween(1, 16);

@@ -35,7 +35,7 @@ class CheckHistoryTest {
     }
 
     @Test
-    void theFirstBadKeyIsExplainedAndNoOther() throws IOException {
+    void onlyTheFirstBadKeyIsExplained() throws IOException {
         String bad =
                 READ.formatted("y", "y", "q") + READ.formatted("z", "z", "q").replace(":2,", ":3,");
         assertThat(run(file(WRITE.formatted("x") + bad.replace("\"time\":3", "\"time\":2"))))

@@ -69,7 +69,7 @@ class GrowthTest {
     }
 
     @Test
-    void aWriteBeginsAgain() throws Exception {
+    void writeResetsAnAppendedValue() throws Exception {
         append(1, "ab");
         add(1, EventType.INVOKE, Function.WRITE, "b");
         read(2, "b");

@@ -76,7 +76,7 @@ class HistoryReaderTest {
     }
 
     @Test
-    void aByteOrderMarkIsNoPartOfTheHistoryAndUtf16IsNamed() throws Exception {
+    void byteOrderMarkIsSkippedAndUtf16IsReported() throws Exception {
         assertThat(read("\ufeff" + FIRST).byKey()).hasSize(1);
         for (String mark : List.of("", "\ufeff")) {
             for (String encoding : List.of("UTF-16LE", "UTF-16BE")) {
@@ -88,7 +88,7 @@ class HistoryReaderTest {
     }
 
     @Test
-    void aLineIsNotReadWithoutEnd() {
+    void lineLengthIsLimited() {
         byte[] bytes = new byte[HistoryReader.MAX_LINE_BYTES + 2];
         assertThatThrownBy(() -> HistoryReader.read(new ByteArrayInputStream(bytes)))
                 .hasMessage("line 1, column 1: expected a line of at most 16777216 bytes");

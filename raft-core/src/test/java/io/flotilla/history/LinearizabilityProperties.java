@@ -49,7 +49,7 @@ class LinearizabilityProperties {
 
     /** A relaxation of any range of events never refutes a linearizable history. */
     @Property(tries = 4_000, shrinking = ShrinkingMode.OFF, afterFailure = AfterFailureMode.SAMPLE_ONLY)
-    void aPartOfTheEventsRefutesNothingThatHasAnOrder(@ForAll long seed) {
+    void partialCheckNeverRejectsALinearizableHistory(@ForAll long seed) {
         List<Operation> operations = SmallHistories.of(seed);
         if (!BruteForceChecker.explains(operations)) {
             return;

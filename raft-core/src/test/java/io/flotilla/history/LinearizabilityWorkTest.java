@@ -56,7 +56,7 @@ class LinearizabilityWorkTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("shapes")
-    void aThousandOperationsOfFiftyProcessesNeedLittle(String name, List<Function> functions, int values) {
+    void largeHistoryExploresFewStates(String name, List<Function> functions, int values) {
         for (long seed = 1; seed <= 2; seed++) {
             var shape = new SimulatedRegister.Shape(1_000, 50, 1, functions, values, 10);
             Verdict verdict = check(SimulatedRegister.run(seed, shape));
@@ -68,7 +68,7 @@ class LinearizabilityWorkTest {
     /** The last read returns an early read's value, which is stale because values are unique. */
     @ParameterizedTest(name = "{0}")
     @MethodSource("newValues")
-    void aStaleReadAmongThemIsFound(String name, List<Function> functions, int values) {
+    void staleReadInALargeHistoryIsFound(String name, List<Function> functions, int values) {
         var shape = new SimulatedRegister.Shape(1_000, 50, 1, functions, values, 10);
         List<Event> events = new ArrayList<>(SimulatedRegister.run(1, shape));
         List<Integer> reads = IntStream.range(0, events.size())
@@ -132,7 +132,7 @@ class LinearizabilityWorkTest {
      * used up the budget.
      */
     @Test
-    void aLateContradictionOfFewLettersIsFound() {
+    void lateViolationAmongFewValuesIsFound() {
         var shape = new SimulatedRegister.Shape(1_000, 50, 1, List.of(READ, WRITE, APPEND), 5, 10);
         List<Event> events = new ArrayList<>(SimulatedRegister.run(2, shape));
         Event event = events.get(1_985);

@@ -50,7 +50,7 @@ class SweepTest {
     }
 
     @Test
-    void theShorterOneIsNotSeenLater() throws Exception {
+    void appendedValueCannotShrink() throws Exception {
         invokeRead(3);
         add(3, EventType.OK, Function.READ, "ab");
         invokeRead(4);
@@ -59,7 +59,7 @@ class SweepTest {
     }
 
     @Test
-    void aWriteBetweenThemMayHaveMadeTheOther() throws Exception {
+    void concurrentWriteExplainsTwoDifferentReads() throws Exception {
         invokeRead(3);
         add(5, EventType.INVOKE, Function.WRITE, "b");
         invokeRead(4);

@@ -14,7 +14,7 @@ class LogWriteTest {
     }
 
     @Test
-    void aLogBeginsAnewBehindACommittedEntryOnly() {
+    void logIsResetOnlyAtACommittedEntry() {
         assertThat(beginBehind(9, 2, 9).start()).isEqualTo(new LogStart(9, 2));
         assertThatThrownBy(() -> beginBehind(9, 2, 8))
                 .isInstanceOf(IllegalArgumentException.class)
@@ -25,7 +25,7 @@ class LogWriteTest {
     }
 
     @Test
-    void aWriteWithoutABeginningLetsTheLogGoOn() {
+    void logStartIsOptional() {
         assertThat(new LogWrite(KEY, 7, 1, null, 0, List.of(), 0).start()).isNull();
     }
 }

@@ -41,7 +41,7 @@ class Lz4BlocksTest {
     }
 
     @Test
-    void theOriginalIsReusedOnceAndThenReleased() {
+    void uncompressedBlockIsReusedOnce() {
         assertThat(compressed.decompress()).isSameAs(plain);
         assertThat(compressed.decompress()).isNotSameAs(plain);
         assertThat(entries(compressed)).isEqualTo(entries(plain));

@@ -36,7 +36,7 @@ public class MemoryBudgetLincheckTest {
     }
 
     @Test
-    void everyScheduleIsLikeAnOrder() {
+    void everyScheduleIsLinearizable() {
         check(2, 30, 2_000);
     }
 
@@ -45,7 +45,7 @@ public class MemoryBudgetLincheckTest {
      * costs milliseconds.
      */
     @Test
-    void everyScheduleOfThreeThreadsIsLikeAnOrder() {
+    void everyScheduleOfThreeThreadsIsLinearizable() {
         check(3, 10, 200);
     }
 

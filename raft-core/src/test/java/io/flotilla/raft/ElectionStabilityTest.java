@@ -37,7 +37,7 @@ class ElectionStabilityTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void aLineOfThreeKeepsItsLeaderAndCommits(long leader) {
+    void oneCutLinkKeepsTheLeaderAndCommits(long leader) {
         ProtocolCluster cluster = ProtocolCluster.ofVoters(3, 2);
         cluster.campaign(leader);
         cluster.lose(message -> message.from() + message.to() == 4);

@@ -16,7 +16,7 @@ class InflightsTest {
     private record Sent(long lastIndex, int length) {}
 
     @Test
-    void aWindowIsLikeAQueue() {
+    void windowMatchesAReferenceQueue() {
         for (int seed = 0; seed < 50; seed++) {
             Random random = new Random(seed);
             Inflights window = new Inflights(MAX_MESSAGES, MAX_BYTES);

@@ -66,7 +66,7 @@ class InterruptedChangeTest {
 
     @ParameterizedTest
     @EnumSource
-    void theGroupGoesOnWheneverItHappens(Change change) {
+    void groupSurvivesAnInterruptionAtEveryStep(Change change) {
         for (long slowDisk : change.victims) {
             for (int between = 1; between <= MOST_BETWEEN; between++) {
                 int moment = 1;

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class RepairTest {
     @Test
-    void aRepairIsSeenInEveryLaterTermAndNoElectionLooksLikeOne() {
+    void repairCountChangesOnlyWithARepair() {
         long first = Repair.nextTerm(17, 2);
         assertThat(first).isEqualTo(1_002_000_000L);
         long second = Repair.nextTerm(first + 5, 2);

@@ -15,7 +15,7 @@ class PendingProposalsTest {
     private final PendingProposals pending = new PendingProposals();
 
     @Test
-    void aBatchThatIsAppliedInPartsIsThereForEachOfThem() {
+    void partlyAppliedBatchStaysPending() {
         ProposalBatch first = batch(1, 3);
         ProposalBatch second = batch(4, 2);
         pending.onAppended(first);

@@ -47,7 +47,7 @@ class PendingReadsTest {
     }
 
     @Test
-    void aLostQuestionIsAskedAgainUnderANewName() {
+    void lostReadIndexRequestIsRetriedWithANewId() {
         ask();
         long lost = reads.issueBatch(10);
         assertThat(reads.retry(10, 20)).as("not older than that").isZero();
@@ -63,7 +63,7 @@ class PendingReadsTest {
 
     /** The network is slower than we are patient: the answer to the first question is as good as any. */
     @Test
-    void theLateAnswerToAQuestionThatWasAskedAgainServes() {
+    void lateResponseToARetriedRequestIsUsed() {
         ask();
         long late = reads.issueBatch(10);
         reads.retry(11, 20);
@@ -87,7 +87,7 @@ class PendingReadsTest {
     }
 
     @Test
-    void theFirstAnswerPlacesABatchAndLaterOnesDoNot() {
+    void onlyTheFirstResponseSetsTheReadIndex() {
         ask();
         long first = reads.issueBatch(10);
         ask();
@@ -128,7 +128,7 @@ class PendingReadsTest {
     }
 
     @Test
-    void aQuestionThatWasAnsweredIsNotAskedAgain() {
+    void answeredReadIndexRequestIsNotRetried() {
         ask();
         reads.onIndex(reads.issueBatch(0), 50);
         assertThat(reads.retry(1_000, 1_000)).isZero();

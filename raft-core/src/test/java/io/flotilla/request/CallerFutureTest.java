@@ -19,7 +19,7 @@ class CallerFutureTest {
     }
 
     @Test
-    void aResultBehindADeadlineIsNoError() {
+    void resultAfterTheDeadlineIsIgnored() {
         future.completeExceptionally(new TimeoutException("late"));
 
         future.answer("first");
@@ -28,7 +28,7 @@ class CallerFutureTest {
     }
 
     @Test
-    void aCallerMaySettleTheFutureItself() {
+    void callerMayCompleteTheFuture() {
         future.complete("the caller's own");
 
         future.answer("first");

@@ -45,7 +45,7 @@ public class ProposalLimitLincheckTest {
     }
 
     @Test
-    void everyScheduleIsLikeAnOrder() {
+    void everyScheduleIsLinearizable() {
         LinChecker.check(
                 ProposalLimitLincheckTest.class,
                 new StressOptions()

@@ -84,7 +84,7 @@ class ProposalLimitTest {
     }
 
     @Test
-    void aLimitBeyondAnyMemoryIsTaken() {
+    void hugeLimitIsAccepted() {
         ProposalLimit wide = new ProposalLimit(Long.MAX_VALUE, new MemoryBudget(Long.MAX_VALUE));
         assertThat(wide.tryAcquire(1L << 35)).isTrue();
         assertThat(wide.borrowedBytes()).isEqualTo(1L << 35);

@@ -35,7 +35,7 @@ class ReplicaMachineTest {
 
     @ParameterizedTest
     @ValueSource(bytes = {5, 10, 127, -128, -1})
-    void anEntryOfAnUnknownKindStopsTheMachineInsteadOfBeingPassedOver(byte unknown) {
+    void unknownEntryKindStopsTheStateMachine(byte unknown) {
         List<EntryBlock> blocks = List.of(block(EntryKind.COMMAND, 1, 1), block(unknown, 2, 1));
         assertThatThrownBy(() -> machine.apply(blocks, 1, 3, null))
                 .hasMessageContaining("kind " + unknown)

@@ -47,7 +47,7 @@ class SimAgentsTest {
     }
 
     @Test
-    void anAgentThatSleepsBetweenItsTurnsIsRight() {
+    void agentMaySleepBetweenIterations() {
         start(new Counting() {
             @Override
             long deadlineNs(long nowNs) {

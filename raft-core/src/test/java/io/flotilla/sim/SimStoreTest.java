@@ -70,7 +70,7 @@ class SimStoreTest {
     }
 
     @Test
-    void aSaveThatFailsAndIsLostIsNot() throws LogDbException {
+    void lostSaveIsNotDurable() throws LogDbException {
         store.save(batch(1, 1, 0));
         host.disk().failNextSave(FailedSave.LOST, LATER_NS);
         assertThatThrownBy(() -> store.save(batch(2, 2, 1))).isInstanceOf(LogDbException.class);
@@ -79,7 +79,7 @@ class SimStoreTest {
     }
 
     @Test
-    void aSaveThatFailsAndReachedTheDiskIs() {
+    void failedSaveThatReachedTheDiskIsDurable() {
         host.disk().failNextSave(FailedSave.WRITTEN, LATER_NS);
         assertThatThrownBy(() -> store.save(batch(1, 2, 1))).isInstanceOf(LogDbException.class);
         hasUpTo(1, 2);
@@ -87,7 +87,7 @@ class SimStoreTest {
     }
 
     @Test
-    void aSaveThatFindsNoSpaceIsNotAndTheFailureWaitsForTheNext() throws LogDbException {
+    void fullDiskDefersAnInjectedFailureToTheNextSave() throws LogDbException {
         host.disk().failNextSave(FailedSave.LOST, LATER_NS);
         host.disk().setFull(true);
         assertThatThrownBy(() -> store.save(batch(1, 1, 0))).isInstanceOf(StoreFullException.class);

@@ -44,7 +44,7 @@ class DamagedFileTest {
     private static final String SAME = "as it was";
 
     @Test
-    void aDamagedPageIsNeverReadAsSomethingElse(@TempDir Path directory) throws Exception {
+    void damagedPageNeverYieldsWrongData(@TempDir Path directory) throws Exception {
         List<String> said = new ArrayList<>();
         while (said.size() < PAGES * OFFSETS.length) {
             Process child = SavingChild.start(

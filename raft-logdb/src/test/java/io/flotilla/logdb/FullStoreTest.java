@@ -76,7 +76,7 @@ class FullStoreTest {
 
     /** LMDB reports EIO for a short write. */
     @Test
-    void aWriteTakenInPartIsAFullDiskOnlyWhereThereIsNoSpace() throws Exception {
+    void shortWriteMeansAFullDiskOnlyWithoutFreeSpace() throws Exception {
         try (SmallDisk disk = SmallDisk.mount(directory, DISK_MB)) {
             LmdbStore store = new LmdbStore(Files.createDirectories(disk.path().resolve("store")), MAP_BYTES);
             try {
@@ -97,7 +97,7 @@ class FullStoreTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aDiskThatOthersFilledLetsTheStoreOpenReadAndCompactAndWriteOnceThereIsSpace(boolean withFiles)
+    void storeOpensReadsAndCompactsOnAFullDisk(boolean withFiles)
             throws Exception {
         try (SmallDisk disk = SmallDisk.mount(directory, DISK_MB)) {
             Path store = disk.path().resolve("store");

@@ -17,7 +17,7 @@ import net.jqwik.api.Tag;
 @Tag("slow")
 class LmdbHistoryProperties {
     @Property(tries = 10, shrinking = ShrinkingMode.OFF)
-    void theStoreOnTheDiskIsLikeItsTwin(@ForAll long seed) throws LogDbException, IOException {
+    void storeOnDiskMatchesTheModel(@ForAll long seed) throws LogDbException, IOException {
         Path directory = Files.createTempDirectory("history");
         try {
             Compactor.Effort eager = new Compactor.Effort(0, 20_000);

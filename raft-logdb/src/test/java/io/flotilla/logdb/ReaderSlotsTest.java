@@ -108,7 +108,7 @@ class ReaderSlotsTest {
 
     /** A slot that LMDB touches for the first time would otherwise need space, and on a full disk end the process. */
     @Test
-    void noSlotNeedsSpace() throws Exception {
+    void readerSlotsNeedNoDiskSpace() throws Exception {
         try (SmallDisk disk = SmallDisk.mount(directory, DISK_MB)) {
             Path store = disk.path().resolve("store");
             try (LogDb db = LmdbLogDb.factory().open(store)) {

@@ -61,7 +61,7 @@ class SlotsInMemoryTest {
     }
 
     @Test
-    void aCopyOfADirectoryHasSlotsOfItsOwnAndLeavesTheOthersAlone() throws IOException {
+    void copiedDirectoryGetsItsOwnReaderSlots() throws IOException {
         Path slots = SlotsInMemory.createIfAbsent(store, memory);
         Path copy = Files.createDirectory(directory.resolve("copy"));
         Files.createSymbolicLink(copy.resolve("lock.mdb"), slots);

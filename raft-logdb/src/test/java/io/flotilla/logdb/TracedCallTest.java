@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class TracedCallTest {
     @Test
-    void aDescriptorThatIsUsedAgainBeforeItsCloseReturnsIsTheNewOne() {
+    void reusedDescriptorIsOrderedAfterItsClose() {
         List<TracedCall> calls = TracedCall.parse(List.of(
                 "17 close(30 <unfinished ...>",
                 "18 openat(AT_FDCWD, \"\\x61\", O_RDWR) = 30",

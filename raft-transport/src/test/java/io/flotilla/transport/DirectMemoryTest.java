@@ -28,7 +28,7 @@ class DirectMemoryTest {
     private static final String DEPLOYMENT = "memory";
 
     @Test
-    void aShareHoldsNoMoreThanItLeaves() {
+    void shareTakesAtMostHalfOfTheFreeMemory() {
         DirectMemory memory = new DirectMemory(24 * MIB);
         DirectMemory.Share first = memory.share();
         DirectMemory.Share second = memory.share();

@@ -36,7 +36,7 @@ class HostileClientTest {
     HostileClientTest() throws Exception {}
 
     @AfterEach
-    void theOthersStillWork() throws IOException {
+    void healthyPeersAreStillServed() throws IOException {
         try (rig) {
             healthy.send(TestFrames.data(1, 10));
             healthy.awaitFrames(2);

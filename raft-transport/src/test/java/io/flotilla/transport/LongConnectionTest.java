@@ -26,7 +26,7 @@ class LongConnectionTest {
     private final RecordingListener listener = new RecordingListener(DEPLOYMENT, "a");
 
     @Test
-    void aConnectionThatWasUpIsMadeAgainAtOnceHoweverOftenItBroke() throws IOException, TransportException {
+    void establishedConnectionIsRedialledWithoutBackoff() throws IOException, TransportException {
         try (NettyTransport transport = open(pauses(50, 3_600_000), System::nanoTime);
                 ServerSocket server = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
             dial(transport, server);

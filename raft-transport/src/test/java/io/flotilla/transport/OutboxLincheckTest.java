@@ -102,7 +102,7 @@ public class OutboxLincheckTest {
     }
 
     @Test
-    void everyScheduleIsLikeAnOrder() {
+    void everyScheduleIsLinearizable() {
         LinChecker.check(
                 OutboxLincheckTest.class,
                 new StressOptions()

@@ -168,7 +168,7 @@ class SeveralAddressesTest {
     }
 
     @Test
-    void aConnectionStaysWhileItsAddressIsOneOfThoseToTry() throws TransportException {
+    void connectionStaysWhileItsAddressIsListed() throws TransportException {
         String port = startBoth();
         Transport a = start(NettyTransportConfig.loopback(), "a", "127.0.0.1:0", atA);
         List<String> both = List.of("127.0.0.2" + port, "127.0.0.1" + port);

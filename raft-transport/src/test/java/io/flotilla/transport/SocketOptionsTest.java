@@ -28,7 +28,7 @@ class SocketOptionsTest {
     }
 
     @Test
-    void aShortTimeForFramesDoesNotEndConnectionsThatLoseAPacket() {
+    void shortFrameTimeoutToleratesALostPacket() {
         assertThat(TransportLimits.DEFAULT.withTimeouts(100, 100).silenceTimeoutMs())
                 .isEqualTo(1_000);
         assertThat(TransportLimits.DEFAULT.withTimeouts(100, Integer.MAX_VALUE).silenceTimeoutMs())

@@ -101,7 +101,7 @@ class AddressBookTest {
     }
 
     @Test
-    void theTransportHearsOfChangesAlone() {
+    void transportIsToldOnlyOfChanges() {
         met("h2", "said:2");
         int before = transport.given.size();
         assertThat(met("h2", "said:2")).isFalse();
@@ -126,7 +126,7 @@ class AddressBookTest {
     }
 
     @Test
-    void aBookThatTheTransportRefusesChangesNothing() {
+    void rejectedAddressesLeaveTheBookUnchanged() {
         met("h2", "said:2");
         Map<String, String> before = book.addresses();
         assertThatThrownBy(() -> book.setConfiguredAddresses(Map.of("h2", "forbidden:1")))
@@ -137,7 +137,7 @@ class AddressBookTest {
     }
 
     @Test
-    void theNewestOpeningOfAStoreIsBelieved() {
+    void newestOpeningOfAStoreIsAccepted() {
         assertThat(book.onHandshake(from("h2", "new:2", 5, 8))).isTrue();
         assertThat(book.onHandshake(from("h2", "late:2", 5, 7))).isFalse();
         assertThat(book.addresses()).containsEntry("h2", "new:2");
@@ -216,7 +216,7 @@ class AddressBookTest {
     }
 
     @Test
-    void aHostTellsItsOwnAddressUnlessThatStandsForAllInterfaces() {
+    void wildcardAddressIsNotAdvertised() {
         assertThat(own("own:0")).as("the port that was taken").isEqualTo("h1:1");
         assertThat(own("[::1]:7000")).isEqualTo("[::1]:7000");
         assertThat(own("")).isEmpty();

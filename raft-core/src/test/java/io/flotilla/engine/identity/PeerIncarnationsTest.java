@@ -10,7 +10,7 @@ class PeerIncarnationsTest {
     private final PeerIncarnations pins = new PeerIncarnations("h1", 7);
 
     @Test
-    void aPinOnItsWayIsKnownAndDoesNotCount() {
+    void pinCountsOnlyOnceDurable() {
         assertThat(pins.beginPin("h2", 5)).isTrue();
         assertThat(pins.beginPin("h2", 6)).as("one pin for a host").isFalse();
         assertThat(pins.pinnedOrPendingStore("h2")).isEqualTo(5);

@@ -11,7 +11,7 @@ class WritesInFlightTest {
     private final WritesInFlight writes = new WritesInFlight();
 
     @Test
-    void aStoreThatOwesNothingIsNotSilent() {
+    void idleStoreIsNotStalled() {
         assertThat(writes.stallNs(100)).isZero();
         writes.onSubmitted(100);
         writes.onDurable(900);
@@ -21,7 +21,7 @@ class WritesInFlightTest {
     }
 
     @Test
-    void anAnswerEndsTheSilenceAlsoWhileMoreIsUnderWay() {
+    void responseEndsAStallWhileOtherWritesArePending() {
         writes.onSubmitted(100);
         writes.onSubmitted(3_000);
         assertThat(writes.stallNs(3_900)).isEqualTo(3_800);

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ForwardedFailureTest {
     @ParameterizedTest
     @EnumSource(Outcome.class)
-    void theOutcomeIsTheOneOfTheLeadersHost(Outcome outcome) {
+    void forwardedFailureKeepsTheLeadersOutcome(Outcome outcome) {
         List<FlotillaException> failures = List.of(
                 new FlotillaException.DeadlineExceeded(outcome, "late"),
                 new FlotillaException.LeadershipLost(outcome, "lost"),
@@ -28,7 +28,7 @@ class ForwardedFailureTest {
     }
 
     @Test
-    void aFailureBeforeTheLogIsOneBeforeTheLog() {
+    void failuresBeforeTheAppendKeepTheirMeaning() {
         LeaderInfo leader = new LeaderInfo(1, 2, "h2", 3);
         assertThat(forwarded(new FlotillaException.NoLeader(1))).isInstanceOf(FlotillaException.NoLeader.class);
         assertThat(forwarded(new FlotillaException.NotLeader(leader))).isInstanceOf(FlotillaException.NoLeader.class);

@@ -24,7 +24,7 @@ class TaskPoolHandOverTest {
     private final TaskPool pool = new TaskPool("apply", 2, Long.MAX_VALUE, System::nanoTime);
 
     @Test
-    void everyPieceIsDoneOnceHoweverCloselyHandOverAndParkingFallTogether() throws Exception {
+    void workRunsOnceWhenSubmissionRacesWithParking() throws Exception {
         AtomicReference<Throwable> failure = new AtomicReference<>();
         pool.start(new ThreadRunner(System::nanoTime, "hand-over-test"), (agent, e) -> failure.set(e));
         AtomicInteger[] done = {new AtomicInteger(), new AtomicInteger()};

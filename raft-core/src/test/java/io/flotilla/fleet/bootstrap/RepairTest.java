@@ -53,7 +53,7 @@ class RepairTest {
     }
 
     @Test
-    void theLastHostGoesOnAloneAndOthersJoinAnew() {
+    void lastHostIsRepairedAndOthersRejoin() {
         stopped();
         stage.wipe("h2");
         stage.wipe("h3");
@@ -153,7 +153,7 @@ class RepairTest {
     }
 
     @Test
-    void aChangeThatWasUnderWayIsGivenUp() {
+    void repairDropsAPendingMembershipChange() {
         sim.startAll();
         sim.awaitReady();
         sim.failure(sim.host(1).addMember(1, "h4", "h4:1", Duration.ofSeconds(1)));

@@ -96,7 +96,7 @@ class BadConfigTest {
     }
 
     @Test
-    void aChangedAddressIsNoContradictionAndIsLogged() {
+    void changedAddressIsAcceptedAndLogged() {
         Fleet sim = Fleet.ready(52, 1);
         Logger logger = (Logger) LoggerFactory.getLogger("io.flotilla.engine");
         ListAppender<ILoggingEvent> log = new ListAppender<>();

@@ -324,7 +324,7 @@ public class FaultTest {
     }
 
     @Test
-    void aStoreThatFailsTakesItsHostOutAndLosesNothing() {
+    void failedStoreStopsItsHostAndLosesNothing() {
         Fleet sim = Fleet.ready(32, 2);
         long leader = sim.leaderOf(1, 1);
         long other = leader % 3 + 1;
@@ -450,7 +450,7 @@ public class FaultTest {
     }
 
     @Test
-    void aLogThatCannotBeReadQuarantinesItsReplicaAndIsNotTakenForAShorterOne() {
+    void unreadableLogQuarantinesItsReplica() {
         Fleet sim = Fleet.ready(65, 1);
         sim.await(sim.propose(1, 1, "one"));
         sim.stage.runFor(1_000);

@@ -58,7 +58,7 @@ class LoudFailureTest {
     }
 
     @Test
-    void aWriterThatDiesOfAnErrorLeavesNoCallerWaiting() {
+    void errorInTheWriterFailsAllCallers() {
         FaultyLogDb[] store = FaultyLogDb.holder();
         try (SoloHost solo = over(store, new AtomicInteger())) {
             solo.start(1, CounterMachine.factory());

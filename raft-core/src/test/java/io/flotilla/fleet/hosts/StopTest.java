@@ -187,7 +187,7 @@ class StopTest {
 
     /** The first is on its way when the save fails, and may be there at the next start: this one is. */
     @Test
-    void anEndOfAQuarantineIsAnsweredOnAFencedStoreToo() {
+    void resumeCompletesOnAFencedStore() {
         Fleet sim = Fleet.ready(56, 2);
         long leader = sim.leaderOf(1, 1);
         sim.stage.disk("h" + leader).failNextSave(InMemoryDisk.FailedSave.WRITTEN);
@@ -196,7 +196,7 @@ class StopTest {
     }
 
     @Test
-    void anEndOfAQuarantineIsAnsweredWhenTheHostIsClosedFirst() {
+    void resumeCompletesWhenTheHostCloses() {
         Fleet sim = Fleet.ready(57, 1);
         sim.stage.hangStore("h1", true);
         CompletableFuture<?> resumed = sim.host(1).groups().resume(1);
@@ -218,7 +218,7 @@ class StopTest {
 
     /** The host closes while one start is still creating its state machine and another has finished. */
     @Test
-    void aStartBesideTheClosingOfItsHostLeavesNoMachineOpen() throws InterruptedException {
+    void startDuringCloseLeavesNoStateMachineOpen() throws InterruptedException {
         CountDownLatch making = new CountDownLatch(1);
         CountDownLatch goOn = new CountDownLatch(1);
         HangingMachine machine = new HangingMachine();
@@ -274,7 +274,7 @@ class StopTest {
      * election and wrote concurrently with the second.
      */
     @Test
-    void aReplicaThatIsStoppedInTheTurnOfItsStartIsGone() {
+    void replicaCanBeStoppedInTheIterationOfItsStart() {
         Fleet sim = Fleet.ready(54, 1);
         NodeHost host = sim.host(1);
         GroupConfig alone = GroupConfig.founding(7, 1, Map.of(1L, "h1"));

@@ -84,7 +84,7 @@ class ResumeTest {
 
     /** Resumed for the next process, which has a machine that is mended. */
     @Test
-    void aReplicaThatIsResumedAndNotStartedBeginsWithItsHost() {
+    void resumedReplicaStartsAfterAHostRestart() {
         Fleet sim = FaultTest.withPoisonedReplica(42);
         sim.await(sim.host(1).groups().resume(1));
         sim.stage.runFor(5_000);

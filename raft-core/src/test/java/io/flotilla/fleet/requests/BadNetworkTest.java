@@ -140,7 +140,7 @@ class BadNetworkTest {
     }
 
     @Test
-    void aCallerWhoseLeaderIsNoLongerOnItsHostIsServedByTheNext() {
+    void callIsForwardedAfterLeadershipMoves() {
         Fleet sim = Fleet.ready(79, 1);
         long leader = sim.leaderOf(1, 1);
         long asker = leader % 3 + 1;

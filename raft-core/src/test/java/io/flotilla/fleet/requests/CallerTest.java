@@ -81,7 +81,7 @@ class CallerTest {
     }
 
     @Test
-    void aStartAndAClosingInsideACallbackAreRefused() {
+    void startAndCloseAreRefusedInACallback() {
         Fleet sim = Fleet.ready(64, 1);
         NodeHost host = sim.host(1);
         Runnable starts = () -> host.startReplica(GroupConfig.restart(1, 1), CounterMachine.factory());

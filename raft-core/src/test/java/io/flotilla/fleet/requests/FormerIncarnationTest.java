@@ -13,7 +13,7 @@ class FormerIncarnationTest {
     private static final long SLOW_MS = 50;
 
     @Test
-    void anAnswerToARequestOfAFormerIncarnationAnswersNothing() {
+    void responseToAFormerIncarnationIsIgnored() {
         Fleet sim = Fleet.ready(41, 1);
         long leader = sim.leaderOf(1, 1);
         long asker = leader % 3 + 1;

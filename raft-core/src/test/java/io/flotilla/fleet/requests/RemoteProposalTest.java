@@ -55,7 +55,7 @@ class RemoteProposalTest {
     }
 
     @Test
-    void aHostThatHasJustBeenOpenedMeetsTheOthersFirst() {
+    void newlyOpenedHostForwardsOnceConnected() {
         sim.startAll();
         sim.awaitReady();
         NodeHost fourth = stage.start("h4");

@@ -133,7 +133,7 @@ class CompactionTest {
     }
 
     @Test
-    void aMachineWithoutSpaceForASyncGoesOnAndItsLogIsKeptUntilItHasSome() {
+    void logIsKeptWhileSyncLacksSpace() {
         OnDiskCounter.Disks disks = new OnDiskCounter.Disks();
         Fleet sim = started(66, disks);
         disks.setFull(true);
@@ -203,7 +203,7 @@ class CompactionTest {
     }
 
     @Test
-    void aMachineThatHasNothingNewToSyncLeavesItsDiskAlone() {
+    void idleStateMachineIsNotSynced() {
         OnDiskCounter.Disks disks = new OnDiskCounter.Disks();
         Fleet sim = started(70, disks);
         propose(sim, 1);

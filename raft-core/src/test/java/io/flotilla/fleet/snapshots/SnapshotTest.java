@@ -107,7 +107,7 @@ class SnapshotTest {
     // ---- saved and recovered ----------------------------------------------------------------------------------------
 
     @Test
-    void aMachineInMemoryGoesOnFromItsSnapshotAndAppliesOnlyTheLogBehindIt() {
+    void inMemoryStateMachineReplaysOnlyAfterItsSnapshot() {
         start(1, HostCounter.fresh(IN_MEMORY, NOTHING));
         propose(1, 100);
         SnapshotInfo saved = save(1);

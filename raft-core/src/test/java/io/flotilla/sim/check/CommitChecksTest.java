@@ -146,7 +146,7 @@ class CommitChecksTest {
     }
 
     @Test
-    void theOracleIsNeverRewritten() {
+    void changedCommittedEntryIsDetected() {
         FactsDriver tap = FactsDriver.led();
         tap.group.committed.append(FactsDriver.founding());
         tap.group.committed.append(commands(2, 1, "old"));

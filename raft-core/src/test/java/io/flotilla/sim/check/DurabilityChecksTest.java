@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** {@link PersistBeforeSend} and {@link Recovery}: only durable state counts, and it survives a restart. */
 class DurabilityChecksTest {
     @Test
-    void aRequestForVotesWaitsForTheOwnVote() {
+    void voteRequestWaitsUntilTheOwnVoteIsDurable() {
         FactsDriver tap = FactsDriver.founded(3);
         tap.saves(1, 2, 0);
         breaks(

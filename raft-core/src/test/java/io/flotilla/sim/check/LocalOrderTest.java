@@ -43,7 +43,7 @@ class LocalOrderTest {
 
     /** An on-disk machine opens with commands before its replica knows that they are committed. */
     @Test
-    void aReplicaThatKnowsNoCommitYetMayHaveAppliedSome() {
+    void appliedIndexMayExceedAnUnknownCommitIndex() {
         says(1, 5, 0, 9);
         says(1, 5, 5, 9);
         assertThat(replica.seenApplied).isEqualTo(5);
@@ -74,7 +74,7 @@ class LocalOrderTest {
     }
 
     @Test
-    void noReplicaFailsUnlessItsHostWasHurt() {
+    void replicaFailureWithoutAFaultIsDetected() {
         LocalOrder.judge(tap.world, replica, info(1, 1, 1, 1, "failed: a reason"), true);
         breaks(
                 Invariant.STAYS_UP,

@@ -219,14 +219,14 @@ class LivenessTest {
     }
 
     @Test
-    void aReadThatFailsForAShortCutIsNoticed() {
+    void readThatFailsDuringABriefCutIsDetected() {
         BiFunction<World, Long, Operation> look =
                 looks((world, group) -> Operation.read(group, NO_QUESTION, "nothing"));
         assertNoticed(() -> run(world -> {}, look), Invariant.LIVENESS, "failed for a short cut");
     }
 
     @Test
-    void aReadThatFailsForALongWayIsNoticed() {
+    void readThatFailsUnderHighLatencyIsDetected() {
         BiFunction<World, Long, Operation> look = (world, group) ->
                 isFar(world) ? Operation.read(group, NO_QUESTION, "nothing") : USUAL_LOOK.apply(world, group);
         assertNoticed(
@@ -234,7 +234,7 @@ class LivenessTest {
     }
 
     @Test
-    void aGroupWithoutALeaderInPeaceIsNoticed() {
+    void leaderlessGroupWithoutFaultsIsDetected() {
         assertNoticed(
                 () -> run(world -> world.after((QUIET_AFTER_MS - 3_000) * MS, () -> keepApart(world))),
                 Invariant.LIVENESS,
@@ -275,7 +275,7 @@ class LivenessTest {
     }
 
     @Test
-    void aCoreThatDoesNotComeTogetherIsNoticed() {
+    void coreThatDoesNotConvergeIsDetected() {
         assertThatThrownBy(() -> run(LivenessTest::keepApart))
                 .isInstanceOf(Violation.class)
                 .hasMessageStartingWith(Invariant.LIVENESS + ": ")
@@ -291,7 +291,7 @@ class LivenessTest {
     }
 
     @Test
-    void anElectionInPeaceIsNoticed() {
+    void electionWithoutFaultsIsDetected() {
         assertThatThrownBy(() -> run(world -> world.after(QUIET_AFTER_MS * MS, () -> isolateLeader(world))))
                 .isInstanceOf(Violation.class)
                 .hasMessageStartingWith(Invariant.NO_VAIN_WORK + ": ")

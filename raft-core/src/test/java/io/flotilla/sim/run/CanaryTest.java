@@ -274,7 +274,7 @@ class CanaryTest {
     }
 
     @Test
-    void aFailureIsMadeSmallAndItsFileFailsInTheSameWay(@TempDir Path directory) throws Exception {
+    void minimizedScenarioFileReproducesTheFailure(@TempDir Path directory) throws Exception {
         Setup setup = Setup.USUAL.withWrite(CanaryTest::forgetVotes);
         try (Quiet quiet = new Quiet()) {
             Scenario failing = Scenario.ofSeed(2, EVENTS);

@@ -52,7 +52,7 @@ class DeterminismTest {
     }
 
     @Test
-    void theSameSeedIsTheSameRunOnTheOtherJdkWhereOneIsNamed() throws Exception {
+    void seedRepeatsItsRunOnAnotherJdk() throws Exception {
         String other = System.getenv("JAVA25_HOME");
         if (other == null || other.isEmpty()) {
             System.out.println("SKIPPED: JAVA25_HOME names no JDK, so runs on another JDK were not compared");

@@ -90,7 +90,7 @@ class HandOverTest {
 
     /** Found by seed 1797609255751: the TimeoutNow was lost during a reconnect, and was not repeated. */
     @Test
-    void anOrderToStandThatIsLostIsGivenAgain() {
+    void lostTimeoutNowIsResent() {
         World world = World.still(Shape.plain().with(Setting.TCP, 0));
         try (Quiet quiet = new Quiet()) {
             SimHost leader = leadingGroup1(world);

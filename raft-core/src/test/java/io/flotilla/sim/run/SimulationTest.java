@@ -18,7 +18,7 @@ class SimulationTest {
     private static final int THREADS = 2;
 
     @Test
-    void noSeedBreaksAnInvariantAndEveryCoreComesTogether() throws Exception {
+    void noSeedBreaksAnInvariantAndEveryCoreConverges() throws Exception {
         String command = Replay.command("raft-core", "SimulationTest") + " -Dsim.events=" + EVENTS;
         Campaign.Result result =
                 new Seeds(command, Setup.USUAL, seed -> Scenario.ofSeed(seed, EVENTS)).run(1, SEEDS, THREADS);

@@ -60,7 +60,7 @@ class LeadersTest {
     }
 
     @Test
-    void aLeaderThatIsHeardIsLeftAloneAndOneThatIsNotIsNoticed() {
+    void onlyASilentLeaderIsSuspected() {
         SimHost leader = leader();
         Timeouts none = new Timeouts(1, USUAL.hangNs(), USUAL.failureNs());
         for (SimHost host : world.hosts()) {

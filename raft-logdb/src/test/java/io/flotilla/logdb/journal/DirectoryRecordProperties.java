@@ -33,7 +33,7 @@ class DirectoryRecordProperties {
     }
 
     @Example
-    void aNumberOfMoreBitsThanALongIsNotOne() {
+    void numberBeyondALongIsRejected() {
         Arrays.fill(bytes, 0, Varint.MAX_LENGTH, (byte) 0xFF);
         bytes[Varint.MAX_LENGTH - 1] = 2;
         reader.wrap(bytes, 0, Varint.MAX_LENGTH);
@@ -47,7 +47,7 @@ class DirectoryRecordProperties {
     }
 
     @Property(tries = 2000)
-    void aRecordIsReadAsItWasWrittenAndNoShorterOneIs(@ForAll Random random) {
+    void recordRoundTripsAndTruncationIsRejected(@ForAll Random random) {
         DirectoryRecord record = any(random);
         int end = record.encode(bytes, 0);
         DirectoryRecord read = new DirectoryRecord();

@@ -131,7 +131,7 @@ class JournalCompactionTest {
     }
 
     @Test
-    void aSmallBatchMovesLittle() throws LogDbException {
+    void smallBatchCompactsFewChunks() throws LogDbException {
         LogDb db = open(new Compactor.Effort(0, 4_000));
         fill(db);
         long before = chunks();
@@ -144,7 +144,7 @@ class JournalCompactionTest {
 
     /** Larger batches can create more garbage, so the amount moved grows with the batch size. */
     @Test
-    void aLargeBatchMovesMuch() throws LogDbException {
+    void largeBatchCompactsManyChunks() throws LogDbException {
         LogDb db = open(new Compactor.Effort(0, 1));
         fill(db);
         long before = chunks();

@@ -134,7 +134,7 @@ class JournalLogDbTest extends LogDbContract {
     }
 
     @Test
-    void aHeadThatCannotBeItsChunksIsRefusedThoughItsChecksumIsRight() throws LogDbException {
+    void headThatContradictsItsChunkIsRefused() throws LogDbException {
         LogDb db = open();
         db.save(batch(append(KEY, 1, block(KEY, 1, 3, 1)), append(new ReplicaKey(10, 2), 1, block(KEY, 1, 3, 1))));
         byte[] chunk = lastValue().clone();
@@ -165,7 +165,7 @@ class JournalLogDbTest extends LogDbContract {
     }
 
     @Test
-    void aBlockThatCannotBeInItsChunkIsRefused() throws LogDbException {
+    void blockOutsideItsChunkIsRefused() throws LogDbException {
         DirectoryRecord record = new DirectoryRecord();
         record.type = JournalLayout.APPEND;
         record.groupId = 1;
@@ -291,7 +291,7 @@ class JournalLogDbTest extends LogDbContract {
     }
 
     @Test
-    void aBlockInThePlaceOfAnotherIsNotTakenForIt() throws LogDbException {
+    void swappedBlocksAreDetected() throws LogDbException {
         LogDb db = open();
         EntryBlock one = block(KEY, 1, 2, 1);
         EntryBlock two = block(KEY, 2, 3, 1);

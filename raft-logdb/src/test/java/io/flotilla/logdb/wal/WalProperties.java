@@ -23,7 +23,7 @@ class WalProperties {
     private static final int BATCHES = 150;
 
     @Property(tries = 150, shrinking = ShrinkingMode.OFF)
-    void aStoreWithCommitFilesIsLikeItsTwin(@ForAll long drawn) {
+    void storeWithCommitFilesMatchesTheModel(@ForAll long drawn) {
         StoreSeeds.run(WalProperties.class, drawn, seed -> {
             Random random = new Random(seed);
             Compactor.Effort effort = new Compactor.Effort(random.nextInt(200_000), 1 + random.nextInt(8_000));

@@ -121,7 +121,7 @@ class WalStoreTest {
     }
 
     @Test
-    void aDamagedCommitBeforeAWholeOneIsCorruptAndNamed() throws LogDbException {
+    void damagedCommitBeforeAnIntactOneIsReported() throws LogDbException {
         openWithEntries(6);
         disk.files.content(0)[CommitRecord.PAGE_BYTES + 50] ^= 1;
 

@@ -92,7 +92,7 @@ final class ResultTableTest {
     }
 
     @Test
-    void theReadmeNamesFiguresOfThePage() throws IOException {
+    void readmeFiguresMatchTheSpeedPage() throws IOException {
         Path module = Path.of(System.getProperty("project.basedir"));
         String readme = Files.readString(module.resolve("../../README.md"));
         List<String> figures = Pattern.compile("[0-9,]+(?=/s)")

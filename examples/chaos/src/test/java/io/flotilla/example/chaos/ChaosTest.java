@@ -23,7 +23,7 @@ class ChaosTest {
     Path directory;
 
     @Test
-    void anAnswerThatIsChangedBehindItsBackIsNoticed() throws Exception {
+    void alteredResponseFailsTheCheck() throws Exception {
         Path history = directory.resolve("history.jsonl");
         assertThat(run("--seconds=4", "--seed=2", "--sabotage", "--history=" + history))
                 .isEqualTo(1);

@@ -31,7 +31,7 @@ class ManualTest extends DirectoryStateMachineContract {
     }
 
     @Test
-    void everyBlockOfThePageIsInASourceFile() throws IOException {
+    void everyCodeBlockIsInASourceFile() throws IOException {
         StringBuilder sources = new StringBuilder();
         try (Stream<Path> files = Files.walk(Path.of("src"))) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {

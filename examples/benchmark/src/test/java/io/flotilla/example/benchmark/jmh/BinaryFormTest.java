@@ -12,7 +12,7 @@ class BinaryFormTest {
     private static final byte[] BYTES = new BinaryForm("key".getBytes(UTF_8), "value".getBytes(UTF_8)).encode();
 
     @Test
-    void aPairComesBackAsItWas() {
+    void keyAndValueRoundTrip() {
         BinaryForm back = BinaryForm.decode(BYTES);
 
         assertThat(new String(back.key(), UTF_8)).isEqualTo("key");
@@ -22,7 +22,7 @@ class BinaryFormTest {
     }
 
     @Test
-    void everyCutAndEveryWrongLengthIsRefused() {
+    void everyTruncationAndWrongLengthIsRefused() {
         for (int length = 0; length < BYTES.length; length++) {
             byte[] cut = Arrays.copyOf(BYTES, length);
             assertThatThrownBy(() -> BinaryForm.decode(cut)).isInstanceOf(IllegalArgumentException.class);

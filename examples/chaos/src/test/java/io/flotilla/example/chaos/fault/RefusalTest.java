@@ -27,14 +27,14 @@ class RefusalTest {
     private final Refusal refusal = new Refusal("n1", List.of("n2", "n3"));
 
     @Test
-    void aNodeThatEveryOtherOneRefusedIsRefused() throws Violation {
+    void refusalByAllPeersPasses() throws Violation {
         Answers answers = new Answers(notReady(WAITING), notReady(WAITING + BY_N3), notReady(WAITING + BY_N2));
         refusal.await(answers, answers::areLeft);
         assertThat(answers.areLeft()).isFalse();
     }
 
     @Test
-    void aNodeThatIsReadyIsNot() {
+    void readyNodeDoesNotCountAsRefused() {
         Answers answers = new Answers(notReady(WAITING + BY_N2), new NodeClient.Reply(200, new byte[0]));
         assertThatThrownBy(() -> refusal.await(answers, answers::areLeft))
                 .isInstanceOf(Violation.class)
@@ -42,7 +42,7 @@ class RefusalTest {
     }
 
     @Test
-    void aNodeThatIsNotReadyForAnotherReasonIsNot() {
+    void nodeUnreadyForAnotherReasonDoesNotCountAsRefused() {
         Answers answers =
                 new Answers(notReady(WAITING), notReady(WAITING + "host n2 is not connected: not dialled yet"));
         assertThatThrownBy(() -> refusal.await(answers, answers::areLeft))
@@ -51,7 +51,7 @@ class RefusalTest {
     }
 
     @Test
-    void aNodeThatOneOtherTakesInIsNot() {
+    void nodeAcceptedByOnePeerDoesNotCountAsRefused() {
         Answers answers = new Answers(notReady(WAITING + BY_N2), notReady(WAITING + BY_N2));
         assertThatThrownBy(() -> refusal.await(answers, answers::areLeft))
                 .isInstanceOf(Violation.class)
@@ -59,7 +59,7 @@ class RefusalTest {
     }
 
     @Test
-    void aNodeThatRefusesOthersIsNot() {
+    void nodeThatRefusesPeersDoesNotCountAsRefused() {
         String other = BY_N2.replace("host n1 comes", "host n4 comes");
         Answers answers = new Answers(notReady(other + BY_N3));
         assertThatThrownBy(() -> refusal.await(answers, answers::areLeft))
@@ -68,7 +68,7 @@ class RefusalTest {
     }
 
     @Test
-    void aNodeThatHangsIsNot() {
+    void hungNodeDoesNotCountAsRefused() {
         Answers silence = new Answers();
         assertThatThrownBy(() -> refusal.await(silence, () -> false))
                 .isInstanceOf(Violation.class)

@@ -18,7 +18,7 @@ class StatusCommandTest {
     private static final String CURRENT_REPORT = REPORT_OF_0_3.replaceFirst("[{]", "{\"version\":\"9.8.7\",");
 
     @Test
-    void noVersionIsMadeUpForANodeThatReportsNone() {
+    void unreportedVersionStaysUnknown() {
         assertThat(versions(CURRENT_REPORT, REPORT_OF_0_3, "null")).containsExactly("9.8.7", "<0.4", "-");
         assertThat(Json.write(report(REPORT_OF_0_3))).contains("\"version\":null");
     }

@@ -341,7 +341,7 @@ class HttpAbuseTest {
     }
 
     @Test
-    void aRequestHasOneHost() throws Exception {
+    void missingOrRepeatedHostHeaderIsRejected() throws Exception {
         int port = start(LIMITS);
         for (String hosts : List.of("", "Host: a\r\nHost: b\r\n")) {
             try (RawClient client = new RawClient(port)) {

@@ -37,7 +37,7 @@ class ReconnectTest {
     private final Queue<Socket> watching = new ConcurrentLinkedQueue<>();
 
     @Test
-    void everyWatcherGetsThrough(@TempDir Path directory) throws Exception {
+    void everyWatcherReconnects(@TempDir Path directory) throws Exception {
         TrialCertificates.create(directory, "flotilla-kv", Map.of("n1", List.of("127.0.0.1")), Instant.now());
         SSLContext tls = ClientTls.context(directory.resolve("ca.pem"), null, null);
         try (SmallNode node = new SmallNode(

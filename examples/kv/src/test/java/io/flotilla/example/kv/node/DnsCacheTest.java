@@ -10,7 +10,7 @@ class DnsCacheTest {
     private static final String NEGATIVE_TTL = "networkaddress.cache.negative.ttl";
 
     @Test
-    void theDefaultsOfTheJdkAreShortened() {
+    void defaultDnsTtlsAreShortened() {
         assertThat(DnsCache.settings(Map.of(NEGATIVE_TTL, "10")::get, name -> null))
                 .isEqualTo(Map.of(TTL, "1", NEGATIVE_TTL, "1"));
     }

@@ -37,7 +37,7 @@ class FormatProperties {
     }
 
     @Property
-    void noBytesMakeTheCommandReaderFailInAnotherWay(@ForAll byte[] bytes) {
+    void commandReaderThrowsOnlyTypedErrors(@ForAll byte[] bytes) {
         try {
             KvCommand command = KvCommand.decode(new UnsafeBuffer(bytes), 0, bytes.length);
             assertThat(command.encode()).isEqualTo(bytes);

@@ -65,7 +65,7 @@ class KvStoreTest {
     }
 
     @Test
-    void aLookupOnDiskKeepsNothingOfALongerKeyBeforeIt() throws Exception {
+    void lookupIsUnaffectedByAnEarlierLongerKey() throws Exception {
         String longest = "a".repeat(KvCommand.MAX_KEY_BYTES);
         try (KvStore store = open(directory)) {
             put(store, 1, 1, longest, "long");

@@ -44,7 +44,7 @@ class FrameTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"0100100000000000", "ffffffffffffffff", "0000000000000080", "0000000001000000"})
-    void aLengthThatCannotBeIsRefused(String length) {
+    void invalidLengthIsRefused(String length) {
         assertThatThrownBy(() -> read(HexFormat.of().parseHex(length)))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("at most 1048576 bytes");

@@ -52,7 +52,7 @@ class PlainServerTest {
     }
 
     @Test
-    void aConnectionIsClosedAfterALengthThatCannotBe() throws Exception {
+    void invalidLengthClosesTheConnection() throws Exception {
         try (Socket socket = connect(server)) {
             socket.getOutputStream().write(HexFormat.of().parseHex("ffffffffffffff7f"));
 
