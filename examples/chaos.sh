@@ -10,11 +10,12 @@
 # --coordination adds the same load and checks to the two above. For a long run with all faults:
 #   chaos.sh --coordination --nodes=5 --replicas=3 --seconds=1800
 # --round-trip-ms, --bandwidth-mbit and --flush-ms slow the links between the nodes, and their log stores.
-# chaos.sh --workload=service: document servers with TLS, under the load of a ClusterClient. The tool flotilla adds and
-# removes servers, replaces a wiped disk, restarts all in turn, backs up, and restores onto another number of servers.
-# A server is killed during each operation, and each runs at least once. A restore must have every write that was
-# acknowledged before its backup began. --operations=A,B selects among add_and_remove, replace_dead, wipe,
-# rolling_restart and backup_and_restore. It takes neither --coordination nor the three options that slow things down.
+# chaos.sh --workload=service: document servers with TLS, plain groups and shards, under the load of a ClusterClient. The
+# tool flotilla adds and removes servers, replaces a wiped disk, restarts all in turn, resizes, backs up during a resize,
+# and restores onto another number of servers. A server is killed during each operation, and each runs at least once. A
+# restore must have every write that was acknowledged before its backup began. --operations=A,B selects among
+# add_and_remove, replace_dead, wipe, rolling_restart, resize and backup_and_restore. It takes neither --coordination nor
+# the three options that slow things down.
 # The last line is JSON: "good" is the verdict. On failure, "wrong" gives the reason and "kept" the directory with the
 # nodes' data, their logs and the history.
 # chaos.sh build: builds without running. chaos.sh check-history FILE: same as examples/check-history.

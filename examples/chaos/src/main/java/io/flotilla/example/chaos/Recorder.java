@@ -62,6 +62,13 @@ public final class Recorder implements AutoCloseable {
         lastSuccessNs.put(key, System.nanoTime() - beginNs);
     }
 
+    /** Ends all gaps now, so that the time of the checks after the load does not count. */
+    synchronized void stopWatching() {
+        long now = System.nanoTime() - beginNs;
+        lastSuccessNs.values().forEach(last -> longestGapNs = Math.max(longestGapNs, now - last));
+        lastSuccessNs.clear();
+    }
+
     synchronized long count(EventType type) {
         return counts.getOrDefault(type, 0L);
     }

@@ -93,6 +93,7 @@ public final class Workload {
         for (Thread thread : threads) {
             thread.join();
         }
+        recorder.stopWatching();
     }
 
     /**

@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.example.documents.DocumentsClient;
+import io.flotilla.example.documents.DocumentsServer;
+import io.flotilla.shards.Shards;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;
@@ -11,33 +13,59 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Blocking calls of the document store. A failed call throws a {@link CompletionException}. Thread safe. */
+/**
+ * Blocking calls of the document store. Half of the names are in the shards, and half in plain groups. A failed call
+ * throws a {@link CompletionException}. Thread safe.
+ */
 final class DocumentStore {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
+    private static final byte[] NOTHING = {};
+
     private final DocumentsClient documents;
+    private final Shards shards;
 
     DocumentStore(ClusterClient client) {
         this.documents = new DocumentsClient(client, TIMEOUT);
+        this.shards = Shards.of(client);
     }
 
     void put(String name, String document) {
-        documents.put(name, document).join();
+        if (isSharded(name)) {
+            shards.propose(name.getBytes(UTF_8), document.getBytes(UTF_8), TIMEOUT)
+                    .join();
+        } else {
+            documents.put(name, document).join();
+        }
     }
 
     void delete(String name) {
-        documents
-                .caller()
-                .sessions()
-                .propose(DocumentsClient.groupOf(name), name.getBytes(UTF_8), TIMEOUT)
-                .join();
+        byte[] key = name.getBytes(UTF_8);
+        if (isSharded(name)) {
+            shards.propose(key, NOTHING, TIMEOUT).join();
+        } else {
+            documents
+                    .caller()
+                    .sessions()
+                    .propose(DocumentsClient.groupOf(name), key, TIMEOUT)
+                    .join();
+        }
     }
 
     /** Returns null if there is no such document. */
     @Nullable
     String get(String name) {
-        return documents.get(name).join().orElse(null);
+        if (!isSharded(name)) {
+            return documents.get(name).join().orElse(null);
+        }
+        byte[] found = shards.read(name.getBytes(UTF_8), NOTHING, TIMEOUT).join();
+        return found == null ? null : new String(found, UTF_8);
+    }
+
+    /** It uses a bit of the hash that does not select the plain group. */
+    static boolean isSharded(String name) {
+        return (name.hashCode() & DocumentsServer.GROUPS) != 0;
     }
 
     /** As {@link #get}, but it retries failures until {@code untilNs}. */

@@ -23,7 +23,8 @@ public final class KillDuringOperation implements Fault<ServiceCluster> {
         REPLACE_DEAD(6_000),
         WIPE(4_000),
         ROLLING_RESTART(8_000),
-        BACKUP_AND_RESTORE(500);
+        RESIZE(4_000),
+        BACKUP_AND_RESTORE(1_500);
 
         /** The latest time of the kill. It is about the duration of the operation, or of the backup alone. */
         final int maxHeadStartMs;
@@ -120,11 +121,24 @@ public final class KillDuringOperation implements Fault<ServiceCluster> {
             }
             case WIPE -> new Plan(chosen.id(), () -> operator.wipe(chosen));
             case ROLLING_RESTART -> new Plan("all servers", operator::restartAll);
+            case RESIZE -> {
+                int more = 5 + random.nextInt(4);
+                int fewer = 1 + random.nextInt(3);
+                yield new Plan("to " + more + " groups, and to " + fewer, () -> {
+                    operator.resize(more);
+                    operator.resize(fewer);
+                });
+            }
             case BACKUP_AND_RESTORE -> {
                 int size = cluster.members().size() + (random.nextBoolean() ? 1 : -1);
                 ServiceCluster target = cluster.createOther(size);
                 backups.awaitWrites();
-                yield new Plan("onto " + size + " servers", () -> backups.backUpAndRestore(target));
+                int groups = 6 + random.nextInt(3);
+                yield new Plan("onto " + size + " servers, in a resize to " + groups + " groups", () -> {
+                    operator.beginResize(groups);
+                    backups.backUpAndRestore(target);
+                    operator.resize(groups);
+                });
             }
         };
     }

@@ -2,7 +2,7 @@ package io.flotilla.example.chaos.service;
 
 import java.io.IOException;
 
-/** The procedures of operations.md that change servers. Each blocks until it is done, and throws if it fails. */
+/** The procedures of operations.md that change servers and shards. Each blocks until it is done, and throws if it fails. */
 record Operator(ServiceCluster cluster) {
     /** Adds a server, and then removes one that is running. */
     void addAndRemove(ServerProcess added, ServerProcess removed) throws IOException, InterruptedException {
@@ -36,6 +36,20 @@ record Operator(ServiceCluster cluster) {
             server.start();
             cluster.awaitReady();
         }
+    }
+
+    void resize(int groups) throws IOException {
+        // The status at the end of a resize has a problem while a killed server leaves a group without a leader.
+        Tool.repeat(() -> cluster.tool().run("resize", String.valueOf(groups), Tool.TIMEOUT), Tool.PROBLEM);
+    }
+
+    /** Begins a resize, and does not wait for its end. */
+    void beginResize(int groups) throws IOException {
+        Tool.repeat(
+                () -> cluster.tool()
+                        .run("resize", String.valueOf(groups), "--timeout=1s")
+                        .orBegun(),
+                Tool.PROBLEM);
     }
 
     private void start(ServerProcess server) throws IOException {

@@ -1,6 +1,5 @@
 package io.flotilla.example.chaos.service;
 
-import io.flotilla.example.documents.DocumentsServer;
 import io.flotilla.example.infrastructure.ChildJvm;
 import io.flotilla.example.infrastructure.Directories;
 import java.io.IOException;
@@ -120,7 +119,7 @@ final class ServerProcess {
         Path temporary = directory.resolve(id + "-tmp");
         Directories.remove(temporary);
         Files.createDirectories(temporary);
-        List<String> command = ChildJvm.command(DocumentsServer.class, "-Xmx256m", "-Djava.io.tmpdir=" + temporary);
+        List<String> command = ChildJvm.command(MixedServer.class, "-Xmx256m", "-Djava.io.tmpdir=" + temporary);
         command.add(settingsFile().toString());
         running = new ProcessBuilder(command)
                 .redirectErrorStream(true)

@@ -34,6 +34,7 @@ public final class ServiceCluster implements Cluster {
     private final List<ServiceCluster> others = new ArrayList<>();
 
     private volatile @Nullable ClusterClient client;
+    private volatile @Nullable DocumentStore store;
     private int created;
     private boolean closed;
 
@@ -124,7 +125,7 @@ public final class ServiceCluster implements Cluster {
     }
 
     DocumentStore store() {
-        return new DocumentStore(Objects.requireNonNull(client, "the cluster has not been started"));
+        return Objects.requireNonNull(store, "the cluster has not been started");
     }
 
     /** Returns a server with a new id, configured but not started. */
@@ -152,8 +153,10 @@ public final class ServiceCluster implements Cluster {
             server.start();
         }
         awaitReady();
+        Tool.repeat(() -> tool.run("shards"), Tool.PROBLEM);
         var tls = NettyTransportConfig.mutualTls(pki("ca.pem"), pki(WRITER + ".pem"), pki(WRITER + ".key"));
         client = ClusterClient.connect(deployment, addresses(), NettyTransport.factory(tls));
+        store = new DocumentStore(client);
     }
 
     /** Forgets a server that has been removed. */

@@ -41,6 +41,11 @@ final class Tool {
             }
         }
 
+        /** Counts an operation that may continue as a success. */
+        Exit orBegun() {
+            return code == UNFINISHED ? new Exit(command, 0, output) : this;
+        }
+
         @Override
         public String toString() {
             return "flotilla " + command + " exited with " + code + ": " + output.strip();

@@ -1,0 +1,30 @@
+package io.flotilla.example.chaos.service;
+
+import io.flotilla.example.documents.Documents;
+import io.flotilla.example.documents.DocumentsServer;
+import io.flotilla.example.documents.ShardedDocuments;
+import io.flotilla.rocksdb.RocksDbStores;
+import io.flotilla.server.ClusterServer;
+import io.flotilla.server.ServerSettings;
+import io.flotilla.shards.ShardServer;
+import io.flotilla.shards.ShardService;
+import java.nio.file.Path;
+
+/** A server with both forms of the document store, so that one run covers both. The argument is its settings file. */
+public final class MixedServer {
+    static final int FIRST_SHARDS = 2;
+
+    private MixedServer() {}
+
+    public static void main(String[] args) throws InterruptedException {
+        var settings = ServerSettings.load(Path.of(args[0]), "DOCUMENTS_");
+        try (var stores = new RocksDbStores(settings.stateDirectory(), 64 << 20);
+                var server = ClusterServer.builder(settings, stores.factory((group, replica) -> new Documents()))
+                        .groups(DocumentsServer.GROUPS)
+                        .extension(new ShardServer(
+                                new ShardService(stores, ShardedDocuments::new, FIRST_SHARDS), (request, key) -> {}))
+                        .start()) {
+            server.awaitShutdown();
+        }
+    }
+}
