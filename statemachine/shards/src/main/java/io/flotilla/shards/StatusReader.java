@@ -47,7 +47,8 @@ final class StatusReader {
             if (state != null && !state.isReconciled()) {
                 problems.add("group " + id + " was repaired or restored, and serves nothing until it is reconciled");
             }
-            settled &= state != null && state.isReconciled();
+            // The map was read first, so a group with a higher number shows that it is out of date.
+            settled &= state != null && state.isReconciled() && state.move <= map.number;
             if (!each.getValue().problem.isEmpty()) {
                 problems.add("group " + id + ": " + each.getValue().problem);
             }

@@ -205,6 +205,17 @@ class ShardFaultsTest {
         cluster.await(shards.propose(bytes("a"), bytes("1,"), TIMEOUT));
     }
 
+    @Test
+    void statusIsNotSettledIfTheGroupsAreAheadOfItsMap() {
+        Shards shards = cluster.bootstrap().on("h1");
+        ShardCalls calls = new ShardCalls(host("h1"), TIMEOUT);
+        Report map = cluster.await(calls.report(Shards.MAP_GROUP));
+
+        cluster.await(shards.resize(3, TIMEOUT));
+
+        assertThat(cluster.await(StatusReader.read(calls, map)).settled()).isFalse();
+    }
+
     /** Crashes a host that has caught up, and returns another. */
     private String stop(String id) {
         cluster.stage.runFor(3_000);
