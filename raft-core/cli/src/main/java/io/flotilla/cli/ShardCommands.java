@@ -7,6 +7,7 @@ import io.flotilla.shards.ShardStatus;
 import io.flotilla.shards.Shards;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +23,8 @@ import picocli.CommandLine.Parameters;
 /** The commands for a sharded service. */
 final class ShardCommands {
     private static final int SHOWN_RANGES = 3;
+    /** A reconciliation that takes longer waits for a server or a repair, which the error then names. */
+    private static final Duration RECONCILE_WAIT = Duration.ofMinutes(1);
 
     private ShardCommands() {}
 
@@ -51,7 +54,7 @@ final class ShardCommands {
 
     @Command(name = "shards", description = "Show the ranges, sizes and moves of shards. Exits with 1 on a problem.")
     static final class Show extends OnShards {
-        @Option(names = "--accept-loss", description = "Serve the ranges that a repair has lost again, empty.")
+        @Option(names = "--accept-loss", description = "Serve lost ranges again, empty.")
         boolean acceptLoss;
 
         @Option(names = "--force", description = "Go ahead with that.")
@@ -61,6 +64,20 @@ final class ShardCommands {
         int run(ClusterClient client) {
             Shards shards = shards(client);
             ShardStatus status = await(shards.status(timeout()));
+            List<Long> silent = status.groups().stream()
+                    .filter(group -> group.bytes() < 0)
+                    .map(ShardStatus.Group::id)
+                    .toList();
+            if (acceptLoss && status.lost().isEmpty() && !silent.isEmpty()) {
+                if (!force) {
+                    return refuse(
+                            silent,
+                            "the groups " + silent + " do not answer. The keys of each that has no replica left would"
+                                    + " be served as if they had never been written. A backup may still have them");
+                }
+                Duration wait = Collections.min(List.of(longTimeout(ClusterAdmin.of(client)), RECONCILE_WAIT));
+                status = await(shards.reconcile(wait));
+            }
             if (!acceptLoss || status.lost().isEmpty()) {
                 return show(status);
             } else if (!force) {

@@ -94,6 +94,27 @@ class ShardToolTest {
         }
     }
 
+    @Test
+    void groupThatIsGoneIsGivenUp(@TempDir Path root) {
+        try (TestCluster cluster = new TestCluster(root, "lossy", "a")) {
+            start(cluster, "a");
+            Map<String, String> tool = Map.of("FLOTILLA_DEPLOYMENT", "lossy", "FLOTILLA_SEEDS", cluster.address("a"));
+            Shards shards = Shards.of(cluster.client());
+            shards.resize(2, TIMEOUT).join();
+            cluster.server("a")
+                    .host()
+                    .groups()
+                    .destroy(Shards.MAP_GROUP + 2, TIMEOUT)
+                    .join();
+
+            assertThat(run(tool, Flotilla.RISK, "shards", "--accept-loss")).contains("do not answer");
+            run(tool, 0, "shards", "--accept-loss", "--force");
+
+            IntStream.range(0, 20)
+                    .forEach(i -> shards.propose(keyOf(i), valueOf(i), TIMEOUT).join());
+        }
+    }
+
     private void start(TestCluster cluster, String... ids) {
         for (String id : ids) {
             ServerSettings settings = cluster.settings(id).build();

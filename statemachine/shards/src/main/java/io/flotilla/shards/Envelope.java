@@ -29,6 +29,8 @@ final class Envelope {
     static final int ACCEPT_LOSS = 33;
     /** To the map: the version and the repair count that it must have, and its new content. */
     static final int REPLACE = 34;
+    /** To the map: asks for a {@link Reconciliation}. */
+    static final int RECONCILE = 35;
 
     private static final byte DATA = 0;
     private static final byte REFUSED = 1;

@@ -35,6 +35,7 @@ record MapMachine(LeaderTask task, IntSupplier repairs) implements RocksDbStateM
             next = switch (kind) {
                 case Envelope.RESIZE -> resize(map, wanted);
                 case Envelope.ACCEPT_LOSS -> acceptLoss(map, in.number());
+                case Envelope.RECONCILE -> reconcile(map);
                 case Envelope.REPLACE -> replace(map, in.number(), in.number(), ShardMap.decode(in.bytes()));
                 default -> throw new Wire.Malformed("it has the unknown kind " + kind);
             };
@@ -79,6 +80,11 @@ record MapMachine(LeaderTask task, IntSupplier repairs) implements RocksDbStateM
         }
         map.wanted = wanted;
         map.leftBehind.clear();
+        return map;
+    }
+
+    private static ShardMap reconcile(ShardMap map) {
+        map.reconciling = true;
         return map;
     }
 

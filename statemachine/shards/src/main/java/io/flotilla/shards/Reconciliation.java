@@ -2,9 +2,7 @@ package io.flotilla.shards;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.flotilla.GroupState;
 import io.flotilla.NodeHost;
-import io.flotilla.placement.PlacementConfig;
 import io.flotilla.shards.ShardState.Role;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -12,6 +10,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -35,60 +34,40 @@ import java.util.function.Function;
  * computed from. A repair can make both the map and the registry forget a group. So a repaired map waits until each
  * configured host has said which replicas it has, or is being removed. A group that is still missed starts a further
  * reconciliation through its {@link Registration}, and loses to the groups that were resolved.
+ *
+ * <p>A group that has lost all its replicas holds nothing, and leaves the map. It is destroyed only once no range stays
+ * lost, so until the operator accepts the loss, it can return with its keys.
  */
 record Reconciliation(NodeHost host, ShardCalls calls) {
     /** Nothing is fenced until all groups answer, so a move between healthy groups can still finish. */
     CompletableFuture<ShardMap> run(ShardMap map) {
-        return listGroups(map.repairs != map.reconciledRepairs).thenCompose(registry -> {
+        return Census.take(host, calls).thenCompose(census -> {
+            if (map.repairs != map.reconciledRepairs) {
+                census.requireAllHosts("groups that the repaired map lacks");
+            }
             Set<Long> known = new TreeSet<>(map.groups);
             known.addAll(map.retired);
-            registry.keySet().stream().filter(Shards::isShard).forEach(known::add);
-            return readAll(known, registry)
-                    .thenCompose(states -> calls.change(map, next -> begin(next, known, states))
-                            .thenCompose(begun -> fence(begun, states.keySet())));
+            census.groups().keySet().stream().filter(Shards::isShard).forEach(known::add);
+            return readAll(known, census).thenCompose(answers -> {
+                SortedMap<Long, ShardState> states = new TreeMap<>();
+                List<Long> gone = new ArrayList<>();
+                answers.forEach(
+                        (id, answer) -> answer.ifPresentOrElse(state -> states.put(id, state), () -> gone.add(id)));
+                return calls.change(map, next -> begin(next, known, states))
+                        .thenCompose(begun -> fence(begun, states.keySet(), gone));
+            });
         });
     }
 
-    /** The registry, and the groups that it has lost in a repair but of which a host has a replica. */
-    private CompletableFuture<Map<Long, GroupState>> listGroups(boolean needsAllHosts) {
-        return host.placement()
-                .observe(calls.timeout())
-                .thenCompose(view -> host.groups().listAll(calls.timeout()).thenApply(registry -> {
-                    Map<Long, GroupState> all = new TreeMap<>(registry);
-                    view.groups().forEach(group -> all.putIfAbsent(group.groupId(), GroupState.ACTIVE));
-                    view.hosts().forEach((id, each) -> {
-                        if (needsAllHosts && !each.up() && !isLeaving(id)) {
-                            throw ShardCalls.waiting("host " + id + " may have groups that the repaired map lacks;"
-                                    + " start it, or remove it if it is lost");
-                        }
-                        each.stoppedGroups().forEach(group -> all.putIfAbsent(group, GroupState.ACTIVE));
-                    });
-                    return all;
-                }));
-    }
-
-    private boolean isLeaving(String hostId) {
-        PlacementConfig config = host.placement().cached();
-        PlacementConfig.Host entry = config == null ? null : config.hosts().get(hostId);
-        return entry != null && entry.leaving();
-    }
-
     /** Also reads the partners of the groups, and adds them to {@code known}: a repaired registry may lack them. */
-    private CompletableFuture<SortedMap<Long, ShardState>> readAll(Set<Long> known, Map<Long, GroupState> registry) {
-        List<Long> live = known.stream()
-                .filter(id -> registry.get(id) != GroupState.DESTROYED && registry.get(id) != GroupState.FAILED)
-                .toList();
-        return each(
-                        live,
-                        id -> (registry.get(id) == GroupState.ACTIVE
-                                        ? completedFuture(0)
-                                        : host.groups().create(id, calls.timeout()))
-                                .thenCompose(any -> calls.state(id)))
+    private CompletableFuture<SortedMap<Long, Optional<ShardState>>> readAll(Set<Long> known, Census census) {
+        return each(known.stream().filter(census::isLive).toList(), id -> census.read(id, host, calls))
                 .thenCompose(states -> known.addAll(states.values().stream()
+                                .flatMap(Optional::stream)
                                 .map(state -> state.peer)
                                 .filter(Shards::isShard)
                                 .toList())
-                        ? readAll(known, registry)
+                        ? readAll(known, census)
                         : completedFuture(states));
     }
 
@@ -114,7 +93,7 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
         }
     }
 
-    private CompletableFuture<ShardMap> fence(ShardMap map, Collection<Long> groups) {
+    private CompletableFuture<ShardMap> fence(ShardMap map, Collection<Long> groups, List<Long> gone) {
         return each(groups, id -> calls.step(id, new Step.Fence(map.number).encode()))
                 .thenCompose(states -> {
                     states.forEach((id, state) -> requireCurrent(id, state, map.number));
@@ -132,15 +111,21 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
                             Objects.requireNonNull(states.get(id)).repairs,
                             Ranges.EMPTY.with(winners.of(id), Ranges.IN),
                             id.equals(active.get(0)) ? added : Ranges.EMPTY);
-                    return each(groups, id -> resolve(id, resolution.apply(id)))
+                    Ranges routes = winners.with(added.of(Ranges.IN), active.get(0));
+                    return each(routes.sizeOf(ShardMap.LOST) == 0 ? gone : List.of(), this::destroy)
+                            .thenCompose(any -> each(groups, id -> resolve(id, resolution.apply(id))))
                             .thenCompose(any -> calls.map())
                             .thenCompose(now -> now.number != map.number || now.repairs != map.repairs
                                     ? completedFuture(now)
                                     : calls.change(now, next -> {
-                                        next.routes = winners.with(added.of(Ranges.IN), active.get(0));
+                                        next.routes = routes;
                                         finish(next, active, groups);
                                     }));
                 });
+    }
+
+    private CompletableFuture<Long> destroy(long group) {
+        return host.groups().forceDestroy(group, calls.timeout()).thenApply(any -> group);
     }
 
     private static Ranges winners(Map<Long, ShardState> states) {

@@ -3,10 +3,15 @@ package io.flotilla.shards;
 import io.flotilla.ClientAccess;
 import io.flotilla.FlotillaException;
 import java.nio.ByteBuffer;
+import java.util.Map;
 
 /** Admits only users' envelopes, route queries and an administrator's resize, so no client can do a step of a move. */
 record ShardAccess(ClientAccess server, KeyAccess keys) implements ClientAccess {
     private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
+    private static final Map<Integer, String> ADMIN_SERVICES = Map.of(
+            Envelope.RESIZE, "flotilla.shards.resize",
+            Envelope.ACCEPT_LOSS, "flotilla.shards.accept-loss",
+            Envelope.RECONCILE, "flotilla.shards.reconcile");
 
     @Override
     public void check(Request request) {
@@ -41,8 +46,8 @@ record ShardAccess(ClientAccess server, KeyAccess keys) implements ClientAccess 
             keys.check(as(request, Operation.READ, EMPTY), new byte[0]);
         } else if (read && (kind == Envelope.STATE || kind == Envelope.REPORT)) {
             server.check(as(request, Operation.LOOKUP, EMPTY));
-        } else if (command && map && (kind == Envelope.RESIZE || kind == Envelope.ACCEPT_LOSS)) {
-            String service = kind == Envelope.RESIZE ? "flotilla.shards.resize" : "flotilla.shards.accept-loss";
+        } else if (command && map && ADMIN_SERVICES.containsKey(kind)) {
+            String service = ADMIN_SERVICES.get(kind);
             server.check(new Request(request.client(), Operation.CALL, Role.ADMIN, 0, service, EMPTY));
         } else {
             throw new FlotillaException.PermissionDenied(

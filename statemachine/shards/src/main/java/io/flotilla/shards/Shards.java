@@ -153,6 +153,24 @@ public final class Shards {
     }
 
     /**
+     * Makes the groups compare what they hold, as they do by themselves after a repair. The ranges of a group that has
+     * lost all its replicas then appear in {@link ShardStatus#lost}. All other groups must answer, and no move starts
+     * until they do. A client needs the role administrator.
+     *
+     * @return the status afterwards. Fails with {@code DeadlineExceeded}, the obstacle and the outcome {@code APPLIED}
+     *     if the reconciliation continues
+     */
+    public CompletableFuture<ShardStatus> reconcile(Duration timeout) {
+        return checked(() -> {
+            Poll poll = Poll.within(scheduler, timeout);
+            byte[] command = {Envelope.RECONCILE};
+            return poll.until(Outcome.UNKNOWN, attempt -> caller.propose(MAP_GROUP, command, attempt))
+                    .thenAccept(ShardCalls::mapOf)
+                    .thenCompose(any -> afterChange(poll.until(Outcome.APPLIED, this::readReconciled)));
+        });
+    }
+
+    /**
      * Serves ranges again, <b>empty</b>, that a quorum repair has lost. A client needs the role administrator.
      *
      * @param lost {@link ShardStatus#lost}. Passing it confirms that the caller accepts that loss
@@ -182,6 +200,17 @@ public final class Shards {
                                                 ShardCalls.waiting("the ranges are not in service yet")));
                             }))
                     .thenCompose(map -> afterChange(status(poll.left())));
+        });
+    }
+
+    private CompletableFuture<ShardStatus> readReconciled(Duration timeout) {
+        ShardCalls calls = new ShardCalls(caller, timeout);
+        return calls.report(MAP_GROUP).thenCompose(report -> {
+            if (ShardMap.decode(report.state()).needsReconciliation()) {
+                throw ShardCalls.waiting("the groups are being reconciled, which needs all of them"
+                        + (report.obstacle().isEmpty() ? "" : ": " + report.obstacle()));
+            }
+            return StatusReader.read(calls, report);
         });
     }
 

@@ -11,6 +11,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.RepairPlan;
+import io.flotilla.ReplicaRole;
 import io.flotilla.StoppedHost;
 import io.flotilla.placement.PlacementConfig;
 import java.time.Duration;
@@ -196,13 +197,62 @@ class ShardFaultsTest {
         assertThat(cluster.await(shards.status(TIMEOUT)).problems())
                 .anyMatch(line -> line.contains("remove it if it is lost"));
 
-        PlacementConfig config =
-                Objects.requireNonNull(host(survivor).placement().cached());
-        Map<String, PlacementConfig.Host> hosts = new TreeMap<>(config.hosts());
-        hosts.replaceAll((id, each) -> each.withLeaving(!id.equals(survivor)));
-        cluster.await(host(survivor).placement().update(config.withReplicas(1).withHosts(hosts), TIMEOUT));
+        keepOnly(List.of(survivor));
 
         cluster.await(shards.propose(bytes("a"), bytes("1,"), TIMEOUT));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void groupWithoutReplicasIsGivenUp(boolean removed) {
+        loseAllReplicas(FIRST + 1, removed);
+        Shards shards = cluster.on("h1");
+
+        ShardStatus status = cluster.awaitSettled();
+        assertThat(status.lost()).isNotEmpty();
+        cluster.await(shards.acceptLoss(status.lost(), TIMEOUT));
+
+        assertThat(Workload.KEYS).allMatch(key -> cluster.read(shards, key).isEmpty());
+        assertThat(cluster.awaitSettled().groups()).hasSize(2);
+        assertThat(cluster.await(host("h1").groups().list(TIMEOUT))).doesNotContainKey(FIRST + 1);
+    }
+
+    @Test
+    void groupWithoutReplicasIsGivenUpOnlyOnceItsHostHasAnswered() {
+        Shards shards = Shards.of(cluster.bootstrap().client("ops"), cluster.scheduler);
+        pin(Map.of(FIRST + 1, List.of("h4")));
+        Workload.KEYS.forEach(key -> cluster.await(shards.propose(bytes(key), bytes("1,"), TIMEOUT)));
+        List<ShardStatus.Range> ranges = cluster.awaitSettled().groups().get(1).ranges();
+        stop("h4");
+        assertThatThrownBy(() -> cluster.await(shards.reconcile(Duration.ofSeconds(20))))
+                .hasMessageContaining("host h4 may have the last replica of group " + (FIRST + 1));
+        cluster.start("h4");
+        assertThat(cluster.awaitSettled().lost()).isEmpty();
+
+        stop("h4");
+        cluster.stage.wipe("h4");
+        cluster.start("h4");
+        assertThat(cluster.await(shards.reconcile(TIMEOUT)).lost()).isEqualTo(ranges);
+        cluster.await(shards.acceptLoss(ranges, TIMEOUT));
+
+        assertThat(Workload.KEYS)
+                .allMatch(key -> cluster.read(shards, key).equals(ranges.get(0).contains(bytes(key)) ? "" : "1,"));
+    }
+
+    @Test
+    void groupOnAHostThatWasThoughtLostReturnsWithItsKeys() {
+        Shards shards = cluster.bootstrap().on("h1");
+        pin(Map.of(FIRST + 1, List.of("h4")));
+        Workload.KEYS.forEach(key -> cluster.await(shards.propose(bytes(key), bytes("1,"), TIMEOUT)));
+        stop("h4");
+        keepOnly(HOSTS.subList(0, 3));
+        assertThat(cluster.await(shards.reconcile(TIMEOUT)).lost()).isNotEmpty();
+
+        cluster.start("h4");
+        cluster.stage.runFor(10_000);
+
+        assertThat(cluster.awaitSettled().lost()).isEmpty();
+        assertThat(Workload.KEYS).allMatch(key -> cluster.read(shards, key).equals("1,"));
     }
 
     @Test
@@ -214,6 +264,60 @@ class ShardFaultsTest {
         cluster.await(shards.resize(3, TIMEOUT));
 
         assertThat(cluster.await(StatusReader.read(calls, map)).settled()).isFalse();
+    }
+
+    @Test
+    void destroyedGroupThatARepairHasRevivedIsGivenUp() {
+        cluster.bootstrap();
+        Shards before = cluster.on(stop("h1"));
+        cluster.await(before.resize(1, TIMEOUT));
+        cluster.stage.runFor(2 * ShardStage.LIMITS.destroyAfterMs());
+        repair("h1", group -> true);
+        HOSTS.forEach(cluster::start);
+        cluster.stage.runFor(10_000);
+
+        Shards after = cluster.on("h1");
+        List<ShardStatus.Range> lost = cluster.await(after.reconcile(TIMEOUT)).lost();
+        assertThat(lost).isNotEmpty();
+        cluster.await(after.acceptLoss(lost, TIMEOUT));
+
+        assertThat(cluster.await(after.resize(3, TIMEOUT)).groups()).hasSize(3);
+    }
+
+    /** Loses all hosts but h1, which has all groups but this one, and repairs them there. */
+    private void loseAllReplicas(long group, boolean removed) {
+        cluster.bootstrap();
+        pin(Map.of(
+                group, List.of("h2", "h3", "h4"), FIRST, HOSTS.subList(0, 3), Shards.MAP_GROUP, HOSTS.subList(0, 3)));
+        repair("h1", any -> true);
+        cluster.start("h1");
+        if (removed) {
+            cluster.stage.runFor(10_000);
+            keepOnly(List.of("h1"));
+        } else {
+            for (String id : HOSTS.subList(1, 4)) {
+                cluster.stage.wipe(id);
+                cluster.start(id);
+            }
+        }
+    }
+
+    private void pin(Map<Long, List<String>> pins) {
+        PlacementConfig config = Objects.requireNonNull(host("h1").placement().cached());
+        cluster.await(host("h1").placement().update(config.withPins(pins), TIMEOUT));
+        cluster.stage.runFor(30_000);
+        pins.forEach((group, hosts) -> assertThat(hostsOf(group)).isEqualTo(hosts));
+    }
+
+    private void keepOnly(List<String> survivors) {
+        String survivor = survivors.get(0);
+        PlacementConfig config =
+                Objects.requireNonNull(host(survivor).placement().cached());
+        Map<String, PlacementConfig.Host> hosts = new TreeMap<>(config.hosts());
+        hosts.replaceAll((id, each) -> each.withLeaving(!survivors.contains(id)));
+        cluster.await(host(survivor)
+                .placement()
+                .update(config.withPins(Map.of()).withReplicas(survivors.size()).withHosts(hosts), TIMEOUT));
     }
 
     /** Crashes a host that has caught up, and returns another. */
@@ -248,7 +352,8 @@ class ShardFaultsTest {
 
     private List<String> hostsOf(long group) {
         return cluster.up().stream()
-                .filter(id -> host(id).info().groups().stream().anyMatch(each -> each.groupId() == group))
+                .filter(id -> host(id).info().groups().stream()
+                        .anyMatch(each -> each.groupId() == group && each.replicaRole() != ReplicaRole.REMOVED))
                 .toList();
     }
 

@@ -1,0 +1,95 @@
+package io.flotilla.shards;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.flotilla.GroupState;
+import io.flotilla.NodeHost;
+import io.flotilla.placement.ClusterView;
+import io.flotilla.placement.PlacementConfig;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The groups that exist, according to the registry and the hosts. A host that is down and is being removed counts as
+ * lost, with all its replicas.
+ *
+ * @param groups the registry, and the groups that it has lost in a repair but of which a host has a replica
+ * @param hosted the groups of which a host has reported a replica, running or stopped
+ * @param missingHosts the hosts that may have further replicas
+ */
+record Census(Map<Long, GroupState> groups, Set<Long> hosted, List<String> missingHosts) {
+    /** The registry is read first, so each group that it calls active had replicas before the hosts were asked. */
+    static CompletableFuture<Census> take(NodeHost host, ShardCalls calls) {
+        return host.groups()
+                .listAll(calls.timeout())
+                .thenCompose(registry ->
+                        host.placement().observe(calls.timeout()).thenApply(view -> of(registry, view, host)));
+    }
+
+    /** Throws unless all hosts have reported their replicas, or are lost. */
+    void requireAllHosts(String whatTheyMayHave) {
+        if (!missingHosts.isEmpty()) {
+            throw ShardCalls.waiting("host " + missingHosts.get(0) + " may have " + whatTheyMayHave
+                    + "; start it, or remove it if it is lost");
+        }
+    }
+
+    /** Whether it may have replicas that serve, or is yet to be created. */
+    boolean isLive(long group) {
+        return groups.get(group) != GroupState.DESTROYED && groups.get(group) != GroupState.FAILED;
+    }
+
+    /**
+     * Reads the state of a live group, and creates it first if necessary.
+     *
+     * @return empty if the group has lost all its replicas. The hosts report at different times, and could miss a
+     *     replica that moves, so the group must also fail to answer
+     */
+    CompletableFuture<Optional<ShardState>> read(long group, NodeHost host, ShardCalls calls) {
+        if (groups.get(group) != GroupState.ACTIVE) {
+            return host.groups()
+                    .create(group, calls.timeout())
+                    .thenCompose(any -> calls.state(group))
+                    .thenApply(Optional::of);
+        }
+        return calls.state(group).thenApply(Optional::of).exceptionallyCompose(failure -> {
+            if (hosted.contains(group) || !ShardCalls.isUnanswered(failure)) {
+                return CompletableFuture.failedFuture(failure);
+            }
+            requireAllHosts("the last replica of group " + group);
+            return completedFuture(Optional.empty());
+        });
+    }
+
+    private static Census of(Map<Long, GroupState> registry, ClusterView view, NodeHost host) {
+        Set<Long> hosted = new TreeSet<>();
+        view.groups().forEach(group -> hosted.add(group.groupId()));
+        view.hosts().values().forEach(each -> hosted.addAll(each.stoppedGroups()));
+        Map<Long, GroupState> groups = new TreeMap<>(registry);
+        hosted.forEach(group -> groups.putIfAbsent(group, GroupState.ACTIVE));
+        PlacementConfig config = host.placement().cached();
+        if (config == null) {
+            throw ShardCalls.waiting("this host does not know the other hosts yet");
+        }
+        Set<String> missing = new TreeSet<>(config.hosts().keySet()); // it may be newer than the view
+        missing.addAll(view.hosts().keySet());
+        missing.removeIf(id -> hasReportedAll(view.hosts().get(id)) || isLost(id, view, config));
+        return new Census(groups, hosted, List.copyOf(missing));
+    }
+
+    private static boolean hasReportedAll(ClusterView.@Nullable Host report) {
+        return report != null && report.up() && report.stoppedGroups().size() < ClusterView.Host.MAX_STOPPED_GROUPS;
+    }
+
+    private static boolean isLost(String hostId, ClusterView view, PlacementConfig config) {
+        PlacementConfig.Host entry = config.hosts().get(hostId);
+        ClusterView.Host report = view.hosts().get(hostId);
+        return entry != null && entry.leaving() && report != null && !report.up();
+    }
+}
