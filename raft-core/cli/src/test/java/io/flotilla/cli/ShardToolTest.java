@@ -96,8 +96,8 @@ class ShardToolTest {
 
     @Test
     void groupThatIsGoneIsGivenUp(@TempDir Path root) {
-        try (TestCluster cluster = new TestCluster(root, "lossy", "a")) {
-            start(cluster, "a");
+        try (TestCluster cluster = new TestCluster(root, "lossy", "a", "b", "c")) {
+            start(cluster, "a", "b", "c");
             Map<String, String> tool = Map.of("FLOTILLA_DEPLOYMENT", "lossy", "FLOTILLA_SEEDS", cluster.address("a"));
             Shards shards = Shards.of(cluster.client());
             shards.resize(2, TIMEOUT).join();
