@@ -25,6 +25,7 @@ class ShardCampaignTest {
             assertThat(reached)
                     .containsKeys("backup", "failed backup", "late step", "replica move", "repair", "repair of the map")
                     .containsKeys("lost range", "step " + Step.Cancel.KIND, "step " + Step.Retire.KIND)
+                    .containsKeys("repair of the registry", "hung update")
                     .doesNotContainValue(0);
         }
     }

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ShardFaultsTest {
     private static final long FIRST = Shards.MAP_GROUP + 1;
 
-    private final ShardStage cluster = new ShardStage(1, 2);
+    private ShardStage cluster = new ShardStage(1, 2);
 
     @Test
     void waitingBackupDoesNotStarveAReconciliation() {
@@ -66,6 +66,26 @@ class ShardFaultsTest {
         for (int groups : List.of(3, 1)) {
             assertThat(cluster.await(shards.resize(groups, TIMEOUT)).groups()).hasSize(groups);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"h1", "h2", "h3", "h4"})
+    void oneHungReplicaStopsNoResize(String hung) {
+        cluster = new ShardStage(1, 2, true);
+        Shards shards = Shards.of(cluster.bootstrap().client("ops"), cluster.scheduler);
+        Workload.KEYS.forEach(key -> cluster.await(shards.propose(bytes(key), new byte[500], TIMEOUT)));
+        cluster.around = (group, command, store, update) -> {
+            if (group == FIRST) {
+                cluster.stage.block(hung, 3_600_000);
+            }
+            return update.call();
+        };
+
+        for (int groups : List.of(1, 2, 1)) {
+            assertThat(cluster.await(shards.resize(groups, TIMEOUT)).groups()).hasSize(groups);
+        }
+        assertThat(cluster.await(shards.reconcile(TIMEOUT)).settled()).isTrue();
+        cluster.stage.world().end();
     }
 
     @Test
@@ -237,6 +257,35 @@ class ShardFaultsTest {
 
         assertThat(Workload.KEYS)
                 .allMatch(key -> cluster.read(shards, key).equals(ranges.get(0).contains(bytes(key)) ? "" : "1,"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"source", "target", "both"})
+    void groupsThatAreLostDuringAMoveAreGivenUp(String lost) {
+        Shards shards = cluster.bootstrap().on("h1");
+        List<String> doomed = List.of("h4");
+        List<String> safe = HOSTS.subList(0, 3);
+        pin(Map.of(FIRST, lost.equals("source") ? safe : doomed, FIRST + 1, lost.equals("target") ? safe : doomed));
+        String value = "x".repeat(500);
+        Workload.KEYS.forEach(key -> cluster.await(shards.propose(bytes(key), bytes(value), TIMEOUT)));
+        cluster.stage.setDelays(80);
+        cluster.await(shards.startResize(1, TIMEOUT));
+        cluster.stage.runFor(5_000);
+        // Within one host, the move is not delayed, and has ended.
+        assertThat(cluster.await(shards.status(TIMEOUT)).move() == null).isEqualTo(lost.equals("both"));
+        cluster.crash("h4");
+        cluster.stage.wipe("h4");
+        cluster.start("h4");
+
+        List<ShardStatus.Range> ranges =
+                cluster.await(shards.reconcile(TIMEOUT)).lost();
+        cluster.await(shards.acceptLoss(ranges, TIMEOUT));
+
+        assertThat(cluster.awaitSettled().groups()).hasSize(1);
+        for (String key : Workload.KEYS) {
+            boolean reported = ranges.stream().anyMatch(range -> range.contains(bytes(key)));
+            assertThat(cluster.read(shards, key)).isEqualTo(reported ? "" : value);
+        }
     }
 
     @Test

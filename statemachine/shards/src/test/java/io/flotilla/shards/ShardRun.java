@@ -11,6 +11,7 @@ import io.flotilla.GroupState;
 import io.flotilla.NodeHost;
 import io.flotilla.RepairPlan;
 import io.flotilla.StoppedHost;
+import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.Command;
@@ -51,18 +52,34 @@ final class ShardRun {
 
     private final List<Sent> history = new ArrayList<>();
     private boolean faults = true;
+    private String hungHost = "";
+    private long hungGroup;
 
     ShardRun(long seed, Mistake mistake) {
         this.seed = seed;
         this.mistake = mistake;
         this.random = new SplittableRandom(seed);
-        this.cluster = new ShardStage(seed, 1 + random.nextInt(3));
+        this.cluster = new ShardStage(seed, 1 + random.nextInt(3), mayHang());
         this.stage = cluster.stage;
         this.workload = new Workload(cluster.scheduler, random.split());
         cluster.around = this::update;
     }
 
     ShardRun run() {
+        try {
+            runRounds();
+            return this;
+        } finally {
+            stage.world().end();
+        }
+    }
+
+    /** Calls that can hang need threads, which are slow, so only some seeds have them. */
+    private boolean mayHang() {
+        return seed % 5 == 0;
+    }
+
+    private void runRounds() {
         cluster.bootstrap();
         stage.setDelays(List.of(0L, 2L, 20L).get(random.nextInt(3)));
         GroupCaller client = mistake.wrap(cluster.client("web"));
@@ -83,12 +100,11 @@ final class ShardRun {
         stage.runFor(10_000);
         cluster.await(cluster.on("h1").startResize(groups, TIMEOUT));
         audit(groups);
-        return this;
     }
 
     private void injectFault(int round) {
         String host = pick(HOSTS);
-        switch (random.nextInt(8)) {
+        switch (random.nextInt(mayHang() ? 10 : 8)) {
             case 0, 1 -> {
                 routers.remove(host);
                 cluster.crash(host);
@@ -102,6 +118,7 @@ final class ShardRun {
                     repair(host);
                 }
             }
+            case 8, 9 -> hang(host);
             default -> heal();
         }
         stage.runFor(random.nextInt(2_500));
@@ -123,6 +140,16 @@ final class ShardRun {
 
     /** Holds back some steps, as a stalled driver would, and delivers them late. */
     private Result update(long group, Command command, MemoryStore store, Callable<Result> update) throws Exception {
+        while (group == hungGroup) {
+            long beforeMs = stage.nowMs();
+            if (cluster.up().contains(hungHost)) {
+                stage.block(hungHost, 100);
+            }
+            if (stage.nowMs() == beforeMs) {
+                break; // this replica is on another host
+            }
+            count("hung update");
+        }
         byte[] bytes = command.copyBytes();
         boolean step = bytes[0] != Envelope.USER && bytes[0] != Envelope.RESIZE && bytes[0] != Envelope.ACCEPT_LOSS;
         boolean stalls = step && new SplittableRandom(seed + 31 * group + 1_000_003 * command.index()).nextInt(40) == 0;
@@ -159,7 +186,17 @@ final class ShardRun {
         count("partition");
     }
 
+    /** The updates of one replica do not return until the next {@link #heal}. */
+    private void hang(String host) {
+        List<Long> groups = cluster.up().contains(host) ? shardGroupsOf(stage.host(host)) : List.of();
+        if (!groups.isEmpty()) {
+            hungHost = host;
+            hungGroup = pick(groups);
+        }
+    }
+
     private void heal() {
+        hungGroup = 0;
         stage.heal();
         for (String id : HOSTS) {
             if (!cluster.up().contains(id)) {
@@ -238,6 +275,9 @@ final class ShardRun {
                 chosen.add(group);
             }
         }
+        if (chosen.contains(Shards.MAP_GROUP) && random.nextInt(3) > 0) {
+            chosen.add(Placement.METADATA_GROUP);
+        }
         isolate(survivor);
         stage.runFor(random.nextInt(6_000));
         HOSTS.forEach(cluster::crash);
@@ -250,6 +290,10 @@ final class ShardRun {
             chosen.retainAll(plans.stream().map(RepairPlan::groupId).toList());
             for (RepairPlan plan : plans) {
                 host.repair(plan);
+                if (plan.groupId() == Placement.METADATA_GROUP) {
+                    count("repair of the registry");
+                    continue;
+                }
                 owners.onRepair(plan.groupId(), Envelope.repairsOf(plan.lastTerm()) + 1);
                 count(plan.groupId() == Shards.MAP_GROUP ? "repair of the map" : "repair");
             }

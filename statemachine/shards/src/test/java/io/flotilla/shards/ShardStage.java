@@ -7,7 +7,10 @@ import io.flotilla.ClientAccess;
 import io.flotilla.ClusterClient;
 import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
+import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.placement.PlacementConfig;
+import io.flotilla.sim.Setting;
+import io.flotilla.sim.Shape;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.time.Duration;
@@ -37,7 +40,19 @@ final class ShardStage {
     private final Map<String, ShardService> running = new TreeMap<>();
 
     ShardStage(long seed, int firstGroups) {
-        stage = new Stage(HOSTS.size(), seed, EngineConfig.DEFAULT);
+        this(seed, firstGroups, false);
+    }
+
+    /** @param mayHang whether {@link #around} may call {@link Stage#block}, which slows the simulation down */
+    ShardStage(long seed, int firstGroups, boolean mayHang) {
+        Shape shape = Shape.plain()
+                .with(Setting.HOSTS, HOSTS.size())
+                .with(Setting.TCP, 0)
+                .with(Setting.CPU_US, 0)
+                .with(Setting.DISK_US, 1)
+                .with(Setting.NET_US, 150)
+                .with(Setting.UPDATE_US, mayHang ? 1 : 0);
+        stage = new Stage(shape, seed, EngineConfig.DEFAULT, InternalLimits.PRODUCTION);
         services = time -> new ShardService(
                 maker -> StateMachineFactory.inMemory((group, replica) -> new MemoryReplica(
                         group,
