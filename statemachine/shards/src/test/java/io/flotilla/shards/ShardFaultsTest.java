@@ -11,6 +11,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.RepairPlan;
+import io.flotilla.ReplicaRole;
 import io.flotilla.StoppedHost;
 import io.flotilla.placement.PlacementConfig;
 import java.time.Duration;
@@ -30,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ShardFaultsTest {
     private static final long FIRST = Shards.MAP_GROUP + 1;
 
-    private final ShardStage cluster = new ShardStage(1, 2);
+    private ShardStage cluster = new ShardStage(1, 2);
 
     @Test
     void waitingBackupDoesNotStarveAReconciliation() {
@@ -65,6 +66,26 @@ class ShardFaultsTest {
         for (int groups : List.of(3, 1)) {
             assertThat(cluster.await(shards.resize(groups, TIMEOUT)).groups()).hasSize(groups);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"h1", "h2", "h3", "h4"})
+    void oneHungReplicaStopsNoResize(String hung) {
+        cluster = new ShardStage(1, 2, true);
+        Shards shards = Shards.of(cluster.bootstrap().client("ops"), cluster.scheduler);
+        Workload.KEYS.forEach(key -> cluster.await(shards.propose(bytes(key), new byte[500], TIMEOUT)));
+        cluster.around = (group, command, store, update) -> {
+            if (group == FIRST) {
+                cluster.stage.block(hung, 3_600_000);
+            }
+            return update.call();
+        };
+
+        for (int groups : List.of(1, 2, 1)) {
+            assertThat(cluster.await(shards.resize(groups, TIMEOUT)).groups()).hasSize(groups);
+        }
+        assertThat(cluster.await(shards.reconcile(TIMEOUT)).settled()).isTrue();
+        cluster.stage.world().end();
     }
 
     @Test
@@ -196,13 +217,156 @@ class ShardFaultsTest {
         assertThat(cluster.await(shards.status(TIMEOUT)).problems())
                 .anyMatch(line -> line.contains("remove it if it is lost"));
 
+        keepOnly(List.of(survivor));
+
+        cluster.await(shards.propose(bytes("a"), bytes("1,"), TIMEOUT));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void groupWithoutReplicasIsGivenUp(boolean removed) {
+        loseAllReplicas(FIRST + 1, removed);
+        Shards shards = cluster.on("h1");
+
+        ShardStatus status = cluster.awaitSettled();
+        assertThat(status.lost()).isNotEmpty();
+        cluster.await(shards.acceptLoss(status.lost(), TIMEOUT));
+
+        assertThat(Workload.KEYS).allMatch(key -> cluster.read(shards, key).isEmpty());
+        assertThat(cluster.awaitSettled().groups()).hasSize(2);
+        assertThat(cluster.await(host("h1").groups().list(TIMEOUT))).doesNotContainKey(FIRST + 1);
+    }
+
+    @Test
+    void groupWithoutReplicasIsGivenUpOnlyOnceItsHostHasAnswered() {
+        Shards shards = Shards.of(cluster.bootstrap().client("ops"), cluster.scheduler);
+        pin(Map.of(FIRST + 1, List.of("h4")));
+        Workload.KEYS.forEach(key -> cluster.await(shards.propose(bytes(key), bytes("1,"), TIMEOUT)));
+        List<ShardStatus.Range> ranges = cluster.awaitSettled().groups().get(1).ranges();
+        stop("h4");
+        assertThatThrownBy(() -> cluster.await(shards.reconcile(Duration.ofSeconds(20))))
+                .hasMessageContaining("host h4 may have the last replica of group " + (FIRST + 1));
+        cluster.start("h4");
+        assertThat(cluster.awaitSettled().lost()).isEmpty();
+
+        stop("h4");
+        cluster.stage.wipe("h4");
+        cluster.start("h4");
+        assertThat(cluster.await(shards.reconcile(TIMEOUT)).lost()).isEqualTo(ranges);
+        cluster.await(shards.acceptLoss(ranges, TIMEOUT));
+
+        assertThat(Workload.KEYS)
+                .allMatch(key -> cluster.read(shards, key).equals(ranges.get(0).contains(bytes(key)) ? "" : "1,"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"source", "target", "both"})
+    void groupsThatAreLostDuringAMoveAreGivenUp(String lost) {
+        Shards shards = cluster.bootstrap().on("h1");
+        List<String> doomed = List.of("h4");
+        List<String> safe = HOSTS.subList(0, 3);
+        pin(Map.of(FIRST, lost.equals("source") ? safe : doomed, FIRST + 1, lost.equals("target") ? safe : doomed));
+        String value = "x".repeat(500);
+        Workload.KEYS.forEach(key -> cluster.await(shards.propose(bytes(key), bytes(value), TIMEOUT)));
+        cluster.stage.setDelays(80);
+        cluster.await(shards.startResize(1, TIMEOUT));
+        cluster.stage.runFor(5_000);
+        // Within one host, the move is not delayed, and has ended.
+        assertThat(cluster.await(shards.status(TIMEOUT)).move() == null).isEqualTo(lost.equals("both"));
+        cluster.crash("h4");
+        cluster.stage.wipe("h4");
+        cluster.start("h4");
+
+        List<ShardStatus.Range> ranges =
+                cluster.await(shards.reconcile(TIMEOUT)).lost();
+        cluster.await(shards.acceptLoss(ranges, TIMEOUT));
+
+        assertThat(cluster.awaitSettled().groups()).hasSize(1);
+        for (String key : Workload.KEYS) {
+            boolean reported = ranges.stream().anyMatch(range -> range.contains(bytes(key)));
+            assertThat(cluster.read(shards, key)).isEqualTo(reported ? "" : value);
+        }
+    }
+
+    @Test
+    void groupOnAHostThatWasThoughtLostReturnsWithItsKeys() {
+        Shards shards = cluster.bootstrap().on("h1");
+        pin(Map.of(FIRST + 1, List.of("h4")));
+        Workload.KEYS.forEach(key -> cluster.await(shards.propose(bytes(key), bytes("1,"), TIMEOUT)));
+        stop("h4");
+        keepOnly(HOSTS.subList(0, 3));
+        assertThat(cluster.await(shards.reconcile(TIMEOUT)).lost()).isNotEmpty();
+
+        cluster.start("h4");
+        cluster.stage.runFor(10_000);
+
+        assertThat(cluster.awaitSettled().lost()).isEmpty();
+        assertThat(Workload.KEYS).allMatch(key -> cluster.read(shards, key).equals("1,"));
+    }
+
+    @Test
+    void statusIsNotSettledIfTheGroupsAreAheadOfItsMap() {
+        Shards shards = cluster.bootstrap().on("h1");
+        ShardCalls calls = new ShardCalls(host("h1"), TIMEOUT);
+        Report map = cluster.await(calls.report(Shards.MAP_GROUP));
+
+        cluster.await(shards.resize(3, TIMEOUT));
+
+        assertThat(cluster.await(StatusReader.read(calls, map)).settled()).isFalse();
+    }
+
+    @Test
+    void destroyedGroupThatARepairHasRevivedIsGivenUp() {
+        cluster.bootstrap();
+        Shards before = cluster.on(stop("h1"));
+        cluster.await(before.resize(1, TIMEOUT));
+        cluster.stage.runFor(2 * ShardStage.LIMITS.destroyAfterMs());
+        repair("h1", group -> true);
+        HOSTS.forEach(cluster::start);
+        cluster.stage.runFor(10_000);
+
+        Shards after = cluster.on("h1");
+        List<ShardStatus.Range> lost = cluster.await(after.reconcile(TIMEOUT)).lost();
+        assertThat(lost).isNotEmpty();
+        cluster.await(after.acceptLoss(lost, TIMEOUT));
+
+        assertThat(cluster.await(after.resize(3, TIMEOUT)).groups()).hasSize(3);
+    }
+
+    /** Loses all hosts but h1, which has all groups but this one, and repairs them there. */
+    private void loseAllReplicas(long group, boolean removed) {
+        cluster.bootstrap();
+        pin(Map.of(
+                group, List.of("h2", "h3", "h4"), FIRST, HOSTS.subList(0, 3), Shards.MAP_GROUP, HOSTS.subList(0, 3)));
+        repair("h1", any -> true);
+        cluster.start("h1");
+        if (removed) {
+            cluster.stage.runFor(10_000);
+            keepOnly(List.of("h1"));
+        } else {
+            for (String id : HOSTS.subList(1, 4)) {
+                cluster.stage.wipe(id);
+                cluster.start(id);
+            }
+        }
+    }
+
+    private void pin(Map<Long, List<String>> pins) {
+        PlacementConfig config = Objects.requireNonNull(host("h1").placement().cached());
+        cluster.await(host("h1").placement().update(config.withPins(pins), TIMEOUT));
+        cluster.stage.runFor(30_000);
+        pins.forEach((group, hosts) -> assertThat(hostsOf(group)).isEqualTo(hosts));
+    }
+
+    private void keepOnly(List<String> survivors) {
+        String survivor = survivors.get(0);
         PlacementConfig config =
                 Objects.requireNonNull(host(survivor).placement().cached());
         Map<String, PlacementConfig.Host> hosts = new TreeMap<>(config.hosts());
-        hosts.replaceAll((id, each) -> each.withLeaving(!id.equals(survivor)));
-        cluster.await(host(survivor).placement().update(config.withReplicas(1).withHosts(hosts), TIMEOUT));
-
-        cluster.await(shards.propose(bytes("a"), bytes("1,"), TIMEOUT));
+        hosts.replaceAll((id, each) -> each.withLeaving(!survivors.contains(id)));
+        cluster.await(host(survivor)
+                .placement()
+                .update(config.withPins(Map.of()).withReplicas(survivors.size()).withHosts(hosts), TIMEOUT));
     }
 
     /** Crashes a host that has caught up, and returns another. */
@@ -237,7 +401,8 @@ class ShardFaultsTest {
 
     private List<String> hostsOf(long group) {
         return cluster.up().stream()
-                .filter(id -> host(id).info().groups().stream().anyMatch(each -> each.groupId() == group))
+                .filter(id -> host(id).info().groups().stream()
+                        .anyMatch(each -> each.groupId() == group && each.replicaRole() != ReplicaRole.REMOVED))
                 .toList();
     }
 
