@@ -118,7 +118,10 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
     /** @param requiredVersion read after the exports, so that it is no lower than theirs */
     record Finished(int requiredVersion) {}
 
-    record Export(boolean done, long index, long bytes) {}
+    /**
+     * @param hang why an export that is not done will not end; otherwise empty
+     */
+    record Export(boolean done, long index, long bytes, String hang) {}
 
     private static <R> AdminCall<R> of(String name, ClientAccess.Role role, Class<R> answer) {
         return new AdminCall<>("flotilla.admin.v1." + name, role, answer);

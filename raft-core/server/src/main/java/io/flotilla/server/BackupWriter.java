@@ -179,7 +179,7 @@ final class BackupWriter {
             if (!servers.isEmpty()) {
                 try {
                     return copyFrom(servers.get(round % servers.size()), groupId, progress);
-                } catch (FlotillaException.BadDirectory e) {
+                } catch (FlotillaException.BadDirectory | FlotillaException.SnapshotFailed e) {
                     throw e;
                 } catch (FlotillaException e) {
                     if (!Await.isTransient(e) && !(e instanceof FlotillaException.Unsupported)) {
@@ -204,12 +204,7 @@ final class BackupWriter {
     private Backup.Group copyFrom(String server, long groupId, Progress progress) {
         String name = UUID.randomUUID().toString();
         try {
-            AdminCall.Export export;
-            do {
-                requireTimeLeft();
-                progress.add(0, 0);
-                export = Await.get(caller.on(server, AdminCall.EXPORT, Request.of(groupId, name), ATTEMPT));
-            } while (!export.done());
+            AdminCall.Export export = awaitExport(server, groupId, name, progress);
             String file = Backup.fileOf(groupId);
             String sha256 = download(server, name, export.bytes(), directory.resolve(file), progress);
             progress.add(1, 0);
@@ -221,6 +216,25 @@ final class BackupWriter {
             caller.on(server, AdminCall.END_EXPORT, Request.of(0, name), Duration.ofSeconds(2))
                     .exceptionally(failure -> new AdminCall.Done())
                     .join();
+        }
+    }
+
+    private AdminCall.Export awaitExport(String server, long groupId, String name, Progress progress) {
+        while (true) {
+            requireTimeLeft();
+            AdminCall.Export export =
+                    Await.get(caller.on(server, AdminCall.EXPORT, Request.of(groupId, name), ATTEMPT));
+            if (export.done()) {
+                return export;
+            }
+            if (!export.hang().isEmpty()) {
+                // The next replica is not tried: it could hang too, and that would stop the group.
+                throw new FlotillaException.SnapshotFailed(
+                        "the export of group " + groupId + " hangs on server " + server + ": " + export.hang()
+                                + "; restart that server, and repeat the backup",
+                        null);
+            }
+            progress.say("waiting for server " + server + " to export group " + groupId);
         }
     }
 

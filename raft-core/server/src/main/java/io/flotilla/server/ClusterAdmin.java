@@ -251,10 +251,11 @@ public final class ClusterAdmin {
     /**
      * Writes a backup of all groups while the service runs. It has every write that was acknowledged before this call.
      * Each group is consistent in itself, but not with the others. It fails after a minute, or {@code timeout} if that
-     * is shorter, in which some group could not be exported.
+     * is shorter, in which all exports of some group have failed. It waits for a slow export.
      *
      * @param directory absent, empty, or left by a backup that did not finish
      * @throws FlotillaException.BadDirectory if it has other files, or cannot be written
+     * @throws FlotillaException.SnapshotFailed if an export hangs, once its server reports the replica as stuck
      */
     public Backup backup(Path directory, Duration timeout, Consumer<String> progress) {
         return new BackupWriter(

@@ -26,9 +26,12 @@ final class Exports {
     private static final Logger LOG = LoggerFactory.getLogger(Exports.class);
     private static final int MAX_EXPORTS = 4;
     private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(30);
+    /** An export that has not begun its snapshot fails by itself within this time if its replica is stuck. */
+    private static final long STUCK_NS = TimeUnit.SECONDS.toNanos(30);
 
     private static final class Export {
         final CompletableFuture<SnapshotInfo> result = new CompletableFuture<>();
+        final long startedNs = System.nanoTime();
         volatile long usedNs = System.nanoTime();
     }
 
@@ -67,9 +70,16 @@ final class Exports {
             }
         }
         export.usedNs = System.nanoTime();
+        if (!export.result.isDone() && export.usedNs - export.startedNs > STUCK_NS) {
+            String status = server.host().info(groupId).status();
+            if (status.startsWith("STUCK")) {
+                return CompletableFuture.completedFuture(new AdminCall.Export(false, 0, 0, status));
+            }
+        }
         return export.result
-                .thenApply(info -> new AdminCall.Export(true, info.index(), info.bytes()))
-                .completeOnTimeout(new AdminCall.Export(false, 0, 0), timeout.toMillis() / 2, TimeUnit.MILLISECONDS);
+                .thenApply(info -> new AdminCall.Export(true, info.index(), info.bytes(), ""))
+                .completeOnTimeout(
+                        new AdminCall.Export(false, 0, 0, ""), timeout.toMillis() / 2, TimeUnit.MILLISECONDS);
     }
 
     /** Returns up to {@link #CHUNK_BYTES} from {@code offset}. Blocks. */

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
@@ -165,6 +166,30 @@ class BackupTest {
                     .hasMessageContaining("overwrites nothing");
 
             assertThat(next.startReady("a").count(1)).isEqualTo(1);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void exportOfAStuckReplicaFailsTheBackup() {
+        CompletableFuture<Boolean> released = new CompletableFuture<>();
+        try (TestCluster alone = new TestCluster(root, "old")) {
+            alone.adjust = builder -> builder.groups(1);
+            alone.startReady("a").write(1);
+            alone.beforeCall = call -> released.join();
+            // A save is stuck only after ten minutes, and a lookup after ten seconds.
+            Consumer<String> hangLookup = line -> {
+                if (line.equals("waiting for server a to export group 1")) {
+                    var unused = alone.client().query(1, new byte[0], TIMEOUT);
+                }
+            };
+            try {
+                assertThatThrownBy(() -> alone.admin().backup(backup, TIMEOUT, hangLookup))
+                        .isInstanceOf(FlotillaException.SnapshotFailed.class)
+                        .hasMessageContaining("group 1 hangs on server a");
+            } finally {
+                released.complete(true);
+            }
         }
     }
 

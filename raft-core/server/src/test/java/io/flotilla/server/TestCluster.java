@@ -48,6 +48,9 @@ public final class TestCluster implements AutoCloseable {
     public final Set<String> throwing = ConcurrentHashMap.newKeySet();
 
     public final Set<String> miscounting = ConcurrentHashMap.newKeySet();
+    /** Called with "save" or "lookup" before a state machine does that. It may block. */
+    public volatile Consumer<String> beforeCall = call -> {};
+
     public Consumer<ClusterServer.Builder> adjust = builder -> {};
 
     private final Path root;
@@ -192,6 +195,7 @@ public final class TestCluster implements AutoCloseable {
 
         @Override
         public Object lookup(Object query) {
+            beforeCall.accept("lookup");
             if (!(query instanceof byte[]) && !query.equals(StateHash.QUERY)) {
                 throw new IllegalArgumentException("unknown query");
             }
@@ -200,6 +204,7 @@ public final class TestCluster implements AutoCloseable {
 
         @Override
         public void saveSnapshot(OutputStream out, SnapshotFiles files, StopSignal stop) throws IOException {
+            beforeCall.accept("save");
             new DataOutputStream(out).writeLong(count);
             out.write(new byte[PADDING_BYTES]);
         }
