@@ -18,6 +18,9 @@ final class AdminCaller {
 
     private static final Duration PROBE = Duration.ofMillis(1_500);
     private static final Duration PAUSE = Duration.ofMillis(250);
+    /** A server that starts accepts calls shortly before it has registered its services. */
+    private static final Duration STARTING = Duration.ofSeconds(5);
+
     private static final long PROBE_AGAIN_NS = 30_000_000_000L;
 
     private record Probe(CompletableFuture<Boolean> direct, long atNs) {}
@@ -64,13 +67,13 @@ final class AdminCaller {
 
     /** Repeats a call that changes nothing while its failures are transient, and throws the last at the deadline. */
     static <R> R retry(Deadline deadline, Supplier<CompletableFuture<R>> call) {
-        return repeat(deadline, call, failure -> Outcome.NOT_APPLIED);
+        return repeat(deadline, STARTING, call, failure -> Outcome.NOT_APPLIED);
     }
 
     /** As {@link #retry}, for an idempotent change. Its outcome is unknown if that of any attempt was. */
     static <R> R change(Deadline deadline, Supplier<CompletableFuture<R>> call) {
         AtomicBoolean unknown = new AtomicBoolean();
-        return repeat(deadline, call, failure -> {
+        return repeat(deadline, Duration.ZERO, call, failure -> {
             unknown.compareAndSet(false, failure.outcome() != Outcome.NOT_APPLIED);
             return unknown.get() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
         });
@@ -78,16 +81,32 @@ final class AdminCaller {
 
     /** As {@link #retry}, for a question about a change that has begun, and that goes on without an answer. */
     static <R> R watch(Deadline deadline, Supplier<CompletableFuture<R>> call) {
-        return repeat(deadline, call, failure -> Outcome.UNKNOWN);
+        return repeat(deadline, STARTING, call, failure -> Outcome.UNKNOWN);
     }
 
-    /** {@code outcomeAfter} gets each transient failure, and returns the outcome of the whole operation. Blocks. */
+    /**
+     * Blocks.
+     *
+     * @param unsupportedFor how long {@code Unsupported} is repeated. A change can be refused with it, so passes zero
+     * @param outcomeAfter gets each transient failure, and returns the outcome of the whole operation
+     */
     private static <R> R repeat(
-            Deadline deadline, Supplier<CompletableFuture<R>> call, Function<FlotillaException, Outcome> outcomeAfter) {
+            Deadline deadline,
+            Duration unsupportedFor,
+            Supplier<CompletableFuture<R>> call,
+            Function<FlotillaException, Outcome> outcomeAfter) {
+        Deadline started = null;
         while (true) {
             try {
                 return Await.get(call.get());
             } catch (FlotillaException e) {
+                if (e instanceof FlotillaException.Unsupported) {
+                    started = started == null ? deadline.atMost(unsupportedFor) : started;
+                    if (!started.hasPassed()) {
+                        Await.pause(PAUSE);
+                        continue;
+                    }
+                }
                 if (!Await.isTransient(e)) {
                     throw e;
                 }

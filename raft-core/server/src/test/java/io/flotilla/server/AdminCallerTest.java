@@ -8,6 +8,7 @@ import io.flotilla.Outcome;
 import io.flotilla.server.AdminCaller.Deadline;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
@@ -33,6 +34,19 @@ class AdminCallerTest {
     void changeThatHasBegunGoesOnWithoutAnAnswer() {
         assertThat(outcomeOf(AdminCaller::watch, Outcome.NOT_APPLIED, Outcome.NOT_APPLIED))
                 .isEqualTo(Outcome.UNKNOWN);
+    }
+
+    @Test
+    void questionWaitsForAServerThatStarts() {
+        AtomicInteger calls = new AtomicInteger();
+        Supplier<CompletableFuture<String>> call = () -> calls.incrementAndGet() % 2 == 0
+                ? CompletableFuture.completedFuture("answer")
+                : CompletableFuture.failedFuture(new FlotillaException.Unsupported("no such service"));
+        Deadline deadline = Deadline.after(Duration.ofMinutes(1));
+
+        assertThat(AdminCaller.retry(deadline, call)).isEqualTo("answer");
+        assertThat(AdminCaller.watch(deadline, call)).isEqualTo("answer");
+        assertThrows(FlotillaException.Unsupported.class, () -> AdminCaller.change(deadline, call));
     }
 
     private static Outcome outcomeOf(
