@@ -42,6 +42,9 @@ public final class ClusterAdmin {
     /** A change is not offered for longer, so that it does not begin long after the operator has moved on. */
     private static final Duration ACCEPT = Duration.ofSeconds(15);
 
+    /** A wait for one server's work ends if that server has not answered for this long. */
+    private static final Duration SILENCE = Duration.ofSeconds(15);
+
     private static final int PAGE = 20_000;
 
     private final AdminCaller caller;
@@ -132,12 +135,13 @@ public final class ClusterAdmin {
      */
     public List<Long> drain(String server, Duration timeout) {
         Deadline deadline = Deadline.after(timeout);
-        List<Long> led;
-        do {
-            led = changeOn(server, timeout, () -> caller.on(server, AdminCall.DRAIN, Request.NONE, deadline.attempt()))
-                    .groups();
-            Await.pause(led.isEmpty() ? Duration.ZERO : POLL);
-        } while (!led.isEmpty() && !deadline.hasPassed());
+        Supplier<CompletableFuture<AdminCall.Ids>> round =
+                () -> caller.on(server, AdminCall.DRAIN, Request.NONE, deadline.attempt());
+        List<Long> led = changeOn(server, timeout, round).groups();
+        while (!led.isEmpty() && !deadline.hasPassed()) {
+            Await.pause(POLL);
+            led = onServer(server, timeout, soon -> watch(soon, round)).groups();
+        }
         return led;
     }
 
@@ -189,7 +193,8 @@ public final class ClusterAdmin {
      * minutes fails.
      *
      * @return why rebuilds have failed, by group; empty if all succeeded
-     * @throws FlotillaException.Unavailable if the server has restarted, which drops the rebuilds that had not begun
+     * @throws FlotillaException.Unavailable if the server stops answering, or has restarted. A restart drops the
+     *     rebuilds that had not begun
      */
     public SortedMap<Long, String> rebuild(
             String server, OptionalLong groupId, Duration timeout, Consumer<String> progress) {
@@ -205,7 +210,9 @@ public final class ClusterAdmin {
             changes.accept(line);
             deadline.check(line);
             Await.pause(POLL);
-            state = watch(deadline, () -> caller.on(server, AdminCall.REBUILDS, Request.NONE, deadline.attempt()));
+            state = watch(
+                    deadline.atMost(SILENCE),
+                    () -> caller.on(server, AdminCall.REBUILDS, Request.NONE, deadline.attempt()));
             if (!state.job().equals(job)) {
                 throw new FlotillaException.Unavailable(
                         Outcome.UNKNOWN,
@@ -279,7 +286,10 @@ public final class ClusterAdmin {
         try {
             return callUntil.apply(Deadline.after(Duration.ofSeconds(2)));
         } catch (FlotillaException.Unavailable e) {
-            requireKnown(server, deadline);
+            // The failure of this question must not replace that of a call which may have had an effect.
+            if (e.outcome() == Outcome.NOT_APPLIED) {
+                requireKnown(server, deadline.atMost(AdminCaller.ATTEMPT));
+            }
             throw e;
         }
     }

@@ -8,9 +8,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
+import io.flotilla.Outcome;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -54,6 +57,22 @@ class ClusterAdminTest {
     }
 
     @Test
+    void drainThatHasBegunIsNotReportedAsUnchanged() {
+        cluster.awaitSettled();
+        admin.drain("b", TIMEOUT);
+        admin.drain("c", TIMEOUT);
+        var drain = CompletableFuture.supplyAsync(() -> admin.drain("a", Duration.ofSeconds(20)));
+        cluster.awaitStatus(status -> status.servers().get(0).report().draining());
+        Await.pause(AdminCaller.ATTEMPT);
+
+        cluster.stop("b", "c", "a");
+
+        assertThatThrownBy(() -> Await.get(drain))
+                .isInstanceOfSatisfying(
+                        FlotillaException.class, e -> assertThat(e.outcome()).isEqualTo(Outcome.UNKNOWN));
+    }
+
+    @Test
     void liveAndDeadServersAreRetiredAndStayOut() {
         cluster.write(1);
         assertThat(admin.remove("a", false, TIMEOUT, line -> {}).orElseThrow()).contains("2 copies in place of 3");
@@ -89,6 +108,18 @@ class ClusterAdminTest {
         assertThat(cluster.server("b").host().info(GROUPS).replicaId()).isGreaterThan(3);
         assertThatThrownBy(() -> admin.rebuild("b", OptionalLong.of(99), TIMEOUT, line -> {}))
                 .hasMessageContaining("no replica of group 99");
+    }
+
+    @Test
+    void waitForARebuildEndsWhenItsServerIsDown() {
+        cluster.awaitSettled();
+        var rebuild = CompletableFuture.supplyAsync(
+                () -> admin.rebuild("c", OptionalLong.empty(), Duration.ofHours(1), line -> cluster.stop("c")));
+
+        assertThatThrownBy(() -> Await.get(rebuild.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS)))
+                .hasMessageNotContaining("TimeoutException")
+                .isInstanceOfSatisfying(
+                        FlotillaException.class, e -> assertThat(e.outcome()).isEqualTo(Outcome.UNKNOWN));
     }
 
     @Test
