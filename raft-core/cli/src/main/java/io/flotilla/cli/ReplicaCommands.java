@@ -128,15 +128,30 @@ final class ReplicaCommands {
                             .toList();
             Map<String, ClusterAdmin.Resumed> results = new TreeMap<>();
             List<Object> lines = new ArrayList<>();
+            boolean allAnswered = true;
             for (String server : servers) {
-                ClusterAdmin.Resumed resumed =
-                        admin.resume(server, Objects.requireNonNullElse(timeout, Duration.ofMinutes(10)));
+                ClusterAdmin.Resumed resumed;
+                try {
+                    resumed = admin.resume(server, Objects.requireNonNullElse(timeout, Duration.ofMinutes(10)));
+                } catch (FlotillaException e) {
+                    if (results.isEmpty()) {
+                        throw e;
+                    }
+                    // Other servers were changed, so this failure is not the outcome of the command.
+                    progress("error: server " + server + ": " + e.getMessage());
+                    allAnswered = false;
+                    continue;
+                }
                 results.put(server, resumed);
                 lines.add(server + ": " + resumed.started().size() + " replicas were started again.");
                 lines.add(byGroup(resumed.failures()));
             }
             print(results, lines, "A replica fails again if the cause remains; see flotilla status.");
-            return results.values().stream().allMatch(each -> each.failures().isEmpty()) ? 0 : Flotilla.PROBLEM;
+            return allAnswered
+                            && results.values().stream()
+                                    .allMatch(each -> each.failures().isEmpty())
+                    ? 0
+                    : Flotilla.PROBLEM;
         }
     }
 

@@ -5,6 +5,7 @@ import static io.flotilla.server.TestCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
+import io.flotilla.FlotillaException;
 import io.flotilla.server.ServerSettings;
 import io.flotilla.server.TestCluster;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -187,6 +189,23 @@ class ToolTest {
             assertThat(next.startReady("a", "b", "c").write(1)).isEqualTo(2);
             assertThat(run(2, "status", "--deployment=old", "--seeds=" + next.address("a")))
                     .contains("deployment new, not old");
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void resumeThatFailsOnALaterServerReportsTheOthers() {
+        AtomicInteger calls = new AtomicInteger();
+        try (TestCluster cluster = new TestCluster(root, "orders", "a", "b")) {
+            cluster.adjust = builder -> builder.access(request -> {
+                if (request.service().endsWith("resume") && calls.incrementAndGet() > 1) {
+                    throw new FlotillaException.Busy("not now");
+                }
+            });
+            cluster.startReady("a", "b");
+
+            assertThat(run(1, "resume", "--deployment=orders", "--seeds=" + cluster.address("a")))
+                    .contains("a: 0 replicas were started again", "error: server b");
         }
     }
 
