@@ -21,9 +21,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param groups the registry, and the groups that it has lost in a repair but of which a host has a replica
  * @param hosted the groups of which a host has reported a replica, running or stopped
+ * @param upHosts the hosts that have reported
  * @param missingHosts the hosts that may have further replicas
  */
-record Census(Map<Long, GroupState> groups, Set<Long> hosted, List<String> missingHosts) {
+record Census(Map<Long, GroupState> groups, Set<Long> hosted, List<String> upHosts, List<String> missingHosts) {
     /** The registry is read first, so each group that it calls active had replicas before the hosts were asked. */
     static CompletableFuture<Census> take(NodeHost host, ShardCalls calls) {
         return host.groups()
@@ -80,7 +81,11 @@ record Census(Map<Long, GroupState> groups, Set<Long> hosted, List<String> missi
         Set<String> missing = new TreeSet<>(config.hosts().keySet()); // it may be newer than the view
         missing.addAll(view.hosts().keySet());
         missing.removeIf(id -> hasReportedAll(view.hosts().get(id)) || isLost(id, view, config));
-        return new Census(groups, hosted, List.copyOf(missing));
+        List<String> up = view.hosts().keySet().stream()
+                .filter(id -> hasReportedAll(view.hosts().get(id)))
+                .sorted()
+                .toList();
+        return new Census(groups, hosted, up, List.copyOf(missing));
     }
 
     private static boolean hasReportedAll(ClusterView.@Nullable Host report) {

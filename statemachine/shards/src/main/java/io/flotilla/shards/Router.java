@@ -241,7 +241,7 @@ final class Router {
             } else if (next != null) {
                 pauseAndLocate(hops % HOPS_PER_MAP == 0 && asked != Shards.MAP_GROUP ? Shards.MAP_GROUP : next);
             } else if (failure != null && ShardCalls.cause(failure) instanceof KeyLost) {
-                result.completeExceptionally(ShardCalls.waiting("the key's range was lost in a quorum repair; restore a"
+                result.completeExceptionally(ShardCalls.waiting("the key's range was lost with its replicas; restore a"
                         + " backup, or run flotilla shards --accept-loss to serve it empty"));
             } else if (failure != null && !ShardCalls.isUnanswered(failure)) {
                 result.completeExceptionally(ShardCalls.cause(failure));

@@ -140,7 +140,8 @@ public final class ShardService implements AutoCloseable {
     }
 
     void attach(NodeHost openHost) {
-        host = Objects.requireNonNull(openHost, "host");
+        Tombstones.serve(Objects.requireNonNull(openHost, "host"));
+        host = openHost;
     }
 
     void createMap() {

@@ -79,7 +79,7 @@ final class StatusReader {
         List<String> problems = new ArrayList<>();
         if (!map.lost().isEmpty()) {
             problems.add(
-                    map.lost().size() + " ranges were lost in a quorum repair; restore a backup, or accept the loss");
+                    map.lost().size() + " ranges were lost with their replicas; restore a backup, or accept the loss");
         }
         if (map.needsReconciliation()) {
             problems.add("the groups are being reconciled, which needs all of them");

@@ -14,13 +14,16 @@ import io.flotilla.RepairPlan;
 import io.flotilla.ReplicaRole;
 import io.flotilla.StoppedHost;
 import io.flotilla.placement.PlacementConfig;
+import io.flotilla.statemachine.Result;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongPredicate;
 import org.junit.jupiter.api.Test;
@@ -316,17 +319,30 @@ class ShardFaultsTest {
     }
 
     @Test
-    void destroyedGroupThatARepairHasRevivedIsGivenUp() {
+    void destroyedGroupThatARepairHasRevivedNeverServes() {
         cluster.bootstrap();
         Shards before = cluster.on(stop("h1"));
         cluster.await(before.resize(1, TIMEOUT));
         cluster.stage.runFor(2 * ShardStage.LIMITS.destroyAfterMs());
         repair("h1", group -> true);
         HOSTS.forEach(cluster::start);
-        cluster.stage.runFor(10_000);
+        Set<Long> resolved = new TreeSet<>();
+        cluster.around = (group, command, store, update) -> {
+            Result result = update.call();
+            if (Shards.isShard(group)
+                    && ShardState.decode(store.get(RowKeys.state())).isReconciled()
+                    && Envelope.repairsOf(command.term()) > 0) {
+                resolved.add(group);
+            }
+            return result;
+        };
+        cluster.stage.runFor(30_000);
 
         Shards after = cluster.on("h1");
-        List<ShardStatus.Range> lost = cluster.await(after.reconcile(TIMEOUT)).lost();
+        ShardStatus status = cluster.await(after.status(TIMEOUT));
+        assertThat(resolved).hasSize(1);
+        assertThat(status.groups()).extracting(ShardStatus.Group::id).containsExactlyElementsOf(resolved);
+        List<ShardStatus.Range> lost = status.lost();
         assertThat(lost).isNotEmpty();
         cluster.await(after.acceptLoss(lost, TIMEOUT));
 
