@@ -13,6 +13,7 @@
 # benchmark.sh create [--groups=10000]: compares Groups.create with a bulk start of replicas; one JSON line.
 # benchmark.sh large [--payload=16777216]: measures large commands, and small writes beside them; one JSON line.
 # benchmark.sh service [process|failover|crowd|churn|status ...]: clients and the tool against server processes; JSON lines.
+# benchmark.sh store server|client ...: one process of the store- rows of compare.sh.
 # benchmark.sh jmh [JMH options]: microbenchmarks of the protocol, the save path and serialization, with allocation rates.
 #
 # JAVA_HOME selects the JDK. HEAP sets and pre-touches the heap (default 4g, not pre-touched). JOPTS adds JVM options.
@@ -48,6 +49,7 @@ case "${1:-}" in
   subscribe) shift; main=SubscribeBench ;;
   create) shift; main=CreateBench ;;
   service) shift; main=ServiceBench ;;
+  store) shift; main=ShardStore ;;
   large) shift; main=LargeBench ;;
   save) shift; main=SaveBench ;;
   # Off-heap memory can be measured only if the whole heap is pre-touched.

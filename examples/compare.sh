@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# compare.sh [--rows=a,b] [--runs=3] [--systems=default,production,jraft,ratis,aeron,pebble,tan,etcd] [--results=DIR]
+# compare.sh [--rows=a,b] [--runs=3] [--systems=default,production,jraft,ratis,aeron,pebble,tan,etcd,rheakv] [--results=DIR]
 #   Runs Flotilla and other Raft systems in turn and writes one JSON line per run to examples/benchmark/results/ROW.jsonl.
 #   Then updates the table in examples/benchmark/SPEED.md, or prints it if --results is given.
 #   examples/benchmark/rows.txt defines the rows; all run by default. "default" is Flotilla with default settings, and
@@ -10,7 +10,8 @@
 # The other systems' drivers are in examples/benchmark/peers; --peers=DIR is accepted and ignored. A system whose toolchain
 # is missing is skipped and listed at the end. WARMUP (20) and SECONDS_MEASURED (10) set the length of a run in seconds.
 # HEAP (4g) is Flotilla's heap size, PEER_HEAP (6g) that of the other JVM libraries. NATIVE_WARMUP (WARMUP) applies to
-# dragonboat and the key-value rows, which run no optimizing JIT compiler.
+# dragonboat and the kv- rows, which run no optimizing JIT compiler.
+# The store- rows share one cluster in each run, because filling it with KEYS (1000000) keys takes a minute.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 . "$here/common.sh"
@@ -20,7 +21,7 @@ rows_file=$module/rows.txt
 peers=$module/peers/run.sh
 rows=all
 runs=3
-systems=default,production,jraft,ratis,aeron,pebble,tan,etcd
+systems=default,production,jraft,ratis,aeron,pebble,tan,etcd,rheakv
 results=$module/results
 table_only=false
 warmup=${WARMUP:-20}
@@ -29,7 +30,7 @@ native_warmup=${NATIVE_WARMUP:-$warmup}
 skipped=()
 
 usage() {
-  sed -n '2,13s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
+  sed -n '2,14s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
   exit 2
 }
 
@@ -59,7 +60,9 @@ unfit() {
   local system=$1 workload=$2 groups=$3
   case $workload:$system in
     kv-*:default | kv-*:flotilla | kv-*:etcd) needs_go "its clients"; return ;;
-    kv-*:* | *:etcd) echo "$other_kind"; return ;; # a library and a key-value store have no row in common
+    store-*:default | store-*:rheakv) return ;;
+    store-*:etcd) needs_go etcd; return ;;
+    kv-*:* | store-*:* | *:etcd | *:rheakv) echo "$other_kind"; return ;; # a library and a key-value store have no row in common
   esac
   case $system in
     flotilla | default | production) ;;
@@ -91,22 +94,27 @@ answers() {
   return 1
 }
 
+# Starts three etcd members in $data, with further flags. Sets $addresses, and adds to $pids.
+start_etcd() {
+  local n members=e1=http://127.0.0.1:17101,e3=http://127.0.0.1:17103,e5=http://127.0.0.1:17105
+  addresses=127.0.0.1:17102,127.0.0.1:17104,127.0.0.1:17106
+  "$peers" etcd --version >&2 # builds it
+  for n in 1 3 5; do
+    local peer=http://127.0.0.1:$((17100 + n)) client=http://127.0.0.1:$((17101 + n))
+    "$peers" etcd "--name=e$n" "--data-dir=$data/e$n" "--initial-cluster=$members" --log-level=error \
+      "--listen-peer-urls=$peer" "--initial-advertise-peer-urls=$peer" \
+      "--listen-client-urls=$client" "--advertise-client-urls=$client" "$@" >&2 &
+    pids+=($!)
+  done
+}
+
 # Runs the clients against three nodes: puts, puts without a warm-up, or reads of earlier puts.
 run_kv() {
   local system=$1 op=${2#kv-} data=$module/target/kv from=$native_warmup for=$seconds addresses members n pids=()
   rm -rf "$data"
   mkdir -p "$data"
   if [ "$system" = etcd ]; then
-    addresses=127.0.0.1:17102,127.0.0.1:17104,127.0.0.1:17106
-    members=e1=http://127.0.0.1:17101,e3=http://127.0.0.1:17103,e5=http://127.0.0.1:17105
-    "$peers" etcd --version >&2 # builds it
-    for n in 1 3 5; do
-      local peer=http://127.0.0.1:$((17100 + n)) client=http://127.0.0.1:$((17101 + n))
-      "$peers" etcd "--name=e$n" "--data-dir=$data/e$n" "--initial-cluster=$members" --log-level=error \
-        "--listen-peer-urls=$peer" "--initial-advertise-peer-urls=$peer" \
-        "--listen-client-urls=$client" "--advertise-client-urls=$client" >&2 &
-      pids+=($!)
-    done
+    start_etcd
   else
     addresses=127.0.0.1:17002,127.0.0.1:17012,127.0.0.1:17022
     members=n1=127.0.0.1:17001,n2=127.0.0.1:17011,n3=127.0.0.1:17021
@@ -118,11 +126,40 @@ run_kv() {
   local load=("$peers" kvload "--system=$system" "--addresses=$addresses" "--payload=$4" "--clients=$5")
   for n in ${addresses//,/ }; do answers "$n/$([ "$system" = etcd ] && echo health || echo readyz)" || break; done
   case $op in
-    start) op=put from=0 for=12 ;;
+    start) op=put from=0 for=10 ;;
     get | stale) "${load[@]}" --operation=put --warmup=0 --seconds=3 >&2 ;;
   esac
   "${load[@]}" "--operation=$op" "--warmup=$from" "--seconds=$for" || true
   kill "${pids[@]}"
+  wait "${pids[@]}" || true
+  rm -rf "$data"
+}
+
+# run_store SYSTEM ROW:READ_PERCENT:CALLERS...: fills three server processes, and prints a line for each row.
+run_store() {
+  local system=$1 data=$module/target/store addresses n pids=() program
+  local load=("--keys=${KEYS:-1000000}" "--warmup=$warmup" "--seconds=$seconds" "${@:2}")
+  rm -rf "$data"
+  mkdir -p "$data"
+  if [ "$system" = etcd ]; then
+    start_etcd --quota-backend-bytes=$((8 << 30)) --election-timeout=5000
+    for n in ${addresses//,/ }; do answers "$n/health" || break; done
+    "$peers" storeload "--addresses=$addresses" "${load[@]}" || true
+  else
+    program=(env HEAP=1g "JOPTS=-XX:+UseTransparentHugePages ${JOPTS:-}")
+    if [ "$system" = rheakv ]; then
+      "$peers" rheakv build
+      program+=("$peers" rheakv)
+    else
+      program+=("$here/benchmark.sh" store)
+    fi
+    for n in 0 1 2; do
+      "${program[@]}" server "$n" "$data/$n" >&2 &
+      pids+=($!)
+    done
+    "${program[@]}" client "${load[@]}" || true
+  fi
+  kill -KILL "${pids[@]}"
   wait "${pids[@]}" || true
   rm -rf "$data"
 }
@@ -186,9 +223,10 @@ measure() {
   printf '{"row":"%s","run":%s,"system":"%s",%s\n' "$row" "$run" "$(label "$system")" "${line#\{}"
 }
 
-compare_row() {
-  local row=$1 system run reason
-  local -a fit=()
+# Sets $fit to the systems that can run the row $1.
+choose_systems() {
+  local row=$1 system reason
+  fit=()
   [ -n "$(cell "$row" 2)" ] || { say "no row \"$row\" in $rows_file; available rows:" $(all_rows); exit 2; }
   for system in ${systems//,/ }; do
     reason=$(unfit "$system" "$(cell "$row" 2)" "$(cell "$row" 3)")
@@ -198,6 +236,11 @@ compare_row() {
       *) skipped+=("$row: $system skipped: $reason") ;;
     esac
   done
+}
+
+compare_row() {
+  local row=$1 system run fit
+  choose_systems "$row"
   : > "$results/$row.jsonl.new"
   for ((run = 1; run <= runs; run++)); do
     for system in "${fit[@]}"; do
@@ -208,7 +251,31 @@ compare_row() {
   mv "$results/$row.jsonl.new" "$results/$row.jsonl"
 }
 
-figures() { grep -oE '"(ops_per_s|p50_us|cpu_us_per_op|cpu_pct_of_one_core|all_leaders_ms|failed)":("[^"]*"|[^,}]*)' | tr '\n' ' ' | sed 's/^/  /;s/$/\n/' || true; }
+compare_stores() {
+  local row system run fit line loads=() output=$module/target/store.out
+  for row in "$@"; do
+    choose_systems "$row"
+    loads+=("$row:$(cell "$row" 2 | cut -d- -f2):$(cell "$row" 5)")
+    : > "$results/$row.jsonl.new"
+  done
+  for ((run = 1; run <= runs; run++)); do
+    for system in "${fit[@]}"; do
+      say "store rows, run $run of $runs: $system"
+      run_store "$system" "${loads[@]}" > "$output" 2> "$module/target/compare.err"
+      for row in "$@"; do
+        if line=$(grep -F "\"row\":\"$row\"" "$output"); then
+          printf '{"run":%s,"system":"%s",%s\n' "$run" "$(label "$system")" "${line#\{}" | tee -a "$results/$row.jsonl.new" | figures >&2
+        else
+          skipped+=("$row run $run of $system: no result")
+          tail -n 5 "$module/target/compare.err" >&2
+        fi
+      done
+    done
+  done
+  for row in "$@"; do mv "$results/$row.jsonl.new" "$results/$row.jsonl"; done
+}
+
+figures() { grep -oE '"(ops_per_s|p50_us|p99_us|cpu_us_per_op|cpu_pct_of_one_core|all_leaders_ms|failed)":("[^"]*"|[^,}]*)' | tr '\n' ' ' | sed 's/^/  /;s/$/\n/' || true; }
 
 table() {
   local page=()
@@ -221,7 +288,11 @@ table() {
 mkdir -p "$results"
 if ! $table_only; then
   [ "$rows" != all ] || rows=$(all_rows | paste -sd,)
-  for row in ${rows//,/ }; do compare_row "$row"; done
+  stores=()
+  for row in ${rows//,/ }; do
+    if [[ $row = store-* ]]; then stores+=("$row"); else compare_row "$row"; fi
+  done
+  [ ${#stores[@]} = 0 ] || compare_stores "${stores[@]}"
 fi
 table
 if [ ${#skipped[@]} -gt 0 ]; then

@@ -15,6 +15,9 @@
     <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-statemachine</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <!-- The sharded store that is compared with etcd and RheaKV. -->
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-shards</artifactId></dependency>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-rocksdb</artifactId><version>${project.version}</version></dependency>
     <!-- Its Thrift structs, for the benchmark of serialization. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-ondisk</artifactId><version>${project.version}</version></dependency>
     <!-- The small benchmarks: protocol step and save path. -->

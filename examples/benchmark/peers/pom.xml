@@ -8,7 +8,7 @@
   </parent>
   <artifactId>flotilla-example-benchmark-peers</artifactId>
   <name>Flotilla example: other systems for the benchmark</name>
-  <description>Runs SOFAJRaft, Ratis and Aeron Cluster under the benchmark's load</description>
+  <description>Runs SOFAJRaft, RheaKV, Ratis and Aeron Cluster under the benchmark's load</description>
   <properties>
     <flotilla.module>io.flotilla.example.benchmark.peers</flotilla.module>
     <!-- The versions that SOFAJRaft and Aeron need. Flotilla itself does not run here. -->
@@ -21,10 +21,14 @@
     <!-- The load, its options and its result line. -->
     <dependency>
       <groupId>io.flotilla</groupId><artifactId>flotilla-example-benchmark</artifactId><version>${project.version}</version>
-      <exclusions><exclusion><groupId>io.netty</groupId><artifactId>*</artifactId></exclusion></exclusions>
+      <exclusions>
+        <exclusion><groupId>io.netty</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>org.rocksdb</groupId><artifactId>*</artifactId></exclusion>
+      </exclusions>
     </dependency>
     <!-- The parent POM of 1.4.1 is not published, so this is the newest release that resolves. -->
     <dependency><groupId>com.alipay.sofa</groupId><artifactId>jraft-core</artifactId><version>1.3.15.bugfix</version></dependency>
+    <dependency><groupId>com.alipay.sofa</groupId><artifactId>jraft-rheakv-core</artifactId><version>1.3.15.bugfix</version></dependency>
     <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-server</artifactId><version>${ratis.version}</version></dependency>
     <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-netty</artifactId><version>${ratis.version}</version></dependency>
     <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-grpc</artifactId><version>${ratis.version}</version></dependency>

@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
 # Builds and runs one of the other systems of examples/compare.sh. Each run prints one JSON line.
 #   run.sh jraft|ratis|aeron write|read [--groups= --payload= --window= --warmup= --seconds=]   needs JDK 17 and Maven
-#   run.sh dragonboat [--workload= --store= --groups= ...]   needs Go, like the next two
-#   run.sh kvload [--system= --addresses= ...]               the clients of the key-value rows
+#   run.sh rheakv build|server|client ...                    one process of the store- rows; needs the same
+#   run.sh dragonboat [--workload= --store= --groups= ...]   needs Go, like the next three
+#   run.sh kvload [--system= --addresses= ...]               the clients of the kv- rows
+#   run.sh storeload [--addresses= ...]                      etcd's client in the store- rows
 #   run.sh etcd [etcd's flags]                               one etcd member
 # HEAP (6g) sets the JVM's heap, and JOPTS adds JVM options.
 set -euo pipefail
@@ -18,21 +20,37 @@ make_directories() {
   trap 'rm -rf "$data" "$memory"' EXIT
 }
 
+# build_with_go PROGRAM [ITS DIRECTORY]
 build_with_go() {
   command -v go >/dev/null || { echo "$1 needs Go: https://go.dev/dl" >&2; exit 1; }
-  (cd "$peers/$1" && go build -o "$peers/target/$1" .) >&2
+  (cd "$peers/${2:-$1}" && go build -o "$peers/target/$1" .) >&2
+}
+
+# Builds the Java drivers, and sets $jvm to their command without a main class.
+use_drivers() {
+  use_example benchmark/peers "the drivers of SOFAJRaft, RheaKV, Ratis and Aeron" benchmark ondisk
+  read -r -a extra <<< "${JOPTS:-}"
+  jvm=("$java" "-Xms${HEAP:-6g}" "-Xmx${HEAP:-6g}" $(default_collector Parallel "${JOPTS:-}")
+    -XX:+AlwaysPreTouch -XX:+UseTransparentHugePages
+    "${flags[@]}" --add-opens=java.base/java.util.zip=ALL-UNNAMED -Dio.netty.tryReflectionSetAccessible=true
+    "-Dlogback.configurationFile=$peers/logback.xml" "${extra[@]}" -cp "$classpath")
 }
 
 case ${1:-} in
   jraft | ratis | aeron)
-    use_example benchmark/peers "the drivers of SOFAJRaft, Ratis and Aeron" benchmark ondisk
+    use_drivers
     make_directories
-    read -r -a extra <<< "${JOPTS:-}"
-    "$java" "-Xms${HEAP:-6g}" "-Xmx${HEAP:-6g}" $(default_collector Parallel "${JOPTS:-}") \
-      -XX:+AlwaysPreTouch -XX:+UseTransparentHugePages \
-      "${flags[@]}" --add-opens=java.base/java.util.zip=ALL-UNNAMED -Dio.netty.tryReflectionSetAccessible=true \
-      "-Dpeers.shared.memory=$memory" "-Dlogback.configurationFile=$peers/logback.xml" "-Duser.home=$data" "${extra[@]}" \
-      -cp "$classpath" io.flotilla.example.benchmark.PeerBenchmark "$@" "--dir=$data/run" ;;
+    "${jvm[@]}" "-Dpeers.shared.memory=$memory" "-Duser.home=$data" \
+      io.flotilla.example.benchmark.PeerBenchmark "$@" "--dir=$data/run" ;;
+  rheakv)
+    use_drivers
+    [ "${2:-}" != build ] || exit 0
+    # Its serializer sets the fields of the JDK's classes.
+    exec "${jvm[@]}" --add-opens=java.base/java.lang=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED \
+      "-Duser.home=$peers/target" io.flotilla.example.benchmark.RheaStore "${@:2}" ;;
+  storeload)
+    build_with_go storeload kvload/storeload
+    exec "$peers/target/storeload" "${@:2}" ;;
   dragonboat)
     build_with_go dragonboat
     make_directories
@@ -41,6 +59,6 @@ case ${1:-} in
     build_with_go "$1"
     exec "$peers/target/$1" "${@:2}" ;;
   *)
-    sed -n '2,7s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
+    sed -n '2,9s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
     exit 2 ;;
 esac

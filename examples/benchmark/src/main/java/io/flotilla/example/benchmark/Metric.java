@@ -6,6 +6,7 @@ import java.util.Locale;
 enum Metric {
     OPS("ops", "ops_per_s", "ops/s", true, Unit.COUNT),
     P50("p50", "p50_us", "p50", false, Unit.MICROS),
+    P99("p99", "p99_us", "p99", false, Unit.MICROS),
     CPU("cpu", "cpu_us_per_op", "CPU per op", false, Unit.MICROS_OF_CPU),
     ALLOC("alloc", "alloc_bytes_per_op", "allocated per op", false, Unit.BYTES),
     LEADERS("leaders", "all_leaders_ms", "all leaders after", false, Unit.MILLIS),

@@ -1,6 +1,5 @@
 package io.flotilla.example.benchmark;
 
-import io.flotilla.example.infrastructure.Flags;
 import io.aeron.ExclusivePublication;
 import io.aeron.Image;
 import io.aeron.archive.Archive;
@@ -16,6 +15,7 @@ import io.aeron.cluster.service.ClusteredServiceContainer;
 import io.aeron.driver.MediaDriver;
 import io.aeron.driver.ThreadingMode;
 import io.aeron.logbuffer.Header;
+import io.flotilla.example.infrastructure.Flags;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.List;

@@ -60,7 +60,8 @@ public final class PeerBenchmark {
         Flags.require(options.workload != Workload.IDLE, "only write and read run on other libraries");
         Flags.require(
                 options.caller == Options.Caller.LEADER
-                        || (options.caller == Options.Caller.CLIENT && arguments.get(0).equals("ratis")),
+                        || (options.caller == Options.Caller.CLIENT
+                                && arguments.get(0).equals("ratis")),
                 "only Ratis has another caller, which is CLIENT");
         return options;
     }

@@ -1,0 +1,163 @@
+package io.flotilla.example.benchmark;
+
+import io.flotilla.example.infrastructure.Flags;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.HdrHistogram.Histogram;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/**
+ * The client of the {@code store-} rows. It fills a store, warms it up, and then measures each row in a closed loop.
+ * The Go program {@code peers/kvload/storeload} does the same for etcd.
+ */
+final class StoreLoad {
+    private static final int FILL_CALLERS = 512;
+    private static final int WARM_UP_READ_PERCENT = 50;
+    private static final int RANDOM_BYTES = 1 << 20;
+
+    /** A client of the system under test. */
+    interface Store {
+        CompletableFuture<?> put(byte[] key, byte[] value);
+
+        /** A linearizable read. */
+        CompletableFuture<byte @Nullable []> get(byte[] key);
+    }
+
+    static final class Settings {
+        @Option(names = "--keys")
+        int keys = 1_000_000;
+
+        @Option(names = "--payload")
+        int payloadBytes = 1024;
+
+        @Option(names = "--warmup", description = "Seconds of mixed load before the first row.")
+        int warmupSeconds = 20;
+
+        @Option(names = "--settle", description = "Seconds of each row's load before it is measured.")
+        int settleSeconds = 2;
+
+        @Option(names = "--seconds")
+        int seconds = 10;
+
+        @Parameters(paramLabel = "ROW:READ_PERCENT:CALLERS")
+        List<String> rows = List.of();
+    }
+
+    private final Store store;
+    private final Settings settings;
+    private final ZipfianKeys keys;
+    /** Values are slices of this, so that they cannot be compressed. */
+    private final byte[] random = new byte[RANDOM_BYTES];
+
+    private final Latencies latencies = new Latencies();
+    private final LongAdder errors = new LongAdder();
+    private final AtomicReference<@Nullable Throwable> firstError = new AtomicReference<>();
+
+    StoreLoad(Store store, List<String> arguments) {
+        this.store = store;
+        this.settings = Flags.parse(new Settings(), arguments);
+        this.keys = new ZipfianKeys(settings.keys);
+        new Random(1).nextBytes(random);
+    }
+
+    /** Reports one line for each row. A line has the key {@code failed} if any call has failed so far. */
+    void run(Consumer<JsonLine> results) throws InterruptedException {
+        AtomicInteger next = new AtomicInteger();
+        closedLoop(FILL_CALLERS, () -> {
+                    int rank = next.getAndIncrement();
+                    return rank < settings.keys ? put(rank) : null;
+                })
+                .await();
+        measure(WARM_UP_READ_PERCENT, FILL_CALLERS, settings.warmupSeconds, 0);
+        for (String row : settings.rows) {
+            String[] parts = row.split(":", -1);
+            int readPercent = Integer.parseInt(parts[1]);
+            int callers = Integer.parseInt(parts[2]);
+            Histogram measured = measure(readPercent, callers, settings.settleSeconds, settings.seconds);
+            JsonLine line = new JsonLine()
+                    .put("row", parts[0])
+                    .put("read_percent", readPercent)
+                    .put("callers", callers)
+                    .put("ops_per_s", measured.getTotalCount() / settings.seconds)
+                    .put("p50_us", measured.getValueAtPercentile(50))
+                    .put("p99_us", measured.getValueAtPercentile(99));
+            if (errors.sum() > 0) {
+                line.put("failed", errors.sum() + " calls, the first with " + firstError.get());
+            }
+            results.accept(line);
+        }
+    }
+
+    /** Returns the latencies of the calls that end in the measured seconds. */
+    private Histogram measure(int readPercent, int callers, int settleSeconds, int seconds)
+            throws InterruptedException {
+        long endNs = System.nanoTime()
+                + Duration.ofSeconds(settleSeconds).plusSeconds(seconds).toNanos();
+        CountDownLatch ended = closedLoop(callers, () -> System.nanoTime() - endNs < 0 ? call(readPercent) : null);
+        TimeUnit.SECONDS.sleep(settleSeconds);
+        latencies.take();
+        TimeUnit.NANOSECONDS.sleep(endNs - System.nanoTime());
+        Histogram measured = latencies.take();
+        ended.await();
+        return measured;
+    }
+
+    private CompletableFuture<?> call(int readPercent) {
+        ThreadLocalRandom dice = ThreadLocalRandom.current();
+        int rank = keys.rankAt(dice.nextDouble());
+        if (dice.nextInt(100) >= readPercent) {
+            return put(rank);
+        }
+        return store.get(ZipfianKeys.keyOf(rank)).thenAccept(value -> {
+            if (value == null || value.length != settings.payloadBytes) {
+                throw new IllegalStateException("the key of rank " + rank + " lacks its value");
+            }
+        });
+    }
+
+    private CompletableFuture<?> put(int rank) {
+        int from = ThreadLocalRandom.current().nextInt(RANDOM_BYTES - settings.payloadBytes);
+        return store.put(ZipfianKeys.keyOf(rank), Arrays.copyOfRange(random, from, from + settings.payloadBytes));
+    }
+
+    /** Each caller ends when {@code calls} returns null, or its call fails. */
+    private CountDownLatch closedLoop(int callers, Supplier<@Nullable CompletableFuture<?>> calls) {
+        CountDownLatch ended = new CountDownLatch(callers);
+        for (int caller = 0; caller < callers; caller++) {
+            callNext(calls, ended);
+        }
+        return ended;
+    }
+
+    private void callNext(Supplier<@Nullable CompletableFuture<?>> calls, CountDownLatch ended) {
+        long startNs = System.nanoTime();
+        CompletableFuture<?> call = calls.get();
+        if (call == null) {
+            ended.countDown();
+            return;
+        }
+        var unused = call.whenComplete((result, failure) -> {
+            if (failure == null) {
+                latencies.record(System.nanoTime() - startNs);
+                callNext(calls, ended);
+            } else {
+                firstError.compareAndSet(null, failure);
+                errors.increment();
+                ended.countDown();
+            }
+        });
+    }
+}
