@@ -60,8 +60,8 @@ class SignaturesTest {
 
     @Test
     void publicTypesExposeNoInternalPackage() throws IOException {
-        for (var types : List.of(Surface.LIBRARY.types(), Exposure.of(Surface.ROCKSDB.types(), "io.flotilla."))) {
-            assertThat(types)
+        for (Surface surface : List.of(Surface.LIBRARY, Surface.ROCKSDB, Surface.SERVER, Surface.SHARDS)) {
+            assertThat(Exposure.of(surface.types(), "io.flotilla."))
                     // StateMachineFactory.make has returned this interface since the first release.
                     .filteredOn(type -> type != ManagedStateMachine.class)
                     .extracting(Class::getName)

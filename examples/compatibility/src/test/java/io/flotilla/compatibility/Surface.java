@@ -7,6 +7,8 @@ import io.flotilla.example.kv.thrift.KeyValueException;
 import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.micrometer.FlotillaMetrics;
 import io.flotilla.rocksdb.RocksDbStateMachine;
+import io.flotilla.server.ClusterServer;
+import io.flotilla.shards.Shards;
 import io.flotilla.sim.Campaign;
 import io.flotilla.sim.Scenario;
 import io.flotilla.sim.SeededNumbers;
@@ -72,6 +74,32 @@ enum Surface {
         @Override
         Collection<Class<?>> types() throws IOException {
             return publicTypes(RocksDbStateMachine.class, "io.flotilla.rocksdb");
+        }
+    },
+
+    /** The server and its administration API. */
+    SERVER {
+        @Override
+        Collection<Class<?>> types() throws IOException {
+            return publicTypes(ClusterServer.class, "io.flotilla.server");
+        }
+
+        @Override
+        boolean isReleased() {
+            return false;
+        }
+    },
+
+    /** Routing by key, and resizing. */
+    SHARDS {
+        @Override
+        Collection<Class<?>> types() throws IOException {
+            return publicTypes(Shards.class, "io.flotilla.shards");
+        }
+
+        @Override
+        boolean isReleased() {
+            return false;
         }
     },
 

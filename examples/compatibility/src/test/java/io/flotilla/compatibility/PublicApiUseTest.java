@@ -1,0 +1,58 @@
+package io.flotilla.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.Dependency;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.flotilla.cli.Flotilla;
+import io.flotilla.logdb.LmdbLogDb;
+import io.flotilla.server.ClusterServer;
+import io.flotilla.shards.Shards;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The server, the tool and the shards use only types that an application may use too. */
+@Tag("slow")
+class PublicApiUseTest {
+    @ParameterizedTest
+    @ValueSource(classes = {ClusterServer.class, Flotilla.class, Shards.class})
+    void moduleUsesOnlyThePublicApi(Class<?> member) throws IOException {
+        assertThat(internalTypesUsedBy(member)).isEmpty();
+    }
+
+    @Test
+    void useOfAnInternalTypeIsDetected() throws IOException {
+        assertThat(internalTypesUsedBy(LmdbLogDb.class)).isNotEmpty();
+    }
+
+    /** The types of other modules that the module of {@code member} uses, and that no surface promises. */
+    private static Set<String> internalTypesUsedBy(Class<?> member) throws IOException {
+        Set<String> promised = new HashSet<>();
+        for (Surface surface : List.of(Surface.LIBRARY, Surface.ROCKSDB, Surface.SERVER, Surface.SHARDS)) {
+            surface.types().forEach(type -> promised.add(type.getName()));
+        }
+        JavaClasses module = new ClassFileImporter()
+                .importUrl(member.getProtectionDomain().getCodeSource().getLocation());
+        assertThat(module.contain(member)).isTrue();
+        Set<String> internal = new TreeSet<>();
+        for (JavaClass origin : module) {
+            for (Dependency dependency : origin.getDirectDependenciesFromSelf()) {
+                String target =
+                        dependency.getTargetClass().getBaseComponentType().getName();
+                if (target.startsWith("io.flotilla.") && !module.contain(target) && !promised.contains(target)) {
+                    internal.add(target + " in " + origin.getSimpleName());
+                }
+            }
+        }
+        return internal;
+    }
+}
