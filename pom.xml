@@ -155,7 +155,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version>
           <configuration>
-            <archive><manifestEntries><Automatic-Module-Name>${flotilla.module}</Automatic-Module-Name></manifestEntries></archive>
+            <archive>
+              <manifestEntries>
+                <Automatic-Module-Name>${flotilla.module}</Automatic-Module-Name>
+                <Implementation-Version>${project.version}</Implementation-Version>
+              </manifestEntries>
+            </archive>
           </configuration>
         </plugin>
         <plugin>
@@ -231,7 +236,7 @@
         <artifactId>maven-javadoc-plugin</artifactId>
         <version>3.12.0</version>
         <configuration>
-          <doclint>none</doclint>
+          <doclint>all,-missing</doclint>
           <quiet>true</quiet>
           <notimestamp>true</notimestamp>
           <detectJavaApiLink>false</detectJavaApiLink>
@@ -246,7 +251,7 @@
           <overview>${maven.multiModuleProjectDirectory}/raft-core/src/main/javadoc/overview.html</overview>
           <!-- Internal packages. -->
           <excludePackageNames>io.flotilla.codec:io.flotilla.engine:io.flotilla.engine.*:io.flotilla.host:io.flotilla.host.*:io.flotilla.logdb.journal:io.flotilla.logdb.store:io.flotilla.logdb.wal:io.flotilla.raft:io.flotilla.replica:io.flotilla.request:io.flotilla.rsm:io.flotilla.snapshot:io.flotilla.statemachine.directory:io.flotilla.statemachine.managed:io.flotilla.example.*</excludePackageNames>
-          <skippedModules>flotilla-bom,flotilla-testkit,flotilla-raft-transport-shaded,flotilla-examples,hello,client,kv,demo,ledger,jobs,ondisk,infrastructure,benchmark,chaos,compatibility</skippedModules>
+          <skippedModules>flotilla-bom,flotilla-testkit,flotilla-raft-transport-shaded,flotilla-examples,hello,counters,documents,client,kv,demo,ledger,jobs,ondisk,infrastructure,benchmark,chaos,compatibility</skippedModules>
         </configuration>
         <executions>
           <execution>

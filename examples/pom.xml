@@ -17,6 +17,7 @@
   </properties>
   <modules>
     <module>hello</module>
+    <module>counters</module>
     <module>ledger</module>
     <module>jobs</module>
     <module>documents</module>

@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread safe. A method that returns a future does not block, and reports a {@link FlotillaException} through that
  * future; only {@code deleteReplica} throws, if the host is closed. Methods with a timeout work on any host, except
- * {@code ready} and {@code snapshot}. Not meant to be implemented by applications: most default methods throw
- * {@code UnsupportedOperationException}.
+ * {@code ready} and {@code snapshot}; those that use the registry need a host with placement. Not meant to be
+ * implemented by applications: most default methods throw {@code UnsupportedOperationException}.
  */
 public interface Groups {
     /**
@@ -232,6 +232,7 @@ public interface Groups {
      * @param version at least 1
      * @return fails with {@link FlotillaException.Unsupported}, which names the hosts that are behind or run an older
      *     release
+     * @since 0.6
      */
     default CompletableFuture<@Nullable Void> requireVersion(long groupId, int version, Duration timeout) {
         throw new UnsupportedOperationException();
@@ -329,6 +330,7 @@ public interface Groups {
      *     missing. Fails with {@link FlotillaException.DeadlineExceeded}, which names the obstacle, at the timeout: its
      *     outcome is {@link Outcome#NOT_APPLIED} if too few members could serve and nothing was changed. Fails with
      *     {@link FlotillaException.Unavailable} if the new replica fails too
+     * @since 0.6
      */
     default CompletableFuture<@Nullable Void> rebuild(long groupId, Duration timeout) {
         throw new UnsupportedOperationException();

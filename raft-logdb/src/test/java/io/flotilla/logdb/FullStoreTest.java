@@ -97,8 +97,7 @@ class FullStoreTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void storeOpensReadsAndCompactsOnAFullDisk(boolean withFiles)
-            throws Exception {
+    void storeOpensReadsAndCompactsOnAFullDisk(boolean withFiles) throws Exception {
         try (SmallDisk disk = SmallDisk.mount(directory, DISK_MB)) {
             Path store = disk.path().resolve("store");
             try (LogDb db = open(store, withFiles)) {

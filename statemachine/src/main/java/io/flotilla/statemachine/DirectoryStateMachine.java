@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Errors.</b> An exception from {@code update} or {@code sync} quarantines this replica, except for a
  * {@link StorageFullException} from {@code sync}. One from {@code open} fails the start, and one from a checkpoint
  * fails only that snapshot.
+ *
+ * @since 0.6
  */
 public interface DirectoryStateMachine extends AutoCloseable {
     /**

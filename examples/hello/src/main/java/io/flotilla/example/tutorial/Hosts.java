@@ -35,7 +35,7 @@ final class Hosts {
     static NodeHost startWithPlacement(String id) {
         var config = config("many", id).resolver(group -> Counter.FACTORY).placement(true);
         NodeHost host = NodeHost.open(config.build());
-        host.groups().startAll(group -> Counter.FACTORY);
+        var unused = host.groups().startAllAsync(group -> Counter.FACTORY); // health reports a start that fails
         host.placement().bootstrap(List.of("a", "b", "c"));
         return host;
     }

@@ -1,4 +1,4 @@
-/** The programs of the tutorial. */
+/** The programs of the page on embedding a host. */
 @NullMarked
 package io.flotilla.example.tutorial;
 

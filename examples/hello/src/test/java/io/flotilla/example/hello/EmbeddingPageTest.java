@@ -15,10 +15,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The pages show the compiled code, and the tutorial shows what its programs print. */
+/** The page on embedding shows the compiled code, and what its programs print. */
 @Tag("slow")
-class TutorialTest {
-    private static final Path TUTORIAL = Path.of("../../raft-core/docs/tutorial.md");
+class EmbeddingPageTest {
+    private static final Path PAGE = Path.of("../../raft-core/docs/embedding.md");
     private static final Pattern SNIPPET = Pattern.compile("(?s)```java\n(.*?)```");
 
     @Test
@@ -31,12 +31,9 @@ class TutorialTest {
                 }
             }
         }
-        for (Path page : List.of(TUTORIAL, Path.of("../../README.md"))) {
-            assertThat(SNIPPET.matcher(Files.readString(page)).results().map(match -> match.group(1)))
-                    .as("snippets of %s", page)
-                    .isNotEmpty()
-                    .allMatch(snippet -> sources.indexOf(withoutIndentation(snippet)) >= 0, "is in the sources");
-        }
+        assertThat(SNIPPET.matcher(Files.readString(PAGE)).results().map(match -> match.group(1)))
+                .isNotEmpty()
+                .allMatch(snippet -> sources.indexOf(withoutIndentation(snippet)) >= 0, "is in the sources");
     }
 
     @Test
@@ -77,7 +74,7 @@ class TutorialTest {
         assertThat(process.exitValue()).as("%s", Files.readString(output)).isZero();
         assertThat(Files.readAllLines(output)).containsSubsequence(lines);
         for (String line : lines) {
-            assertThat(TUTORIAL).content().contains("`" + line + "`");
+            assertThat(PAGE).content().contains("`" + line + "`");
         }
     }
 

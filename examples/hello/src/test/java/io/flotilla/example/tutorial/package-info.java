@@ -1,4 +1,4 @@
-/** The simulator test of the tutorial. */
+/** The simulator test of the page on embedding a host. */
 @NullMarked
 package io.flotilla.example.tutorial;
 

@@ -1,0 +1,33 @@
+package io.flotilla.example.counters;
+
+import io.flotilla.ClusterClient;
+import io.flotilla.shards.Shards;
+import io.flotilla.transport.NettyTransport;
+import io.flotilla.transport.NettyTransportConfig;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+
+/** The arguments are {@code add} or {@code get}, and the names of counters. */
+public final class Count {
+    private Count() {}
+
+    public static void main(String[] args) {
+        String deployment = System.getenv("FLOTILLA_DEPLOYMENT");
+        List<String> seeds = List.of(System.getenv("FLOTILLA_SEEDS").split(",", -1));
+        Duration timeout = Duration.ofSeconds(30);
+        var transport = NettyTransport.factory(NettyTransportConfig.loopback());
+        try (var client = ClusterClient.connect(deployment, seeds, transport)) {
+            Shards counters = Shards.of(client);
+            for (String name : List.of(args).subList(1, args.length)) {
+                byte[] key = name.getBytes(StandardCharsets.UTF_8);
+                if (args[0].equals("add")) {
+                    counters.propose(key, new byte[0], timeout).join(); // exactly once
+                }
+                byte[] count = counters.read(key, new byte[0], timeout).join(); // linearizable
+                System.out.println(name + " " + ByteBuffer.wrap(count).getLong());
+            }
+        }
+    }
+}

@@ -1,0 +1,5 @@
+/** The service of the README and the tutorial. */
+@NullMarked
+package io.flotilla.example.counters;
+
+import org.jspecify.annotations.NullMarked;

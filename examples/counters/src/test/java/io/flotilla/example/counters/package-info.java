@@ -1,0 +1,5 @@
+/** Runs the tutorial. */
+@NullMarked
+package io.flotilla.example.counters;
+
+import org.jspecify.annotations.NullMarked;
