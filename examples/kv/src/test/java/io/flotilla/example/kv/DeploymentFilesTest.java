@@ -78,7 +78,7 @@ class DeploymentFilesTest extends NodesTestBase {
     }
 
     @ParameterizedTest
-    @CsvSource({"-XX:+UseG1GC,''", "-XX:+UseZGC,''", "-Xmx256m,-XX:+UseSerialGC"})
+    @CsvSource({"-XX:+UseG1GC,''", "-XX:+UseZGC,''", "-Xmx256m,@/src/dist/lib/serial.options"})
     void theLauncherChoosesACollectorOnlyIfTheOperatorHasNot(String options, String chosen) throws Exception {
         // The whole script would build the project.
         String choice = Files.readAllLines(Path.of("bin/flotilla-kv")).stream()
@@ -86,7 +86,7 @@ class DeploymentFilesTest extends NodesTestBase {
                 .findFirst()
                 .orElseThrow();
         ProcessBuilder shell = new ProcessBuilder(
-                Programs.require("bash"), "-c", ". ../common.sh; " + choice + "; printf %s \"${chosen[1]}\"");
+                Programs.require("bash"), "-c", ". ../common.sh; " + choice + "; printf %s \"${chosen[0]}\"");
         shell.environment().clear();
         shell.environment().put("JAVA_OPTS", options);
 

@@ -39,11 +39,11 @@ import org.lmdbjava.Txn;
  * or the store is closed.
  */
 public final class KvStore implements AutoCloseable {
-    /** A {@link PendingLayer} is flushed early at this size: 32 MiB, or less with a small heap. */
-    static final long LAYER_BYTES = Math.min(32L << 20, Runtime.getRuntime().maxMemory() / 32);
+    /** Above this size, an update blocks until the layer is flushed: 64 MiB, or less with a small heap. */
+    static final long MAX_PENDING_BYTES = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 16);
 
-    /** Above this size, an update blocks until the layer is flushed. */
-    static final long MAX_PENDING_BYTES = 2 * LAYER_BYTES;
+    /** A {@link PendingLayer} is flushed early at this size, because a large flush delays the Raft log's fsyncs. */
+    static final long LAYER_BYTES = Math.min(4L << 20, MAX_PENDING_BYTES / 2);
 
     /** How often a blocked update retries the flush on a full disk. */
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);

@@ -8,7 +8,7 @@
  * layer ends at a batch boundary and is committed in one transaction with its groups' applied indexes.
  *
  * <pre>
- *   update ──▶ pending layer (memory) ── every 3 s or 32 MiB, or at sync ──▶ one LMDB transaction, synchronous
+ *   update ──▶ pending layer (memory) ── every 3 s or 4 MiB, or at sync ───▶ one LMDB transaction, synchronous
  *   lookup ──▶ pending layers, then LMDB
  * </pre>
  */

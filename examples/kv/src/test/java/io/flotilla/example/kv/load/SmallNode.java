@@ -55,6 +55,9 @@ final class SmallNode implements AutoCloseable {
                 "-XX:+ExitOnOutOfMemoryError",
                 "-XX:+Use" + collector + "GC",
                 "-Xlog:gc:file=" + directory.resolve("gc.log"));
+        if (collector.equals("Serial")) {
+            command.add(1, "@src/dist/lib/serial.options"); // as the launchers do
+        }
         command.addAll(List.of(
                 "--host.id=n1",
                 "--members=n1=127.0.0.1:" + ports.get(0),
