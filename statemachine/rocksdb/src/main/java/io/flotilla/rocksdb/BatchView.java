@@ -19,8 +19,8 @@ final class BatchView extends View implements WriteView {
     private long writtenBytes;
     private boolean committed;
 
-    BatchView(RocksDB db, Path directory, EmptyStarts emptyStarts) {
-        super(directory, emptyStarts, db.getLatestSequenceNumber() + 1);
+    BatchView(RocksDB db, Path directory, EmptyStarts emptyStarts, HotKey hotKey) {
+        super(directory, emptyStarts, hotKey, db.getLatestSequenceNumber() + 1);
         this.db = db;
     }
 
@@ -54,6 +54,7 @@ final class BatchView extends View implements WriteView {
         writtenBytes += (long) key.length + value.length;
         try {
             writes.put(stored, value);
+            hotKey.afterWrite(key, value, version);
         } catch (RocksDBException e) {
             throw fail(e);
         }
@@ -67,6 +68,7 @@ final class BatchView extends View implements WriteView {
         writtenBytes += key.length;
         try {
             writes.delete(stored);
+            hotKey.afterWrite(key, null, version);
         } catch (RocksDBException e) {
             throw fail(e);
         }
@@ -95,6 +97,7 @@ final class BatchView extends View implements WriteView {
     void release() {
         if (!committed) {
             emptyStarts.clear();
+            hotKey.forget();
         }
         super.release();
         writes.close();

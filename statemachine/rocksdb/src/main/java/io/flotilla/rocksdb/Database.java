@@ -37,6 +37,7 @@ final class Database implements AutoCloseable {
     private final WriteOptions unsynced;
     private final WalSequence walSequence;
     private final EmptyStarts emptyStarts = new EmptyStarts();
+    private final HotKey hotKey = new HotKey();
     private final List<String> warnings;
     private final long arenaBlockBytes;
     private final long fullMemtableBytes;
@@ -104,8 +105,17 @@ final class Database implements AutoCloseable {
         }
     }
 
+    /** See {@link RocksDbStateMachine#hotKey}. Call it before the first batch. */
+    void keepOnHeap(byte[] key) {
+        try {
+            hotKey.start(key, db.get(Keys.stored(key)));
+        } catch (RocksDBException e) {
+            // The key stays an ordinary one, and the first view that reads it reports the failure.
+        }
+    }
+
     SnapshotView newSnapshot() {
-        return new SnapshotView(db, db.getSnapshot(), directory, emptyStarts);
+        return new SnapshotView(db, db.getSnapshot(), directory, emptyStarts, hotKey);
     }
 
     /** A hash of the current state. It can be computed once, and only while the database is open. */
@@ -147,7 +157,7 @@ final class Database implements AutoCloseable {
     }
 
     BatchView newBatch() {
-        return new BatchView(db, directory, emptyStarts);
+        return new BatchView(db, directory, emptyStarts, hotKey);
     }
 
     /** Stores a batch's writes and its progress atomically. */

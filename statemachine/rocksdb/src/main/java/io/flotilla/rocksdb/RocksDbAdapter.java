@@ -45,6 +45,10 @@ class RocksDbAdapter implements DirectoryStateMachine {
         Progress progress = database().progress();
         index = progress.index();
         timeMs = progress.timeMs();
+        byte[] hotKey = machine.hotKey();
+        if (hotKey != null) {
+            database().keepOnHeap(hotKey);
+        }
         return index;
     }
 

@@ -20,6 +20,17 @@ public interface RocksDbStateMachine {
     @Nullable
     Object lookup(Object query, ReadView store) throws Exception;
 
+    /**
+     * Names one key that nearly every command or query gets, such as a setting. The module keeps its value on the heap,
+     * which changes no result. Called once, when the replica opens.
+     *
+     * @return null for none
+     * @since 0.7
+     */
+    default byte @Nullable [] hotKey() {
+        return null;
+    }
+
     /** Adds timers, as {@link io.flotilla.statemachine.TimedStateMachine} does. The module stores the group time. */
     interface Timed extends RocksDbStateMachine {
         /** The earliest deadline in group time, or {@code TimedStateMachine.NO_DEADLINE}. Called after each batch. */

@@ -19,8 +19,8 @@ final class SnapshotView extends View {
     private final Snapshot snapshot;
 
     /** Takes over {@code snapshot}. */
-    SnapshotView(RocksDB db, Snapshot snapshot, Path directory, EmptyStarts emptyStarts) {
-        super(directory, emptyStarts, snapshot.getSequenceNumber());
+    SnapshotView(RocksDB db, Snapshot snapshot, Path directory, EmptyStarts emptyStarts, HotKey hotKey) {
+        super(directory, emptyStarts, hotKey, snapshot.getSequenceNumber());
         this.db = db;
         this.snapshot = snapshot;
         reads.setSnapshot(snapshot);

@@ -23,6 +23,7 @@ abstract class View implements ReadView {
 
     final ReadOptions reads = new ReadOptions();
     final EmptyStarts emptyStarts;
+    final HotKey hotKey;
     /** See {@link EmptyStarts}. */
     final long version;
 
@@ -31,7 +32,8 @@ abstract class View implements ReadView {
     private @Nullable UncheckedIOException failure;
     private boolean closed;
 
-    View(Path directory, EmptyStarts emptyStarts, long version) {
+    View(Path directory, EmptyStarts emptyStarts, HotKey hotKey, long version) {
+        this.hotKey = hotKey;
         this.directory = directory;
         this.emptyStarts = emptyStarts;
         this.version = version;
@@ -71,6 +73,10 @@ abstract class View implements ReadView {
     @Override
     public final byte @Nullable [] get(byte[] key) {
         requireUsable();
+        HotKey.Value kept = hotKey.find(Objects.requireNonNull(key, "key"), version);
+        if (kept != null) {
+            return kept.copy();
+        }
         try {
             return read(Keys.stored(key));
         } catch (RocksDBException e) {
