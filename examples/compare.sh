@@ -146,13 +146,16 @@ run_store() {
     for n in ${addresses//,/ }; do answers "$n/health" || break; done
     "$peers" storeload "--addresses=$addresses" "${load[@]}" || true
   else
-    program=(env HEAP=1g "JOPTS=-XX:+UseTransparentHugePages ${JOPTS:-}")
+    local options=-XX:+UseTransparentHugePages
     if [ "$system" = rheakv ]; then
       "$peers" rheakv build
-      program+=("$peers" rheakv)
+      program=("$peers" rheakv)
     else
-      program+=("$here/benchmark.sh" store)
+      program=("$here/benchmark.sh" store)
+      # On few processors, four JVMs would still be compiling after the warm-up. RheaKV is faster with the default.
+      [ "$(getconf _NPROCESSORS_ONLN)" -gt 3 ] || options+=" -XX:TieredStopAtLevel=1"
     fi
+    program=(env HEAP=1g "JOPTS=$options ${JOPTS:-}" "${program[@]}")
     for n in 0 1 2; do
       "${program[@]}" server "$n" "$data/$n" >&2 &
       pids+=($!)

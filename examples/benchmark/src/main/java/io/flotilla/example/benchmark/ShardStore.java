@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class ShardStore implements PartitionMachine {
     private static final List<String> ADDRESSES = List.of("127.0.0.1:17001", "127.0.0.1:17011", "127.0.0.1:17021");
     private static final String DEPLOYMENT = "store";
-    private static final int GROUPS = Integer.getInteger("groups", 3);
+    private static final int GROUPS = 3;
     private static final long MEMORY_BYTES = 1L << 30;
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final byte[] VALUE = {};

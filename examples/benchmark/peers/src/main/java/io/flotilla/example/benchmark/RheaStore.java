@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 public final class RheaStore {
     private static final String SERVERS = "127.0.0.1:17100,127.0.0.1:17101,127.0.0.1:17102";
+    /** On two cores, one region is faster than three, because its batches are larger. */
     private static final int REGIONS = Integer.getInteger("regions", 1);
+
     private static final int TIMEOUT_MS = 60_000;
 
     private RheaStore() {}
