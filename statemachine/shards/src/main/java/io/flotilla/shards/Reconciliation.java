@@ -35,11 +35,15 @@ import java.util.function.Function;
  * configured host has said which replicas it has, or is being removed. A group that is still missed starts a further
  * reconciliation through its {@link Registration}, and loses to the groups that were resolved. The same hosts say which
  * groups were destroyed, because a revived one would lose the writes that it accepts ({@link Tombstones}).
+ * They know a group only by its id, so a repaired map skips the ids that the lost part of its log may have used.
  *
  * <p>A group that has lost all its replicas holds nothing, and leaves the map. It is destroyed only once no range stays
  * lost, so until the operator accepts the loss, it can return with its keys.
  */
 record Reconciliation(NodeHost host, ShardCalls calls) {
+    /** Far more groups than a map creates while one of its replicas is behind. The ids last for 10,000 repairs. */
+    private static final long SKIPPED_IDS_PER_REPAIR = 100_000;
+
     /** Nothing is fenced until all groups answer, so a move between healthy groups can still finish. */
     CompletableFuture<ShardMap> run(ShardMap map) {
         CompletableFuture<Census> taken =
@@ -86,7 +90,9 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
     }
 
     private static void begin(ShardMap map, Set<Long> known, Map<Long, ShardState> states) {
+        known.forEach(id -> map.lastGroup = Math.max(map.lastGroup, id));
         if (map.repairs != map.reconciledRepairs) {
+            map.lastGroup += SKIPPED_IDS_PER_REPAIR * Math.max(1, map.repairs - map.reconciledRepairs);
             // The operator's consent and the backup belong to the history that was lost.
             map.routes = map.routes.with(map.routes.of(ShardMap.ACCEPTED), ShardMap.LOST);
             map.suspension = 0;
@@ -101,7 +107,6 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
         groups.addAll(states.keySet());
         groups.removeAll(map.retired);
         map.groups = new ArrayList<>(groups); // a later attempt may not reach all hosts
-        known.forEach(id -> map.lastGroup = Math.max(map.lastGroup, id));
         if (states.values().stream().allMatch(state -> state.retired)) {
             map.groups.add(++map.lastGroup);
         }

@@ -349,6 +349,34 @@ class ShardFaultsTest {
         assertThat(cluster.await(after.resize(3, TIMEOUT)).groups()).hasSize(3);
     }
 
+    @Test
+    void tombstoneOfAForgottenGroupDestroysNoLaterGroup() {
+        cluster.bootstrap();
+        pin(Map.of(
+                FIRST, HOSTS.subList(0, 3), FIRST + 1, HOSTS.subList(0, 3), Shards.MAP_GROUP, HOSTS.subList(0, 3)));
+        Shards before = cluster.on(stop("h1"));
+        cluster.await(before.resize(3, TIMEOUT));
+        cluster.await(before.resize(2, TIMEOUT));
+        cluster.stage.runFor(2 * ShardStage.LIMITS.destroyAfterMs());
+        repair("h1", group -> true);
+        cluster.stage.wipe("h2");
+        cluster.stage.wipe("h3");
+        HOSTS.forEach(cluster::start);
+        cluster.stage.runFor(30_000);
+        List<Long> groups = cluster.await(cluster.on("h1").resize(3, TIMEOUT)).groups().stream()
+                .map(ShardStatus.Group::id)
+                .toList();
+        cluster.stage.runFor(30_000);
+
+        repair("h1", group -> group == Shards.MAP_GROUP);
+        HOSTS.forEach(cluster::start);
+        cluster.stage.runFor(30_000);
+
+        ShardStatus status = cluster.await(cluster.on("h1").status(TIMEOUT));
+        assertThat(status.lost()).isEmpty();
+        assertThat(status.groups()).extracting(ShardStatus.Group::id).isEqualTo(groups);
+    }
+
     /** Loses all hosts but h1, which has all groups but this one, and repairs them there. */
     private void loseAllReplicas(long group, boolean removed) {
         cluster.bootstrap();
