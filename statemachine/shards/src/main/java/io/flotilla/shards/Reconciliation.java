@@ -33,9 +33,9 @@ import java.util.function.Function;
  * <p>A repair can also undo a fence, so a resolution holds only under the repair count of the state that it was
  * computed from. A repair can make both the map and the registry forget a group. So a repaired map waits until each
  * configured host has said which replicas it has, or is being removed. A group that is still missed starts a further
- * reconciliation through its {@link Registration}, and loses to the groups that were resolved. The same hosts say which
- * groups were destroyed, because a revived one would lose the writes that it accepts ({@link Tombstones}).
- * They know a group only by its id, so a repaired map skips the ids that the lost part of its log may have used.
+ * reconciliation through its {@link Registration}, and loses to the groups that were resolved. Each reconciliation asks
+ * the hosts which groups were destroyed, because a revived one would lose the writes that it accepts
+ * ({@link Tombstones}). They answer by group id, so a repaired map skips the ids that its lost log may have used.
  *
  * <p>A group that has lost all its replicas holds nothing, and leaves the map. It is destroyed only once no range stays
  * lost, so until the operator accepts the loss, it can return with its keys.
@@ -46,9 +46,7 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
 
     /** Nothing is fenced until all groups answer, so a move between healthy groups can still finish. */
     CompletableFuture<ShardMap> run(ShardMap map) {
-        CompletableFuture<Census> taken =
-                map.repairs == map.reconciledRepairs ? Census.take(host, calls) : censusAfterRepair();
-        return taken.thenCompose(census -> {
+        return takeCensus(map.repairs != map.reconciledRepairs).thenCompose(census -> {
             Set<Long> known = new TreeSet<>(map.groups);
             known.addAll(map.retired);
             census.groups().keySet().stream().filter(Shards::isShard).forEach(known::add);
@@ -63,17 +61,19 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
         });
     }
 
-    /** Asks all hosts, and first records every destruction that the registry has forgotten. */
-    private CompletableFuture<Census> censusAfterRepair() {
+    /** First records every destruction that the registry has forgotten, which needs no repair of the map. */
+    private CompletableFuture<Census> takeCensus(boolean needsAllHosts) {
         return Census.take(host, calls).thenCompose(census -> {
-            census.requireAllHosts("groups that the repaired map lacks");
+            if (needsAllHosts) {
+                census.requireAllHosts("groups that the repaired map lacks");
+            }
             List<Long> live = census.groups().keySet().stream()
                     .filter(id -> Shards.isShard(id) && census.isLive(id))
                     .toList();
-            return Tombstones.find(host, census.upHosts(), live, calls.timeout())
+            return Tombstones.find(host, census.upHosts(), live, needsAllHosts, calls.timeout())
                     .thenCompose(revived -> revived.isEmpty()
                             ? completedFuture(census)
-                            : each(revived, this::destroy).thenCompose(any -> censusAfterRepair()));
+                            : each(revived, this::destroy).thenCompose(any -> takeCensus(needsAllHosts)));
         });
     }
 

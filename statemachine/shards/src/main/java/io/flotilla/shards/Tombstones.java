@@ -30,11 +30,20 @@ final class Tombstones {
                                 .toList())));
     }
 
-    /** Returns those of the groups that any of the hosts knows to be destroyed. Fails unless all hosts answer. */
+    /**
+     * Returns those of the groups that any of the hosts knows to be destroyed.
+     *
+     * @param needsAllHosts whether to fail unless all hosts answer
+     */
     static CompletableFuture<SortedSet<Long>> find(
-            NodeHost host, Collection<String> hostIds, Collection<Long> groups, Duration timeout) {
+            NodeHost host,
+            Collection<String> hostIds,
+            Collection<Long> groups,
+            boolean needsAllHosts,
+            Duration timeout) {
         List<CompletableFuture<byte[]>> answers = hostIds.stream()
                 .map(id -> host.calls().call(id, SERVICE, encode(groups), timeout))
+                .map(answer -> needsAllHosts ? answer : answer.exceptionally(failure -> encode(List.of())))
                 .toList();
         return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> {

@@ -350,10 +350,36 @@ class ShardFaultsTest {
     }
 
     @Test
+    void revivedGroupNeverServesBesideAMapThatNeededNoRepair() {
+        cluster.bootstrap();
+        pin(Map.of(FIRST, HOSTS.subList(1, 4), FIRST + 1, HOSTS.subList(0, 3), Shards.MAP_GROUP, HOSTS.subList(1, 4)));
+        cluster.await(cluster.on(stop("h1")).resize(1, TIMEOUT));
+        cluster.stage.runFor(2 * ShardStage.LIMITS.destroyAfterMs());
+        repair("h1", group -> true);
+        Set<Long> resolved = new TreeSet<>();
+        cluster.around = (group, command, store, update) -> {
+            Result result = update.call();
+            if (Shards.isShard(group)
+                    && Envelope.repairsOf(command.term()) > 0
+                    && ShardState.decode(store.get(RowKeys.state())).isReconciled()) {
+                resolved.add(group);
+            }
+            return result;
+        };
+        cluster.start("h1");
+        cluster.stage.runFor(5_000);
+        pin(Map.of(FIRST + 1, List.of("h1"))); // or the engine meets a tombstone first
+        HOSTS.subList(1, 4).forEach(cluster::start);
+        cluster.stage.runFor(30_000);
+
+        assertThat(resolved).isEmpty();
+        assertThat(cluster.await(cluster.on("h1").resize(3, TIMEOUT)).groups()).hasSize(3);
+    }
+
+    @Test
     void tombstoneOfAForgottenGroupDestroysNoLaterGroup() {
         cluster.bootstrap();
-        pin(Map.of(
-                FIRST, HOSTS.subList(0, 3), FIRST + 1, HOSTS.subList(0, 3), Shards.MAP_GROUP, HOSTS.subList(0, 3)));
+        pin(Map.of(FIRST, HOSTS.subList(0, 3), FIRST + 1, HOSTS.subList(0, 3), Shards.MAP_GROUP, HOSTS.subList(0, 3)));
         Shards before = cluster.on(stop("h1"));
         cluster.await(before.resize(3, TIMEOUT));
         cluster.await(before.resize(2, TIMEOUT));
