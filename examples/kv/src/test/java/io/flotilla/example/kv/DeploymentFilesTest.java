@@ -78,19 +78,40 @@ class DeploymentFilesTest extends NodesTestBase {
     }
 
     @ParameterizedTest
-    @CsvSource({"-XX:+UseG1GC,''", "-XX:+UseZGC,''", "-Xmx256m,@/src/dist/lib/serial.options"})
-    void theLauncherChoosesACollectorOnlyIfTheOperatorHasNot(String options, String chosen) throws Exception {
-        // The whole script would build the project.
-        String choice = Files.readAllLines(Path.of("bin/flotilla-kv")).stream()
-                .filter(line -> line.contains("default_collector"))
-                .findFirst()
-                .orElseThrow();
-        ProcessBuilder shell = new ProcessBuilder(
-                Programs.require("bash"), "-c", ". ../common.sh; " + choice + "; printf %s \"${chosen[0]}\"");
-        shell.environment().clear();
-        shell.environment().put("JAVA_OPTS", options);
+    @CsvSource({
+        "JAVA_OPTS,-XX:+UseG1GC,''",
+        "JAVA_OPTS,-XX:+UseZGC,''",
+        "JAVA_OPTS,'',@a b/src/dist/lib/serial.options",
+        "JAVA_OPTS,-Xmx256m,@a b/src/dist/lib/serial.options",
+        "JAVA_OPTS,-Xms1g -Xmx2048M,@a b/src/dist/lib/serial.options",
+        "JAVA_OPTS,-XX:MaxRAMPercentage=75,@a b/src/dist/lib/serial.options",
+        "JAVA_OPTS,-XX:MaxHeapFreeRatio=50,-XX:+UseSerialGC",
+        "JAVA_OPTS,-Xmaxf0.5,-XX:+UseSerialGC",
+        "JAVA_OPTS,-XX:NewRatio=1,-XX:+UseSerialGC",
+        "JAVA_OPTS,-Xms8m -Xmx256m,-XX:+UseSerialGC",
+        "JAVA_OPTS,-Xmx12288k,-XX:+UseSerialGC",
+        "JAVA_OPTS,@own.options,-XX:+UseSerialGC",
+        "JAVA_TOOL_OPTIONS,-Xmn64m,-XX:+UseSerialGC"
+    })
+    void theLaunchersChooseOnlyWhatTheOperatorHasLeftOpen(String variable, String options, String chosen)
+            throws Exception {
+        for (String launcher : List.of("bin/flotilla-kv", "src/dist/bin/flotilla-kv")) {
+            // The whole script would build the project, or start a node.
+            String script = Files.readString(Path.of(launcher));
+            int from = script.indexOf("# On few processors");
+            String choice = script.substring(from, script.indexOf("\nfi\n", from)) + "\nfi\n";
+            ProcessBuilder shell = new ProcessBuilder(
+                    Programs.require("bash"),
+                    "-euc",
+                    ". ../common.sh; nproc() { echo 2; }; module='a b'; lib=$module/src/dist/lib; chosen=()\n" + choice
+                            + "printf %s \"${chosen[1]:-$collector}\"");
+            shell.environment().keySet().retainAll(List.of("PATH"));
+            shell.environment().put(variable, options);
 
-        assertThat(shell.redirectErrorStream(true).start().getInputStream()).hasContent(chosen);
+            assertThat(shell.redirectErrorStream(true).start().getInputStream())
+                    .as(launcher)
+                    .hasContent(chosen);
+        }
     }
 
     @Test

@@ -40,7 +40,8 @@ import org.lmdbjava.Txn;
  */
 public final class KvStore implements AutoCloseable {
     /** Above this size, an update blocks until the layer is flushed: 64 MiB, or less with a small heap. */
-    static final long MAX_PENDING_BYTES = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 16);
+    static final long MAX_PENDING_BYTES =
+            Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 16);
 
     /** A {@link PendingLayer} is flushed early at this size, because a large flush delays the Raft log's fsyncs. */
     static final long LAYER_BYTES = Math.min(4L << 20, MAX_PENDING_BYTES / 2);
