@@ -2,7 +2,7 @@ package io.flotilla.example.chaos.service;
 
 import java.io.IOException;
 
-/** The procedures of operations.md that change servers and shards. Each blocks until it is done, and throws if it fails. */
+/** The procedures that change servers and shards. Each blocks until it is done, and throws if it fails. */
 record Operator(ServiceCluster cluster) {
     /** Adds a server, and then removes one that is running. */
     void addAndRemove(ServerProcess added, ServerProcess removed) throws IOException, InterruptedException {
