@@ -213,6 +213,7 @@ record StatusPoll(ServerParts server, LocalReport local) {
                             : "server " + each.id() + " is down or unreachable, with " + each.replicas()
                                     + " replicas; start it, with an empty directory if its disk is lost, or remove it");
         }
+        problems.addAll(unobserved(found.view, servers));
         if (config != null && !found.registryAnswered) {
             problems.add("the metadata group does not answer, so no replica can move, and groups may be missing from"
                     + " this status; bring back the servers that are down");
@@ -227,6 +228,20 @@ record StatusPoll(ServerParts server, LocalReport local) {
             problems.add("a move is waiting: " + obstacle);
         }
         return problems;
+    }
+
+    /**
+     * Describes the servers that have answered, but not the poll of the replicas, which may have used an older
+     * configuration. No move to them is planned, so the status must not pass for settled.
+     */
+    static List<String> unobserved(ClusterView view, List<ClusterStatus.Server> servers) {
+        return servers.stream()
+                .filter(each -> {
+                    ClusterView.Host polled = view.hosts().get(each.id());
+                    return each.up() && (polled == null || !polled.up());
+                })
+                .map(each -> "server " + each.id() + " is up, but has not reported its replicas yet; ask again")
+                .toList();
     }
 
     private static String remedy(GroupCondition condition) {
