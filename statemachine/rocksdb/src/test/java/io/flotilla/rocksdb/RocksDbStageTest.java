@@ -70,6 +70,11 @@ class RocksDbStageTest {
         }
 
         @Override
+        public byte[] hotKey() {
+            return DEADLINE;
+        }
+
+        @Override
         public long timerGraceMs() {
             return graceMs;
         }
