@@ -359,23 +359,13 @@ final class ShardRun {
                     .as("the rows of group %s are its own", group.id())
                     .allMatch(row -> RowKeys.hasHash(row.key()) && owned.at(RowKeys.hashOf(row.key())) == Ranges.IN);
         }
-        long term = mapTerm();
         stage.runFor(2 * ShardStage.LIMITS.destroyAfterMs());
-        if (mapTerm() != term) {
-            // Placement has moved the map's leader, and the new one starts the wait of each retired group again.
-            stage.runFor(2 * ShardStage.LIMITS.destroyAfterMs());
-        }
         Map<Long, GroupState> left = cluster.await(host.groups().list(TIMEOUT));
         assertThat(left).as("retired groups are destroyed").hasSize(groups + 1);
         reached.put("listing", workload.listings);
         reached.put("acknowledged", (int) workload.appends.stream()
                 .filter(each -> each.ackedMs < Long.MAX_VALUE)
                 .count());
-    }
-
-    private long mapTerm() {
-        return cluster.await(stage.host("h3").groups().findLeader(Shards.MAP_GROUP, TIMEOUT))
-                .term();
     }
 
     private static List<Long> shardGroupsOf(NodeHost host) {
