@@ -14,21 +14,24 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * The leader task of the map group. It starts and finishes moves, and retires groups. It keeps only timers, and a new
- * leader starts them again. One round runs at a time.
+ * The leader task of the map group. It starts and finishes moves, and retires groups. It keeps only timers. One round
+ * runs at a time.
  */
 final class MapDriver {
     private static final long MOVE_POLL_MS = 50;
     private static final long TIMER_POLL_MS = 1_000;
+    /** How often the map records a retired group's wait. A change of leader repeats only the part since then. */
+    private static final int RECORDS_PER_WAIT = 60;
 
     private final NodeHost host;
     private final ShardCalls calls;
     private final ShardLimits limits;
     private final ShardScheduler scheduler;
     private final int firstGroups;
-    /** When this driver has seen each group retired. */
+    /** When the wait of each group began, on this host's clock, once the group has confirmed its retirement. */
     private final Map<Long, Long> retiredMs = new TreeMap<>();
 
+    private long term;
     private long suspension;
     private long suspendedMs;
 
@@ -43,6 +46,11 @@ final class MapDriver {
     /** Returns the pause until the next round. */
     CompletableFuture<Long> round() {
         return calls.map().thenCompose(map -> {
+            long currentTerm = host.leader(Shards.MAP_GROUP).term();
+            if (term != currentTerm) {
+                term = currentTerm;
+                retiredMs.clear(); // another leader may have reconciled
+            }
             if (map.isNew()) {
                 return calls.change(map, this::initialize).thenApply(any -> 0L);
             } else if (map.needsReconciliation()) {
@@ -59,8 +67,7 @@ final class MapDriver {
                 return removeRetired(map);
             }
             return calls.change(map, changed -> {
-                        changed.groups.removeAll(emptied);
-                        changed.retired.addAll(emptied);
+                        changed.retire(emptied);
                         if (next != null) {
                             start(changed, next);
                         }
@@ -151,17 +158,26 @@ final class MapDriver {
                 : calls.change(map, changed -> changed.suspension = 0).thenApply(any -> 0L);
     }
 
+    /** The map stores durations, not times, so no clock that is wrong can shorten a wait. */
     private CompletableFuture<Long> removeRetired(ShardMap map) {
-        long pauseMs = LeaderTask.IDLE;
-        for (long group : map.retired) {
+        if (map.retired.isEmpty()) {
+            return completedFuture(LeaderTask.IDLE);
+        }
+        long periodMs = limits.destroyAfterMs() / RECORDS_PER_WAIT;
+        long pauseMs = periodMs;
+        Map<Long, Long> waits = new TreeMap<>();
+        for (long group : map.retired.keySet()) {
             Long sinceMs = retiredMs.get(group);
-            long leftMs = sinceMs == null ? 0 : sinceMs + limits.destroyAfterMs() - scheduler.nowMs();
-            if (leftMs <= 0) {
+            long waitedMs = sinceMs == null ? 0 : scheduler.nowMs() - sinceMs;
+            if (sinceMs == null || waitedMs >= limits.destroyAfterMs()) {
                 return retire(map, group, sinceMs != null).thenApply(any -> 0L);
             }
-            pauseMs = pauseMs == LeaderTask.IDLE ? leftMs : Math.min(pauseMs, leftMs);
+            waits.put(group, waitedMs);
+            pauseMs = Math.min(pauseMs, map.retired.getOrDefault(group, 0L) + periodMs - waitedMs);
         }
-        return completedFuture(pauseMs);
+        return pauseMs > 0
+                ? completedFuture(pauseMs)
+                : calls.change(map, changed -> changed.retired.putAll(waits)).thenApply(any -> 0L);
     }
 
     /** Only a group that has just confirmed its retirement is destroyed. */
@@ -173,7 +189,7 @@ final class MapDriver {
                     if (!state.retired || !state.isReconciled()) {
                         throw ShardCalls.waiting("group " + group + " waits for a reconciliation");
                     }
-                    retiredMs.putIfAbsent(group, scheduler.nowMs());
+                    retiredMs.putIfAbsent(group, scheduler.nowMs() - map.retired.getOrDefault(group, 0L));
                     return destroy
                             ? host.groups().destroy(group, limits.step()).thenApply(any -> true)
                             : completedFuture(false);
@@ -183,7 +199,7 @@ final class MapDriver {
                         : ifGone(group, failure, () -> completedFuture(true)))
                 .thenCompose(destroyed -> destroyed
                         ? calls.change(map, changed -> {
-                            changed.retired.remove((Long) group);
+                            changed.retired.remove(group);
                             retiredMs.remove(group);
                         })
                         : completedFuture(map));

@@ -48,7 +48,7 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
     CompletableFuture<ShardMap> run(ShardMap map) {
         return takeCensus(map.repairs != map.reconciledRepairs).thenCompose(census -> {
             Set<Long> known = new TreeSet<>(map.groups);
-            known.addAll(map.retired);
+            known.addAll(map.retired.keySet());
             census.groups().keySet().stream().filter(Shards::isShard).forEach(known::add);
             return readAll(known, census).thenCompose(answers -> {
                 SortedMap<Long, ShardState> states = new TreeMap<>();
@@ -105,7 +105,7 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
         map.move = null;
         Set<Long> groups = new TreeSet<>(map.groups);
         groups.addAll(states.keySet());
-        groups.removeAll(map.retired);
+        groups.removeAll(map.retired.keySet());
         map.groups = new ArrayList<>(groups); // a later attempt may not reach all hosts
         if (states.values().stream().allMatch(state -> state.retired)) {
             map.groups.add(++map.lastGroup);
@@ -181,8 +181,8 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
 
     private static void finish(ShardMap map, List<Long> active, Collection<Long> all) {
         map.groups = new ArrayList<>(active);
-        map.retired = new ArrayList<>(all);
-        map.retired.removeAll(active);
+        map.retired.clear(); // a repaired group may have served again, so each wait starts anew
+        map.retire(all.stream().filter(id -> !active.contains(id)).toList());
         map.wanted = map.wanted == 0 ? Math.min(Shards.MAX_GROUPS, active.size()) : map.wanted;
         map.reconciling = false;
     }

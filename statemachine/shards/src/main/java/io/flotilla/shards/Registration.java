@@ -17,7 +17,7 @@ record Registration(ShardCalls calls, long group) {
         return calls.map().thenCompose(map -> {
             if (map.needsReconciliation()) {
                 return completedFuture(POLL_MS);
-            } else if (map.groups.contains(group) || map.retired.contains(group)) {
+            } else if (map.groups.contains(group) || map.retired.containsKey(group)) {
                 return completedFuture(LeaderTask.IDLE);
             }
             return calls.change(map, next -> {

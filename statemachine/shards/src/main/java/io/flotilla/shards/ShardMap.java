@@ -2,7 +2,10 @@ package io.flotilla.shards;
 
 import io.flotilla.shards.ShardStatus.Range;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,8 +38,8 @@ final class ShardMap {
     Ranges routes = Ranges.EMPTY;
     /** The groups that have or may get keys, in ascending order. */
     List<Long> groups = new ArrayList<>();
-    /** The empty groups that wait to be destroyed. */
-    List<Long> retired = new ArrayList<>();
+    /** The empty groups that wait to be destroyed, and the milliseconds that each is known to have waited. */
+    SortedMap<Long, Long> retired = new TreeMap<>();
 
     long lastGroup = Shards.MAP_GROUP;
     /** The hashes that this resize cannot move. */
@@ -63,7 +66,7 @@ final class ShardMap {
         map.wanted = in.count();
         map.routes = Ranges.read(in);
         map.groups = in.numbers();
-        map.retired = in.numbers();
+        in.numbers().forEach(group -> map.retired.put(group, in.number()));
         map.lastGroup = in.number();
         map.leftBehind = in.numbers();
         map.suspension = in.number();
@@ -82,11 +85,9 @@ final class ShardMap {
                 .number(number)
                 .number(wanted);
         routes.write(out);
-        out.numbers(groups)
-                .numbers(retired)
-                .number(lastGroup)
-                .numbers(leftBehind)
-                .number(suspension);
+        out.numbers(groups).numbers(List.copyOf(retired.keySet()));
+        retired.values().forEach(out::number);
+        out.number(lastGroup).numbers(leftBehind).number(suspension);
         out.flag(move != null);
         if (move != null) {
             out.number(move.source).number(move.target);
@@ -115,6 +116,12 @@ final class ShardMap {
 
     List<Range> lost() {
         return isNew() || needsReconciliation() ? List.of() : routes.of(LOST);
+    }
+
+    /** Starts the wait of these groups. */
+    void retire(Collection<Long> empty) {
+        groups.removeAll(empty);
+        empty.forEach(group -> retired.put(group, 0L));
     }
 
     void cancelMove() {

@@ -81,7 +81,7 @@ class ShardFormatsTest {
         map.wanted = 5;
         map.routes = SET;
         map.groups.add(6L);
-        map.retired.add(7L);
+        map.retired.put(7L, 12L);
         map.leftBehind.add(8L);
         map.suspension = 9;
         map.move = new ShardMap.Move(10, 11, RANGE, true);
