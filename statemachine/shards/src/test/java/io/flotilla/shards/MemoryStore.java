@@ -1,5 +1,6 @@
 package io.flotilla.shards;
 
+import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.WriteView;
 import java.util.Arrays;
 import java.util.List;
@@ -20,9 +21,10 @@ final class MemoryStore implements WriteView {
         return store;
     }
 
-    byte[] encode() {
+    static byte[] encode(ReadView store) {
         Wire.Writer out = new Wire.Writer(0);
-        rows.forEach((key, value) -> out.bytes(key).bytes(value));
+        store.scan(new byte[0], null, Integer.MAX_VALUE)
+                .forEach(row -> out.bytes(row.key()).bytes(row.value()));
         return out.toBytes();
     }
 

@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupCaller;
 import io.flotilla.Outcome;
 import io.flotilla.client.ManagedSessions;
+import io.flotilla.rocksdb.WriteView;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import java.lang.reflect.Proxy;
@@ -23,13 +24,13 @@ enum Mistake {
     BACKUP_IS_NOT_CHECKED;
 
     /** Returns the result of a command in a group with keys, given the right one. */
-    Result afterUpdate(Command command, MemoryStore store, Result right) {
+    Result afterUpdate(Command command, WriteView store, Result right) {
         Wire.Reader in = new Wire.Reader(command.copyBytes());
         int kind = in.unsignedByte();
         if (this == WRITES_AFTER_GIVE && kind == Envelope.USER && Envelope.isRefusal(right.data())) {
             byte[] key = Envelope.readKey(in);
             long hash = RowKeys.hash(key);
-            if (store.state().held().at(hash) == Ranges.IN) {
+            if (ShardState.decode(store.get(RowKeys.state())).held().at(hash) == Ranges.IN) {
                 var partition = new PartitionView.Writable(store, RowKeys.prefix(hash, key));
                 return Result.of(new Lists()
                         .update(new PartitionCommand(key, in.rest(), 1, 0), partition)
@@ -40,7 +41,8 @@ enum Mistake {
                 && Step.decode(kind, in) instanceof Step.Take take
                 && take.last()
                 && take.offset() == 0
-                && store.state().taken >= take.range().to()) {
+                && ShardState.decode(store.get(RowKeys.state())).taken
+                        >= take.range().to()) {
             Pages.store(store, take.range(), 0, take.piece());
         }
         return right;

@@ -14,6 +14,7 @@ import io.flotilla.RepairPlan;
 import io.flotilla.ReplicaRole;
 import io.flotilla.StoppedHost;
 import io.flotilla.placement.PlacementConfig;
+import io.flotilla.rocksdb.WriteView;
 import io.flotilla.statemachine.Result;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,8 +53,8 @@ class ShardFaultsTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
     void oneQuarantinedReplicaStopsNoResize(int replica) {
-        List<MemoryStore> stores = new ArrayList<>();
-        List<MemoryStore> broken = new ArrayList<>();
+        List<WriteView> stores = new ArrayList<>();
+        List<WriteView> broken = new ArrayList<>();
         cluster.around = (group, command, store, update) -> {
             if (broken.contains(store)) {
                 throw new IllegalStateException("planted");

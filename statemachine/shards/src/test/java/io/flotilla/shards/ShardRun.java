@@ -13,11 +13,15 @@ import io.flotilla.RepairPlan;
 import io.flotilla.StoppedHost;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
+import io.flotilla.rocksdb.ReadView;
+import io.flotilla.rocksdb.WriteView;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -32,6 +36,7 @@ import java.util.concurrent.CompletionException;
 final class ShardRun {
     private static final Duration SHORT = Duration.ofSeconds(5);
     private static final int ROUNDS = 24;
+    private static final String STALE = "stale hot key";
 
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     private record Sent(long group, byte[] command) {}
@@ -65,13 +70,37 @@ final class ShardRun {
         cluster.around = this::update;
     }
 
+    /** Real files are slow, and their sizes can make two runs of a seed differ. */
+    ShardRun onRocksDb(Path directory) {
+        cluster.useRocksDb(directory);
+        cluster.onView = this::compareHotKey;
+        return this;
+    }
+
+    /** A scan always reads the database, and a get of the state may read the heap. */
+    private void compareHotKey(ReadView view) {
+        byte[] key = RowKeys.state();
+        List<ReadView.Entry> stored = view.scan(key, Arrays.copyOf(key, key.length + 1), 1);
+        count(
+                Arrays.equals(
+                                view.get(key),
+                                stored.isEmpty() ? null : stored.get(0).value())
+                        ? "hot key"
+                        : STALE);
+    }
+
+    private void checkHotKey() {
+        assertThat(reached).as("the hot key has its stored value").doesNotContainKey(STALE);
+    }
+
     ShardRun run() {
         try {
             runRounds();
-            return this;
         } finally {
-            stage.world().end();
+            cluster.close();
         }
+        checkHotKey();
+        return this;
     }
 
     /** Calls that can hang need threads, which are slow, so only some seeds have them. */
@@ -93,6 +122,7 @@ final class ShardRun {
             stage.runFor(random.nextInt(600));
             injectFault(round);
             owners.check();
+            checkHotKey();
         }
         faults = false;
         heal();
@@ -139,7 +169,7 @@ final class ShardRun {
     }
 
     /** Holds back some steps, as a stalled driver would, and delivers them late. */
-    private Result update(long group, Command command, MemoryStore store, Callable<Result> update) throws Exception {
+    private Result update(long group, Command command, WriteView store, Callable<Result> update) throws Exception {
         while (group == hungGroup) {
             long beforeMs = stage.nowMs();
             if (cluster.up().contains(hungHost)) {
@@ -169,7 +199,7 @@ final class ShardRun {
             return result;
         }
         if (step) {
-            owners.onStep(group, command, store.state());
+            owners.onStep(group, command, ShardState.decode(store.get(RowKeys.state())));
         }
         return mistake.afterUpdate(command, store, result);
     }
@@ -231,7 +261,7 @@ final class ShardRun {
             long token = cluster.await(cluster.service(id).beginBackup(SHORT));
             for (long group : cluster.await(host.groups().list(SHORT)).keySet()) {
                 stage.runFor(random.nextInt(pauseMs));
-                byte[] dump = cluster.await(host.query(group, new byte[] {MemoryReplica.DUMP}, SHORT));
+                byte[] dump = cluster.await(host.query(group, new byte[] {ObservedMachine.DUMP}, SHORT));
                 if (Shards.isShard(group)) {
                     exports.add(MemoryStore.decode(Objects.requireNonNull(dump)));
                 }
@@ -352,7 +382,7 @@ final class ShardRun {
         owners.check();
         NodeHost host = stage.host("h3");
         for (ShardStatus.Group group : status.groups()) {
-            byte[] dump = cluster.await(host.query(group.id(), new byte[] {MemoryReplica.DUMP}, TIMEOUT));
+            byte[] dump = cluster.await(host.query(group.id(), new byte[] {ObservedMachine.DUMP}, TIMEOUT));
             MemoryStore store = MemoryStore.decode(Objects.requireNonNull(dump));
             Ranges owned = store.state().owned;
             assertThat(store.scan(RowKeys.start(0), null, Integer.MAX_VALUE))

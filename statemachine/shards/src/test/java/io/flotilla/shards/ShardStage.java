@@ -9,18 +9,23 @@ import io.flotilla.NodeHost;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.engine.runtime.InternalLimits;
 import io.flotilla.placement.PlacementConfig;
+import io.flotilla.rocksdb.ReadView;
+import io.flotilla.rocksdb.RocksDbStateMachine;
+import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.sim.Setting;
 import io.flotilla.sim.Shape;
 import io.flotilla.sim.Stage;
 import io.flotilla.statemachine.StateMachineFactory;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
+import java.util.function.Consumer;
 
 /** Four simulated hosts with a sharded {@link Lists}, in small pages. */
 final class ShardStage {
@@ -31,13 +36,15 @@ final class ShardStage {
     final Stage stage;
     final ShardScheduler scheduler = schedulerWhile(() -> true);
 
-    MemoryReplica.Around around = (group, command, store, update) -> update.call();
-    Function<ShardScheduler, ShardService> services;
+    ObservedMachine.Around around = (group, command, store, update) -> update.call();
+    Consumer<ReadView> onView = view -> {};
+    BiFunction<String, ShardScheduler, ShardService> services;
     ClientAccess clients = ClientAccess.writers("web").admins("ops");
     KeyAccess keys = (request, key) -> {};
     int applicationVersion;
 
     private final Map<String, ShardService> running = new TreeMap<>();
+    private final Map<String, RocksDbStores> databases = new TreeMap<>();
 
     ShardStage(long seed, int firstGroups) {
         this(seed, firstGroups, false);
@@ -53,11 +60,14 @@ final class ShardStage {
                 .with(Setting.NET_US, 150)
                 .with(Setting.UPDATE_US, mayHang ? 1 : 0);
         stage = new Stage(shape, seed, EngineConfig.DEFAULT, InternalLimits.PRODUCTION);
-        services = time -> new ShardService(
-                maker -> StateMachineFactory.inMemory((group, replica) -> new MemoryReplica(
-                        group,
-                        maker.make(group, replica),
-                        (g, command, store, update) -> around.update(g, command, store, update))),
+        services = (id, time) -> new ShardService(
+                maker -> factory(
+                        id,
+                        (group, replica) -> new ObservedMachine(
+                                group,
+                                maker.make(group, replica),
+                                (g, command, store, update) -> around.update(g, command, store, update),
+                                onView)),
                 Lists::new,
                 firstGroups,
                 time,
@@ -66,6 +76,21 @@ final class ShardStage {
                 .applicationVersion(applicationVersion)
                 .resolver(service(id)::factory)
                 .clients(service(id).access(clients, keys)));
+    }
+
+    /** Keeps the state in RocksDB instead of memory. Call it before the start, and {@link #close} at the end. */
+    void useRocksDb(Path directory) {
+        HOSTS.forEach(id -> databases.put(id, new RocksDbStores(directory.resolve(id), 16 << 20)));
+    }
+
+    RocksDbStores databases(String id) {
+        return Objects.requireNonNull(databases.get(id));
+    }
+
+    void close() {
+        up().forEach(this::crash);
+        stage.world().end();
+        databases.values().forEach(RocksDbStores::close);
     }
 
     /** Starts a new cluster, and waits for its first groups. */
@@ -83,7 +108,7 @@ final class ShardStage {
 
     void start(String id) {
         ShardService[] own = new ShardService[1];
-        own[0] = services.apply(schedulerWhile(() -> Objects.equals(running.get(id), own[0])));
+        own[0] = services.apply(id, schedulerWhile(() -> Objects.equals(running.get(id), own[0])));
         running.put(id, own[0]);
         NodeHost host = stage.start(id);
         own[0].start(host);
@@ -131,6 +156,12 @@ final class ShardStage {
     <T> T await(CompletableFuture<T> future) {
         assertThat(stage.runUntil(future::isDone, 2 * TIMEOUT.toMillis())).isTrue();
         return future.join();
+    }
+
+    private StateMachineFactory factory(String id, StateMachineFactory.Maker<RocksDbStateMachine> maker) {
+        return databases.isEmpty()
+                ? StateMachineFactory.inMemory((group, replica) -> new MemoryReplica(maker.make(group, replica)))
+                : databases(id).factory(maker);
     }
 
     private static boolean hasSilentGroup(ShardStatus status) {

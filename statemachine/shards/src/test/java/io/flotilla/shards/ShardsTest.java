@@ -10,7 +10,6 @@ import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
-import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.statemachine.Result;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -215,6 +214,31 @@ class ShardsTest {
     }
 
     @Test
+    void retiredGroupWaitsOnceWhileTheMapChangesItsLeader() {
+        long waitMs = ShardStage.LIMITS.destroyAfterMs();
+        Shards shards = cluster.bootstrap().on("h1");
+        cluster.stage.runFor(waitMs); // placement settles
+        List<String> replicas = new ArrayList<>();
+        forReplicasOf(Shards.MAP_GROUP, each -> replicas.add(each.info().hostId()));
+        NodeHost host = cluster.stage.host(replicas.get(0));
+        cluster.await(shards.resize(1, TIMEOUT));
+        long retiredMs = cluster.stage.nowMs();
+
+        while (cluster.await(host.groups().list(TIMEOUT)).size() > 2) {
+            assertThat(cluster.stage.nowMs() - retiredMs).isLessThan(waitMs * 3 / 2);
+            cluster.stage.runFor(waitMs / 10);
+            String leader = host.leader(Shards.MAP_GROUP).hostId();
+            String next = replicas.stream()
+                    .filter(id -> !id.equals(leader))
+                    .findFirst()
+                    .orElseThrow();
+            cluster.await(host.transferLeadership(Shards.MAP_GROUP, next, TIMEOUT));
+        }
+
+        assertThat(cluster.stage.nowMs() - retiredMs).isGreaterThanOrEqualTo(waitMs);
+    }
+
+    @Test
     void backupSuspendsAResizeUntilItEndsOrExpires() {
         Shards shards = cluster.bootstrap().on("h1");
         ShardService service = cluster.service("h2");
@@ -237,11 +261,8 @@ class ShardsTest {
     @Test
     @Tag("slow")
     void runsOnRocksDb(@TempDir Path directory) {
-        List<RocksDbStores> all = new ArrayList<>();
-        cluster.services = time -> {
-            all.add(new RocksDbStores(directory.resolve("host" + all.size()), 16 << 20));
-            return new ShardService(all.get(all.size() - 1), Lists::new, 1, time);
-        };
+        cluster.useRocksDb(directory);
+        cluster.services = (id, time) -> new ShardService(cluster.databases(id), Lists::new, 1, time);
         try {
             Shards shards = cluster.bootstrap().on("h1");
             Workload.KEYS.forEach(key -> write(shards, key, key.repeat(3_000)));
@@ -250,8 +271,7 @@ class ShardsTest {
             assertThat(Workload.KEYS).allMatch(key -> cluster.read(shards, key).equals(key.repeat(3_000)));
             assertThat(cluster.await(shards.keys(null, 1_000, TIMEOUT)).keys()).hasSizeBetween(10, 50);
         } finally {
-            cluster.up().forEach(cluster::crash);
-            all.forEach(RocksDbStores::close);
+            cluster.close();
         }
     }
 

@@ -1,0 +1,58 @@
+package io.flotilla.shards;
+
+import io.flotilla.rocksdb.ReadView;
+import io.flotilla.rocksdb.RocksDbStateMachine;
+import io.flotilla.rocksdb.WriteView;
+import io.flotilla.statemachine.Command;
+import io.flotilla.statemachine.LeaderAware;
+import io.flotilla.statemachine.Result;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets a test see and change what one of the module's state machines does, on any store.
+ *
+ * @param onView gets the view after each update, and before each lookup
+ */
+record ObservedMachine(long group, RocksDbStateMachine machine, Around around, Consumer<ReadView> onView)
+        implements RocksDbStateMachine, LeaderAware {
+    /** The query for the whole store, which {@link MemoryStore#decode} reads. */
+    static final byte DUMP = 99;
+
+    /** Surrounds each update. It must be deterministic. */
+    @FunctionalInterface
+    interface Around {
+        Result update(long group, Command command, WriteView store, Callable<Result> update) throws Exception;
+    }
+
+    @Override
+    public Result update(Command command, WriteView store) throws Exception {
+        Result result = around.update(group, command, store, () -> machine.update(command, store));
+        onView.accept(store);
+        return result;
+    }
+
+    @Override
+    public @Nullable Object lookup(Object query, ReadView store) throws Exception {
+        onView.accept(store);
+        return query instanceof byte[] bytes && bytes.length == 1 && bytes[0] == DUMP
+                ? MemoryStore.encode(store)
+                : machine.lookup(query, store);
+    }
+
+    @Override
+    public byte @Nullable [] hotKey() {
+        return machine.hotKey();
+    }
+
+    @Override
+    public void onLeaderStart(long term) throws Exception {
+        ((LeaderAware) machine).onLeaderStart(term);
+    }
+
+    @Override
+    public void onLeaderStop(long term) throws Exception {
+        ((LeaderAware) machine).onLeaderStop(term);
+    }
+}
