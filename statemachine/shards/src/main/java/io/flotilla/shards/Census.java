@@ -41,13 +41,16 @@ record Census(Map<Long, GroupState> groups, Set<Long> hosted, List<String> upHos
         }
     }
 
-    /** Whether it may have replicas that serve, or is yet to be created. */
-    boolean isLive(long group) {
-        return groups.get(group) != GroupState.DESTROYED && groups.get(group) != GroupState.FAILED;
+    /** The groups with keys that may have replicas that serve, or whose creation is under way. */
+    List<Long> liveShards() {
+        return groups.keySet().stream()
+                .filter(Shards::isShard)
+                .filter(id -> groups.get(id) != GroupState.DESTROYED && groups.get(id) != GroupState.FAILED)
+                .toList();
     }
 
     /**
-     * Reads the state of a live group, and creates it first if necessary.
+     * Reads the state of one of the {@link #liveShards}, and first awaits its creation if necessary.
      *
      * @return empty if the group has lost all its replicas. The hosts report at different times, and could miss a
      *     replica that moves, so the group must also fail to answer

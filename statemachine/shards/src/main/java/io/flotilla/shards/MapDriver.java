@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 
 /**
@@ -20,7 +21,7 @@ import java.util.function.Supplier;
 final class MapDriver {
     private static final long MOVE_POLL_MS = 50;
     private static final long TIMER_POLL_MS = 1_000;
-    /** How often the map records a retired group's wait. A change of leader repeats only the part since then. */
+    /** How often the map records a retired group's wait. A new leader repeats the part since then. */
     private static final int RECORDS_PER_WAIT = 60;
 
     private final NodeHost host;
@@ -29,7 +30,7 @@ final class MapDriver {
     private final ShardScheduler scheduler;
     private final int firstGroups;
     /** When the wait of each group began, on this host's clock, once the group has confirmed its retirement. */
-    private final Map<Long, Long> retiredMs = new TreeMap<>();
+    private final Map<Long, Long> retiredMs = new ConcurrentSkipListMap<>();
 
     private long term;
     private long suspension;
@@ -76,10 +77,10 @@ final class MapDriver {
         });
     }
 
-    /** The first group gets all hashes, and ordinary moves create the others. */
+    /** A reconciliation creates the first group and gives it all hashes. Ordinary moves create the others. */
     private void initialize(ShardMap map) {
         map.wanted = map.wanted == 0 ? firstGroups : map.wanted;
-        map.groups.add(++map.lastGroup);
+        map.number++;
         map.routes = Ranges.EMPTY.with(0, Ranges.END, ShardMap.ACCEPTED);
         map.reconciling = true;
     }
@@ -158,50 +159,67 @@ final class MapDriver {
                 : calls.change(map, changed -> changed.suspension = 0).thenApply(any -> 0L);
     }
 
-    /** The map stores durations, not times, so no clock that is wrong can shorten a wait. */
+    /**
+     * The map stores durations, not times, so no clock that is wrong can shorten a wait. A group that does not answer
+     * fails the round, but only after the others have advanced.
+     */
     private CompletableFuture<Long> removeRetired(ShardMap map) {
         if (map.retired.isEmpty()) {
             return completedFuture(LeaderTask.IDLE);
         }
-        long periodMs = limits.destroyAfterMs() / RECORDS_PER_WAIT;
-        long pauseMs = periodMs;
-        Map<Long, Long> waits = new TreeMap<>();
-        for (long group : map.retired.keySet()) {
-            Long sinceMs = retiredMs.get(group);
-            long waitedMs = sinceMs == null ? 0 : scheduler.nowMs() - sinceMs;
-            if (sinceMs == null || waitedMs >= limits.destroyAfterMs()) {
-                return retire(map, group, sinceMs != null).thenApply(any -> 0L);
-            }
-            waits.put(group, waitedMs);
-            pauseMs = Math.min(pauseMs, map.retired.getOrDefault(group, 0L) + periodMs - waitedMs);
-        }
-        return pauseMs > 0
-                ? completedFuture(pauseMs)
-                : calls.change(map, changed -> changed.retired.putAll(waits)).thenApply(any -> 0L);
+        Map<Long, CompletableFuture<Boolean>> gone = new TreeMap<>();
+        map.retired.forEach((group, recordedMs) -> gone.put(group, retire(group, map.number, recordedMs)));
+        CompletableFuture<?> all = CompletableFuture.allOf(gone.values().toArray(CompletableFuture<?>[]::new));
+        return all.handle((done, failure) -> gone.entrySet().stream()
+                        .filter(each -> !each.getValue().isCompletedExceptionally()
+                                && each.getValue().join())
+                        .map(Map.Entry::getKey)
+                        .toList())
+                .thenCompose(destroyed -> record(map, destroyed))
+                .thenCombine(all, (pauseMs, done) -> pauseMs);
     }
 
-    /** Only a group that has just confirmed its retirement is destroyed. */
-    private CompletableFuture<ShardMap> retire(ShardMap map, long group, boolean destroy) {
+    /** Changes the map only if that is due, because a change fails other callers' compare-and-set. */
+    private CompletableFuture<Long> record(ShardMap map, List<Long> destroyed) {
+        long unrecordedMs = map.retired.entrySet().stream()
+                .mapToLong(each -> waitedMs(each.getKey()) - each.getValue())
+                .reduce(0, Math::max);
+        long pauseMs = limits.destroyAfterMs() / RECORDS_PER_WAIT - unrecordedMs;
+        if (destroyed.isEmpty() && pauseMs > 0) {
+            return completedFuture(pauseMs);
+        }
+        destroyed.forEach(retiredMs::remove);
+        return calls.change(map, changed -> {
+                    destroyed.forEach(changed.retired::remove);
+                    changed.retired.replaceAll((group, recordedMs) -> Math.max(recordedMs, waitedMs(group)));
+                })
+                .thenApply(any -> 0L);
+    }
+
+    private long waitedMs(long group) {
+        Long sinceMs = retiredMs.get(group);
+        return sinceMs == null ? 0 : scheduler.nowMs() - sinceMs;
+    }
+
+    /** Returns whether the group is gone. Only a group that has just confirmed its retirement is destroyed. */
+    private CompletableFuture<Boolean> retire(long group, long number, long recordedMs) {
+        if (retiredMs.containsKey(group) && waitedMs(group) < limits.destroyAfterMs()) {
+            return completedFuture(false);
+        }
         return host.groups()
                 .create(group, limits.step()) // a cancelled move may not have created its target
-                .thenCompose(any -> calls.step(group, new Step.Retire(map.number).encode()))
+                .thenCompose(any -> calls.step(group, new Step.Retire(number).encode()))
                 .thenCompose(state -> {
                     if (!state.retired || !state.isReconciled()) {
                         throw ShardCalls.waiting("group " + group + " waits for a reconciliation");
                     }
-                    retiredMs.putIfAbsent(group, scheduler.nowMs() - map.retired.getOrDefault(group, 0L));
-                    return destroy
+                    retiredMs.putIfAbsent(group, scheduler.nowMs() - recordedMs);
+                    return waitedMs(group) >= limits.destroyAfterMs()
                             ? host.groups().destroy(group, limits.step()).thenApply(any -> true)
                             : completedFuture(false);
                 })
                 .exceptionallyCompose(failure -> ShardCalls.cause(failure) instanceof FlotillaException.GroupDestroyed
                         ? completedFuture(true)
-                        : ifGone(group, failure, () -> completedFuture(true)))
-                .thenCompose(destroyed -> destroyed
-                        ? calls.change(map, changed -> {
-                            changed.retired.remove(group);
-                            retiredMs.remove(group);
-                        })
-                        : completedFuture(map));
+                        : ifGone(group, failure, () -> completedFuture(true)));
     }
 }

@@ -10,13 +10,13 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Gives each hash one owner again, after a quorum repair or a restore has undone steps of moves. It fences all groups,
@@ -35,7 +35,9 @@ import java.util.function.Function;
  * configured host has said which replicas it has, or is being removed. A group that is still missed starts a further
  * reconciliation through its {@link Registration}, and loses to the groups that were resolved. Each reconciliation asks
  * the hosts which groups were destroyed, because a revived one would lose the writes that it accepts
- * ({@link Tombstones}). They answer by group id, so a repaired map skips the ids that its lost log may have used.
+ * ({@link Tombstones}). They answer by group id, so keys move only to groups that own some, or that have a new id. A
+ * repaired map skips the ids that its lost log may have used, a group that exists nowhere is not created again, and one
+ * that wins nothing is retired.
  *
  * <p>A group that has lost all its replicas holds nothing, and leaves the map. It is destroyed only once no range stays
  * lost, so until the operator accepts the loss, it can return with its keys.
@@ -47,16 +49,20 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
     /** Nothing is fenced until all groups answer, so a move between healthy groups can still finish. */
     CompletableFuture<ShardMap> run(ShardMap map) {
         return takeCensus(map.repairs != map.reconciledRepairs).thenCompose(census -> {
-            Set<Long> known = new TreeSet<>(map.groups);
-            known.addAll(map.retired.keySet());
-            census.groups().keySet().stream().filter(Shards::isShard).forEach(known::add);
-            return readAll(known, census).thenCompose(answers -> {
+            map.groups.stream()
+                    .filter(id -> !census.groups().containsKey(id) && map.hasUsed(id))
+                    .forEach(id -> census.requireAllHosts("group " + id + ", which the registry lacks"));
+            return each(census.liveShards(), id -> census.read(id, host, calls)).thenCompose(answers -> {
                 SortedMap<Long, ShardState> states = new TreeMap<>();
                 List<Long> gone = new ArrayList<>();
                 answers.forEach(
                         (id, answer) -> answer.ifPresentOrElse(state -> states.put(id, state), () -> gone.add(id)));
-                return calls.change(map, next -> begin(next, known, states))
-                        .thenCompose(begun -> fence(begun, states.keySet(), gone));
+                return calls.change(map, next -> begin(next, census, states))
+                        .thenCompose(begun -> needsNewGroup(states)
+                                ? host.groups()
+                                        .create(begun.lastGroup, calls.timeout())
+                                        .thenApply(any -> begun)
+                                : fence(begun, states.keySet(), gone));
             });
         });
     }
@@ -67,30 +73,23 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
             if (needsAllHosts) {
                 census.requireAllHosts("groups that the repaired map lacks");
             }
-            List<Long> live = census.groups().keySet().stream()
-                    .filter(id -> Shards.isShard(id) && census.isLive(id))
-                    .toList();
-            return Tombstones.find(host, census.upHosts(), live, needsAllHosts, calls.timeout())
+            return Tombstones.find(host, census.upHosts(), census.liveShards(), needsAllHosts, calls.timeout())
                     .thenCompose(revived -> revived.isEmpty()
                             ? completedFuture(census)
                             : each(revived, this::destroy).thenCompose(any -> takeCensus(needsAllHosts)));
         });
     }
 
-    /** Also reads the partners of the groups, and adds them to {@code known}: a repaired registry may lack them. */
-    private CompletableFuture<SortedMap<Long, Optional<ShardState>>> readAll(Set<Long> known, Census census) {
-        return each(known.stream().filter(census::isLive).toList(), id -> census.read(id, host, calls))
-                .thenCompose(states -> known.addAll(states.values().stream()
-                                .flatMap(Optional::stream)
-                                .map(state -> state.peer)
-                                .filter(Shards::isShard)
-                                .toList())
-                        ? readAll(known, census)
-                        : completedFuture(states));
+    private static boolean needsNewGroup(Map<Long, ShardState> states) {
+        return states.values().stream().allMatch(state -> state.retired);
     }
 
-    private static void begin(ShardMap map, Set<Long> known, Map<Long, ShardState> states) {
-        known.forEach(id -> map.lastGroup = Math.max(map.lastGroup, id));
+    private static void begin(ShardMap map, Census census, Map<Long, ShardState> states) {
+        Stream.concat(
+                        census.groups().keySet().stream(),
+                        states.values().stream().map(state -> state.peer))
+                .filter(Shards::isShard)
+                .forEach(id -> map.lastGroup = Math.max(map.lastGroup, id));
         if (map.repairs != map.reconciledRepairs) {
             map.lastGroup += SKIPPED_IDS_PER_REPAIR * Math.max(1, map.repairs - map.reconciledRepairs);
             // The operator's consent and the backup belong to the history that was lost.
@@ -104,10 +103,11 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
         map.reconciling = true;
         map.move = null;
         Set<Long> groups = new TreeSet<>(map.groups);
+        groups.retainAll(census.groups().keySet());
         groups.addAll(states.keySet());
         groups.removeAll(map.retired.keySet());
         map.groups = new ArrayList<>(groups); // a later attempt may not reach all hosts
-        if (states.values().stream().allMatch(state -> state.retired)) {
+        if (needsNewGroup(states)) {
             map.groups.add(++map.lastGroup);
         }
     }
@@ -116,14 +116,11 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
         return each(groups, id -> calls.step(id, new Step.Fence(map.number).encode()))
                 .thenCompose(states -> {
                     states.forEach((id, state) -> requireCurrent(id, state, map.number));
-                    List<Long> active = states.entrySet().stream()
-                            .filter(each -> !each.getValue().retired)
-                            .map(Map.Entry::getKey)
-                            .toList();
-                    if (active.isEmpty()) {
-                        return completedFuture(map); // the next round creates the group that begin() has added
-                    }
                     Ranges winners = winners(states);
+                    List<Long> active = active(states, winners);
+                    if (active.isEmpty()) {
+                        return completedFuture(map); // a late step has retired the last group
+                    }
                     Ranges added = acceptedLoss(map, winners);
                     Function<Long, Step.Resolve> resolution = id -> new Step.Resolve(
                             map.number,
@@ -145,6 +142,20 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
 
     private CompletableFuture<Long> destroy(long group) {
         return host.groups().forceDestroy(group, calls.timeout()).thenApply(any -> group);
+    }
+
+    /** The groups that win hashes. If none does, the newest one stays, to serve an accepted loss. */
+    private static List<Long> active(SortedMap<Long, ShardState> states, Ranges winners) {
+        List<Long> owners =
+                states.keySet().stream().filter(id -> winners.sizeOf(id) > 0).toList();
+        return !owners.isEmpty()
+                ? owners
+                : states.entrySet().stream()
+                        .filter(each -> !each.getValue().retired)
+                        .map(Map.Entry::getKey)
+                        .max(Comparator.naturalOrder())
+                        .stream()
+                        .toList();
     }
 
     private static Ranges winners(Map<Long, ShardState> states) {

@@ -96,9 +96,14 @@ final class ShardMap {
         return out.toBytes();
     }
 
-    /** Whether the first start has not given it a group yet. */
+    /** Whether the first start has not initialized it yet. */
     boolean isNew() {
-        return lastGroup == Shards.MAP_GROUP && repairs == 0;
+        return number == 0 && repairs == 0;
+    }
+
+    /** Whether one of the {@link #groups} is known to have existed. The newest may still await its creation. */
+    boolean hasUsed(long group) {
+        return group != lastGroup || routes.sizeOf(group) > 0;
     }
 
     boolean needsReconciliation() {

@@ -7,15 +7,15 @@ import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.LeaderAware;
 import io.flotilla.statemachine.Result;
 import java.util.concurrent.Callable;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Lets a test see and change what one of the module's state machines does, on any store.
  *
- * @param onView gets the view after each update, and before each lookup
+ * @param onHotKey gets the hot key, if there is one, and the view: after each update, and before each lookup
  */
-record ObservedMachine(long group, RocksDbStateMachine machine, Around around, Consumer<ReadView> onView)
+record ObservedMachine(long group, RocksDbStateMachine machine, Around around, BiConsumer<byte[], ReadView> onHotKey)
         implements RocksDbStateMachine, LeaderAware {
     /** The query for the whole store, which {@link MemoryStore#decode} reads. */
     static final byte DUMP = 99;
@@ -29,16 +29,23 @@ record ObservedMachine(long group, RocksDbStateMachine machine, Around around, C
     @Override
     public Result update(Command command, WriteView store) throws Exception {
         Result result = around.update(group, command, store, () -> machine.update(command, store));
-        onView.accept(store);
+        showHotKey(store);
         return result;
     }
 
     @Override
     public @Nullable Object lookup(Object query, ReadView store) throws Exception {
-        onView.accept(store);
+        showHotKey(store);
         return query instanceof byte[] bytes && bytes.length == 1 && bytes[0] == DUMP
                 ? MemoryStore.encode(store)
                 : machine.lookup(query, store);
+    }
+
+    private void showHotKey(ReadView store) {
+        byte[] key = hotKey();
+        if (key != null) {
+            onHotKey.accept(key, store);
+        }
     }
 
     @Override

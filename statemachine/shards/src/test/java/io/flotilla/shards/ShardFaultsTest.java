@@ -404,6 +404,55 @@ class ShardFaultsTest {
         assertThat(status.groups()).extracting(ShardStatus.Group::id).isEqualTo(groups);
     }
 
+    @Test
+    void destroyedGroupThatOnlyTheRepairedMapListsIsNotCreatedAgain() {
+        long third = FIRST + 2;
+        List<String> others = HOSTS.subList(0, 3);
+        cluster.bootstrap();
+        pin(Map.of(FIRST, others, FIRST + 1, others, Shards.MAP_GROUP, others));
+        PlacementConfig config = Objects.requireNonNull(host("h1").placement().cached());
+        // Away from the tombstone on h4, or the engine would refuse the second creation.
+        cluster.await(host("h1")
+                .placement()
+                .update(
+                        config.withPins(
+                                Map.of(FIRST, others, FIRST + 1, others, Shards.MAP_GROUP, others, third, others)),
+                        TIMEOUT));
+        cluster.stage.setDelays(80);
+        cluster.stage.runFor(3_000);
+        boolean[] listed = {false};
+        cluster.around = (group, command, store, update) -> {
+            Result result = update.call();
+            listed[0] |= group == Shards.MAP_GROUP
+                    && ShardMap.decode(store.get(RowKeys.state())).groups.contains(third);
+            return result;
+        };
+        var unused = cluster.on("h2").startResize(3, TIMEOUT);
+        assertThat(cluster.stage.runUntil(() -> listed[0], 20_000)).isTrue();
+        cluster.stage.runFor(20);
+        cluster.crash("h1");
+        cluster.stage.heal();
+        cluster.stage.runFor(10_000);
+        config = Objects.requireNonNull(host("h2").placement().cached());
+        cluster.await(host("h2").placement().update(config.withPins(Map.of(third, HOSTS.subList(1, 4))), TIMEOUT));
+        cluster.stage.runFor(60_000);
+        cluster.await(cluster.on("h2").resize(3, TIMEOUT));
+        cluster.await(cluster.on("h2").resize(2, TIMEOUT));
+        cluster.stage.runFor(2 * ShardStage.LIMITS.destroyAfterMs());
+        repair("h1", group -> true);
+        cluster.stage.wipe("h2");
+        cluster.stage.wipe("h3");
+        HOSTS.forEach(cluster::start);
+        cluster.stage.runFor(60_000);
+
+        Shards after = cluster.on("h1");
+        cluster.await(after.resize(3, TIMEOUT));
+        Workload.KEYS.forEach(key -> cluster.await(after.propose(bytes(key), bytes("1,"), TIMEOUT)));
+        assertThat(cluster.await(after.reconcile(TIMEOUT)).lost()).isEmpty();
+        assertThat(Workload.KEYS).allMatch(key -> cluster.read(after, key).equals("1,"));
+        assertThat(cluster.await(host("h1").groups().listAll(TIMEOUT))).doesNotContainKey(third);
+    }
+
     /** Loses all hosts but h1, which has all groups but this one, and repairs them there. */
     private void loseAllReplicas(long group, boolean removed) {
         cluster.bootstrap();

@@ -73,13 +73,12 @@ final class ShardRun {
     /** Real files are slow, and their sizes can make two runs of a seed differ. */
     ShardRun onRocksDb(Path directory) {
         cluster.useRocksDb(directory);
-        cluster.onView = this::compareHotKey;
+        cluster.onHotKey = this::compareHotKey;
         return this;
     }
 
-    /** A scan always reads the database, and a get of the state may read the heap. */
-    private void compareHotKey(ReadView view) {
-        byte[] key = RowKeys.state();
+    /** A scan always reads the database, and a get of this key may read the heap. */
+    private void compareHotKey(byte[] key, ReadView view) {
         List<ReadView.Entry> stored = view.scan(key, Arrays.copyOf(key, key.length + 1), 1);
         count(
                 Arrays.equals(

@@ -23,9 +23,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 
 /** Four simulated hosts with a sharded {@link Lists}, in small pages. */
 final class ShardStage {
@@ -37,7 +37,7 @@ final class ShardStage {
     final ShardScheduler scheduler = schedulerWhile(() -> true);
 
     ObservedMachine.Around around = (group, command, store, update) -> update.call();
-    Consumer<ReadView> onView = view -> {};
+    BiConsumer<byte[], ReadView> onHotKey = (key, view) -> {};
     BiFunction<String, ShardScheduler, ShardService> services;
     ClientAccess clients = ClientAccess.writers("web").admins("ops");
     KeyAccess keys = (request, key) -> {};
@@ -67,7 +67,7 @@ final class ShardStage {
                                 group,
                                 maker.make(group, replica),
                                 (g, command, store, update) -> around.update(g, command, store, update),
-                                onView)),
+                                onHotKey)),
                 Lists::new,
                 firstGroups,
                 time,

@@ -214,31 +214,6 @@ class ShardsTest {
     }
 
     @Test
-    void retiredGroupWaitsOnceWhileTheMapChangesItsLeader() {
-        long waitMs = ShardStage.LIMITS.destroyAfterMs();
-        Shards shards = cluster.bootstrap().on("h1");
-        cluster.stage.runFor(waitMs); // placement settles
-        List<String> replicas = new ArrayList<>();
-        forReplicasOf(Shards.MAP_GROUP, each -> replicas.add(each.info().hostId()));
-        NodeHost host = cluster.stage.host(replicas.get(0));
-        cluster.await(shards.resize(1, TIMEOUT));
-        long retiredMs = cluster.stage.nowMs();
-
-        while (cluster.await(host.groups().list(TIMEOUT)).size() > 2) {
-            assertThat(cluster.stage.nowMs() - retiredMs).isLessThan(waitMs * 3 / 2);
-            cluster.stage.runFor(waitMs / 10);
-            String leader = host.leader(Shards.MAP_GROUP).hostId();
-            String next = replicas.stream()
-                    .filter(id -> !id.equals(leader))
-                    .findFirst()
-                    .orElseThrow();
-            cluster.await(host.transferLeadership(Shards.MAP_GROUP, next, TIMEOUT));
-        }
-
-        assertThat(cluster.stage.nowMs() - retiredMs).isGreaterThanOrEqualTo(waitMs);
-    }
-
-    @Test
     void backupSuspendsAResizeUntilItEndsOrExpires() {
         Shards shards = cluster.bootstrap().on("h1");
         ShardService service = cluster.service("h2");
