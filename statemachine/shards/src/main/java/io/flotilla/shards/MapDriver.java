@@ -106,18 +106,21 @@ final class MapDriver {
                 return calls.step(move.source(), cancel.encode()).thenApply(any -> 0L);
             }
             return source.move < map.number
-                    ? begin(map.number, move)
+                    ? begin(map, move)
                             .thenApply(any -> 0L)
                             .exceptionallyCompose(failure -> ifGone(move.target(), failure, () -> reconcile(map)))
                     : completedFuture(MOVE_POLL_MS);
         });
     }
 
-    private CompletableFuture<ShardState> begin(long number, Move move) {
+    /** A target that has keys is never created: a repaired registry may lack it, and would create an empty one. */
+    private CompletableFuture<ShardState> begin(ShardMap map, Move move) {
+        long number = map.number;
         Step expect = new Step.Expect(number, move.source(), move.range());
-        return host.groups()
-                .create(move.target(), limits.step())
-                .thenCompose(any -> calls.step(move.target(), expect.encode()))
+        CompletableFuture<?> created = map.routes.sizeOf(move.target()) > 0
+                ? completedFuture(map)
+                : host.groups().create(move.target(), limits.step());
+        return created.thenCompose(any -> calls.step(move.target(), expect.encode()))
                 .thenCompose(target -> {
                     if (!target.isIn(number, Role.TARGET)) {
                         throw ShardCalls.waiting("group " + move.target() + " waits for a reconciliation");

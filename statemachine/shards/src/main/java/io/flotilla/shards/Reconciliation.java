@@ -36,7 +36,7 @@ import java.util.stream.Stream;
  * reconciliation through its {@link Registration}, and loses to the groups that were resolved. Each reconciliation asks
  * the hosts which groups were destroyed, because a revived one would lose the writes that it accepts
  * ({@link Tombstones}). They answer by group id, so keys move only to groups that own some, or that have a new id. A
- * repaired map skips the ids that its lost log may have used, a group that exists nowhere is not created again, and one
+ * repaired map skips the ids that its lost log may have used, a listed group that no host has is not created again, and one
  * that wins nothing is retired.
  *
  * <p>A group that has lost all its replicas holds nothing, and leaves the map. It is destroyed only once no range stays
@@ -50,7 +50,7 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
     CompletableFuture<ShardMap> run(ShardMap map) {
         return takeCensus(map.repairs != map.reconciledRepairs).thenCompose(census -> {
             map.groups.stream()
-                    .filter(id -> !census.groups().containsKey(id) && map.hasUsed(id))
+                    .filter(id -> !census.groups().containsKey(id))
                     .forEach(id -> census.requireAllHosts("group " + id + ", which the registry lacks"));
             return each(census.liveShards(), id -> census.read(id, host, calls)).thenCompose(answers -> {
                 SortedMap<Long, ShardState> states = new TreeMap<>();
@@ -108,7 +108,7 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
         groups.removeAll(map.retired.keySet());
         map.groups = new ArrayList<>(groups); // a later attempt may not reach all hosts
         if (needsNewGroup(states)) {
-            map.groups.add(++map.lastGroup);
+            map.lastGroup++; // the map lists it once a census has found it
         }
     }
 

@@ -101,11 +101,6 @@ final class ShardMap {
         return number == 0 && repairs == 0;
     }
 
-    /** Whether one of the {@link #groups} is known to have existed. The newest may still await its creation. */
-    boolean hasUsed(long group) {
-        return group != lastGroup || routes.sizeOf(group) > 0;
-    }
-
     boolean needsReconciliation() {
         return reconciling || repairs != reconciledRepairs;
     }

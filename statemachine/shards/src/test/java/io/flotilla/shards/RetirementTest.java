@@ -46,6 +46,19 @@ class RetirementTest {
                 .allMatch(waitedMs -> waitedMs >= WAIT_MS * 3 / 2 && waitedMs < 2 * WAIT_MS);
     }
 
+    @Test
+    void groupWithoutAQuorumDelaysNoOther() {
+        NodeHost host = shrink();
+        long silent = Shards.MAP_GROUP + 2;
+        cluster.stage.hosts().values().stream()
+                .filter(each -> each.info().groups().stream().anyMatch(group -> group.groupId() == silent))
+                .forEach(each -> cluster.await(each.groups().stopReplica(silent)));
+        cluster.stage.runFor(2 * WAIT_MS);
+
+        assertThat(cluster.await(new ShardCalls(host, TIMEOUT).map()).retired).containsOnlyKeys(silent);
+        assertThat(cluster.await(cluster.on("h1").resize(2, TIMEOUT)).groups()).hasSize(2);
+    }
+
     private NodeHost shrink() {
         NodeHost host = cluster.bootstrap().stage.host("h1");
         PlacementConfig config = Objects.requireNonNull(host.placement().cached());

@@ -13,6 +13,7 @@ import io.flotilla.Outcome;
 import io.flotilla.RepairPlan;
 import io.flotilla.ReplicaRole;
 import io.flotilla.StoppedHost;
+import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.statemachine.Result;
@@ -27,6 +28,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongPredicate;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -451,6 +453,56 @@ class ShardFaultsTest {
         assertThat(cluster.await(after.reconcile(TIMEOUT)).lost()).isEmpty();
         assertThat(Workload.KEYS).allMatch(key -> cluster.read(after, key).equals("1,"));
         assertThat(cluster.await(host("h1").groups().listAll(TIMEOUT))).doesNotContainKey(third);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void targetThatOnlyTheRegistryForgotKeepsItsWrites(boolean startsLate) {
+        long third = FIRST + 2;
+        List<String> safe = List.of("h2", "h3");
+        Map<Long, List<String>> pins =
+                new TreeMap<>(Map.of(FIRST, safe, FIRST + 1, HOSTS.subList(0, 3), Shards.MAP_GROUP, safe));
+        cluster.bootstrap();
+        pin(pins);
+        pins.put(third, List.of("h4"));
+        PlacementConfig config = Objects.requireNonNull(host("h1").placement().cached());
+        cluster.await(host("h1").placement().update(config.withPins(pins), TIMEOUT));
+        Shards before = cluster.on(stop("h1"));
+        cluster.stage.setDelays(80);
+        Ranges[] taken = {Ranges.EMPTY};
+        cluster.around = (group, command, store, update) -> {
+            Result result = update.call();
+            if (group == third) {
+                taken[0] = ShardState.decode(store.get(RowKeys.state())).owned;
+            }
+            return result;
+        };
+        var unused = before.startResize(3, TIMEOUT);
+        assertThat(cluster.stage.runUntil(() -> taken[0].sizeOf(Ranges.IN) > 0, 60_000))
+                .isTrue();
+        // The source stops between TAKE and DROP.
+        safe.forEach(id -> {
+            var ignored = host(id).groups().stopReplica(FIRST);
+        });
+        String key = IntStream.range(0, 1000)
+                .mapToObj(i -> "k" + i)
+                .filter(each -> taken[0].at(RowKeys.hash(bytes(each))) == Ranges.IN)
+                .findFirst()
+                .orElseThrow();
+        cluster.await(before.propose(bytes(key), bytes("1,"), TIMEOUT));
+        assertThat(hostsOf(third)).containsExactly("h4");
+        cluster.stage.heal();
+
+        repair("h1", group -> group == FIRST + 1 || group == Placement.METADATA_GROUP);
+        (startsLate ? HOSTS.subList(0, 3) : HOSTS).forEach(cluster::start);
+        cluster.stage.runFor(60_000);
+        if (startsLate) {
+            cluster.start("h4");
+        }
+        cluster.stage.runFor(30_000);
+
+        assertThat(cluster.awaitSettled().lost()).isEmpty();
+        assertThat(cluster.read(cluster.on("h1"), key)).isEqualTo("1,");
     }
 
     /** Loses all hosts but h1, which has all groups but this one, and repairs them there. */
