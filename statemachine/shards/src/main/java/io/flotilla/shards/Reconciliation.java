@@ -36,8 +36,8 @@ import java.util.stream.Stream;
  * reconciliation through its {@link Registration}, and loses to the groups that were resolved. Each reconciliation asks
  * the hosts which groups were destroyed, because a revived one would lose the writes that it accepts
  * ({@link Tombstones}). They answer by group id, so keys move only to groups that own some, or that have a new id. A
- * repaired map skips the ids that its lost log may have used, a listed group that no host has is not created again, and one
- * that wins nothing is retired.
+ * repaired map skips the ids that its lost log may have used, a listed group that no host has is not created again, and
+ * one that wins nothing is retired.
  *
  * <p>A group that has lost all its replicas holds nothing, and leaves the map. It is destroyed only once no range stays
  * lost, so until the operator accepts the loss, it can return with its keys.
