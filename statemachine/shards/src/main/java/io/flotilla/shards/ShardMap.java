@@ -4,7 +4,7 @@ import io.flotilla.shards.ShardStatus.Range;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.SortedMap;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +39,7 @@ final class ShardMap {
     /** The groups that have or may get keys, in ascending order. */
     List<Long> groups = new ArrayList<>();
     /** The empty groups that wait to be destroyed, and the milliseconds that each is known to have waited. */
-    SortedMap<Long, Long> retired = new TreeMap<>();
+    NavigableMap<Long, Long> retired = new TreeMap<>();
 
     long lastGroup = Shards.MAP_GROUP;
     /** The hashes that this resize cannot move. */
