@@ -182,6 +182,8 @@
               <property.seed>${property.seed}</property.seed>
               <fork.number>0${surefire.forkNumber}</fork.number>
               <project.basedir>${project.basedir}</project.basedir>
+              <!-- These hooks allocate inside regular expressions, and AllocationMeter would blame the parser. -->
+              <jazzer.disabled_hooks>com.code_intelligence.jazzer.sanitizers.RegexRoadblocks</jazzer.disabled_hooks>
               <io.netty.leakDetection.level>paranoid</io.netty.leakDetection.level>
             </systemPropertyVariables>
           </configuration>
