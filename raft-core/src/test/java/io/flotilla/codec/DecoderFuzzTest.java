@@ -69,7 +69,14 @@ class DecoderFuzzTest {
         DecoderFuzzTest.<HostRequest>sameAgain(
                 FrameType.REQUEST,
                 bytes,
-                (from, sink) -> RequestCodec.decodeRequests(new UnsafeBuffer(from), 0, from.length, sink),
+                (from, sink) -> RequestCodec.decodeRequests(new UnsafeBuffer(from), 0, from.length, request -> {
+                    // A call that cannot be decoded is only rejected, and has no encoding.
+                    if (request instanceof HostRequest.Malformed malformed) {
+                        assertThat(malformed.problem()).isNotEmpty();
+                    } else {
+                        sink.accept(request);
+                    }
+                }),
                 FrameWriter::add,
                 kind -> kind == 1 || kind == 2);
     }
