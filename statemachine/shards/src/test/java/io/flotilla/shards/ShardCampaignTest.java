@@ -5,8 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,7 +31,7 @@ class ShardCampaignTest {
     private static final int ROCKSDB_SEEDS = Integer.getInteger("shards.rocksDbSeeds", 5);
 
     @Test
-    void everySeedKeepsTheInvariants() {
+    void everySeedKeepsTheInvariants() throws InterruptedException {
         Map<String, Integer> reached = run(SEEDS, seed -> new ShardRun(seed, Mistake.NONE));
 
         System.out.println(SEEDS + " seeds reached " + reached);
@@ -38,7 +45,7 @@ class ShardCampaignTest {
     }
 
     @Test
-    void seedsOnRocksDbKeepTheInvariants(@TempDir Path directory) {
+    void seedsOnRocksDbKeepTheInvariants(@TempDir Path directory) throws InterruptedException {
         Map<String, Integer> reached = run(
                 ROCKSDB_SEEDS, seed -> new ShardRun(seed, Mistake.NONE).onRocksDb(directory.resolve("seed" + seed)));
 
@@ -56,15 +63,30 @@ class ShardCampaignTest {
                 .hasMessageFindingMatch("nothing is lost|nothing is repeated|nothing that was refused|a backup");
     }
 
-    private static Map<String, Integer> run(int seeds, LongFunction<ShardRun> runs) {
+    /** Runs two seeds at a time, and throws the failure of the lowest one. */
+    private static Map<String, Integer> run(int seeds, LongFunction<ShardRun> runs) throws InterruptedException {
+        ExecutorService threads = Executors.newFixedThreadPool(2);
+        Map<Long, Future<ShardRun>> results = new TreeMap<>();
+        LongStream.range(FIRST, FIRST + seeds)
+                .forEach(seed ->
+                        results.put(seed, threads.submit(() -> runs.apply(seed).run())));
         Map<String, Integer> reached = new TreeMap<>();
-        for (long seed = FIRST; seed < FIRST + seeds; seed++) {
-            try {
-                runs.apply(seed).run().reached.forEach((what, count) -> reached.merge(what, count, Integer::sum));
-            } catch (AssertionError | RuntimeException e) {
-                throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
+        try {
+            for (long seed = FIRST; seed < FIRST + seeds; seed++) {
+                try {
+                    Objects.requireNonNull(results.remove(seed))
+                            .get()
+                            .reached
+                            .forEach((what, count) -> reached.merge(what, count, Integer::sum));
+                } catch (ExecutionException e) {
+                    throw new AssertionError("seed " + seed + ": " + e.getMessage(), e.getCause());
+                }
             }
+            return reached;
+        } finally {
+            results.values().forEach(result -> result.cancel(false));
+            threads.shutdown();
+            assertThat(threads.awaitTermination(5, TimeUnit.MINUTES)).isTrue();
         }
-        return reached;
     }
 }
