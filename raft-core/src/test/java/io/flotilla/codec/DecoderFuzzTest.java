@@ -120,11 +120,14 @@ class DecoderFuzzTest {
             crc.update(bytes, rest, bytes.length - rest);
             new UnsafeBuffer(bytes).putInt(RECORD_CRC_OFFSET, (int) crc.getValue(), ByteOrder.LITTLE_ENDIAN);
         }
-        badAtWorst(bytes, () -> {
-            StoredRecord read = RecordCodec.decode(bytes, StoredRecord.class);
-            assertThat(RecordCodec.decode(RecordCodec.encode(read), StoredRecord.class))
-                    .isEqualTo(read);
-        });
+        StoredRecord[] read = new StoredRecord[1];
+        if (badAtWorst(bytes, () -> read[0] = RecordCodec.decode(bytes, StoredRecord.class))) {
+            // Recursive, because equals compares a record's arrays by identity.
+            assertThat(RecordCodec.decode(RecordCodec.encode(read[0]), StoredRecord.class))
+                    .hasSameClassAs(read[0])
+                    .usingRecursiveComparison()
+                    .isEqualTo(read[0]);
+        }
     }
 
     /** Takes apart a frame. */
