@@ -243,6 +243,9 @@ final class Recovery {
             GroupIndex.releaseTombstone(log, chunks);
             return;
         }
+        if (summary.base < 0) {
+            throw corrupt("log of " + log.key, "a base index of at least 0", summary.base);
+        }
         log.groupUid = summary.groupUid;
         log.commit = summary.commit;
         log.writeId = summary.writeId;
