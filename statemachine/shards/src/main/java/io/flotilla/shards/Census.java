@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -19,18 +18,41 @@ import org.jspecify.annotations.Nullable;
  * The groups that exist, according to the registry and the hosts. A host that is down and is being removed counts as
  * lost, with all its replicas.
  *
- * @param groups the registry, and the groups that it has lost in a repair but of which a host has a replica
+ * @param groups the registry
+ * @param repairs the registry's repair count
  * @param hosted the groups of which a host has reported a replica, running or stopped
  * @param upHosts the hosts that have reported
  * @param missingHosts the hosts that may have further replicas
  */
-record Census(Map<Long, GroupState> groups, Set<Long> hosted, List<String> upHosts, List<String> missingHosts) {
+record Census(
+        Map<Long, GroupState> groups, int repairs, Set<Long> hosted, List<String> upHosts, List<String> missingHosts) {
     /** The registry is read first, so each group that it calls active had replicas before the hosts were asked. */
     static CompletableFuture<Census> take(NodeHost host, ShardCalls calls) {
-        return host.groups()
-                .listAll(calls.timeout())
-                .thenCompose(registry ->
-                        host.placement().observe(calls.timeout()).thenApply(view -> of(registry, view, host)));
+        Registry registry = new Registry(host, calls);
+        return registry.repairs()
+                .thenCompose(repairs -> host.groups()
+                        .listAll(calls.timeout())
+                        .thenCompose(groups -> host.placement()
+                                .observe(calls.timeout())
+                                .thenApply(view -> of(groups, repairs, view, host)))
+                        .thenCompose(census -> registry.repairs()
+                                .thenCompose(
+                                        now -> now.equals(repairs) ? completedFuture(census) : take(host, calls))));
+    }
+
+    /**
+     * Throws until the registry has caught up with the hosts, which it does by itself.
+     *
+     * @param repaired whether a repair may have undone a creation's success, so that it fails when it is repeated
+     */
+    void requireRecorded(boolean repaired) {
+        for (long group : hosted) {
+            GroupState state = groups.get(group);
+            if (Shards.isShard(group) && (state == null || (repaired && state == GroupState.FAILED))) {
+                throw ShardCalls.waiting("the registry has not found group " + group
+                        + " active yet; repair that group if it has lost its quorum");
+            }
+        }
     }
 
     /** Throws unless all hosts have reported their replicas, or are lost. */
@@ -71,12 +93,10 @@ record Census(Map<Long, GroupState> groups, Set<Long> hosted, List<String> upHos
         });
     }
 
-    private static Census of(Map<Long, GroupState> registry, ClusterView view, NodeHost host) {
+    private static Census of(Map<Long, GroupState> groups, int repairs, ClusterView view, NodeHost host) {
         Set<Long> hosted = new TreeSet<>();
         view.groups().forEach(group -> hosted.add(group.groupId()));
         view.hosts().values().forEach(each -> hosted.addAll(each.stoppedGroups()));
-        Map<Long, GroupState> groups = new TreeMap<>(registry);
-        hosted.forEach(group -> groups.putIfAbsent(group, GroupState.ACTIVE));
         PlacementConfig config = host.placement().cached();
         if (config == null) {
             throw ShardCalls.waiting("this host does not know the other hosts yet");
@@ -88,7 +108,7 @@ record Census(Map<Long, GroupState> groups, Set<Long> hosted, List<String> upHos
                 .filter(id -> hasReportedAll(view.hosts().get(id)))
                 .sorted()
                 .toList();
-        return new Census(groups, hosted, up, List.copyOf(missing));
+        return new Census(groups, repairs, hosted, up, List.copyOf(missing));
     }
 
     private static boolean hasReportedAll(ClusterView.@Nullable Host report) {

@@ -26,6 +26,7 @@ final class MapDriver {
 
     private final NodeHost host;
     private final ShardCalls calls;
+    private final Registry registry;
     private final ShardLimits limits;
     private final ShardScheduler scheduler;
     private final int firstGroups;
@@ -39,6 +40,7 @@ final class MapDriver {
     MapDriver(NodeHost host, ShardLimits limits, ShardScheduler scheduler, int firstGroups) {
         this.host = host;
         this.calls = new ShardCalls(host, limits.step());
+        this.registry = new Registry(host, calls);
         this.limits = limits;
         this.scheduler = scheduler;
         this.firstGroups = firstGroups;
@@ -113,13 +115,12 @@ final class MapDriver {
         });
     }
 
-    /** A target that has keys is never created: a repaired registry may lack it, and would create an empty one. */
+    /** A move to a group that has keys needs no registry. */
     private CompletableFuture<ShardState> begin(ShardMap map, Move move) {
         long number = map.number;
         Step expect = new Step.Expect(number, move.source(), move.range());
-        CompletableFuture<?> created = map.routes.sizeOf(move.target()) > 0
-                ? completedFuture(map)
-                : host.groups().create(move.target(), limits.step());
+        CompletableFuture<?> created =
+                map.routes.sizeOf(move.target()) > 0 ? completedFuture(map) : registry.create(map, move.target());
         return created.thenCompose(any -> calls.step(move.target(), expect.encode()))
                 .thenCompose(target -> {
                     if (!target.isIn(number, Role.TARGET)) {
@@ -168,10 +169,11 @@ final class MapDriver {
      */
     private CompletableFuture<Long> removeRetired(ShardMap map) {
         if (map.retired.isEmpty()) {
+            var unused = registry.requireReconciled(map); // now, and not at the next resize, when a host may be down
             return completedFuture(LeaderTask.IDLE);
         }
         Map<Long, CompletableFuture<Boolean>> gone = new TreeMap<>();
-        map.retired.forEach((group, recordedMs) -> gone.put(group, retire(group, map.number, recordedMs)));
+        map.retired.forEach((group, recordedMs) -> gone.put(group, retire(map, group, recordedMs)));
         CompletableFuture<?> all = CompletableFuture.allOf(gone.values().toArray(CompletableFuture<?>[]::new));
         return all.handle((done, failure) -> gone.entrySet().stream()
                         .filter(each -> !each.getValue().isCompletedExceptionally()
@@ -205,13 +207,12 @@ final class MapDriver {
     }
 
     /** Returns whether the group is gone. Only a group that has just confirmed its retirement is destroyed. */
-    private CompletableFuture<Boolean> retire(long group, long number, long recordedMs) {
+    private CompletableFuture<Boolean> retire(ShardMap map, long group, long recordedMs) {
         if (retiredMs.containsKey(group) && waitedMs(group) < limits.destroyAfterMs()) {
             return completedFuture(false);
         }
-        return host.groups()
-                .create(group, limits.step()) // a cancelled move may not have created its target
-                .thenCompose(any -> calls.step(group, new Step.Retire(number).encode()))
+        return registry.create(map, group) // a cancelled move may not have created its target
+                .thenCompose(any -> calls.step(group, new Step.Retire(map.number).encode()))
                 .thenCompose(state -> {
                     if (!state.retired || !state.isReconciled()) {
                         throw ShardCalls.waiting("group " + group + " waits for a reconciliation");

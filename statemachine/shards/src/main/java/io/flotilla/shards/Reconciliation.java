@@ -31,8 +31,9 @@ import java.util.stream.Stream;
  * can start from any mix of states. A repair of the map could reuse numbers, so it raises them by 2<sup>32</sup>.
  *
  * <p>A repair can also undo a fence, so a resolution holds only under the repair count of the state that it was
- * computed from. A repair can make both the map and the registry forget a group. So a repaired map waits until each
- * configured host has said which replicas it has, or is being removed. A group that is still missed starts a further
+ * computed from. A repair can make the map or the {@link Registry} forget a group. So after a repair of either, it
+ * waits until each configured host has said which replicas it has, or is being removed, and until the registry has
+ * recorded them. A group that is still missed starts a further
  * reconciliation through its {@link Registration}, and loses to the groups that were resolved. Each reconciliation asks
  * the hosts which groups were destroyed, because a revived one would lose the writes that it accepts
  * ({@link Tombstones}). They answer by group id, so keys move only to groups that own some, or that have a new id. A
@@ -48,10 +49,7 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
 
     /** Nothing is fenced until all groups answer, so a move between healthy groups can still finish. */
     CompletableFuture<ShardMap> run(ShardMap map) {
-        return takeCensus(map.repairs != map.reconciledRepairs).thenCompose(census -> {
-            map.groups.stream()
-                    .filter(id -> !census.groups().containsKey(id))
-                    .forEach(id -> census.requireAllHosts("group " + id + ", which the registry lacks"));
+        return takeCensus(map).thenCompose(census -> {
             return each(census.liveShards(), id -> census.read(id, host, calls)).thenCompose(answers -> {
                 SortedMap<Long, ShardState> states = new TreeMap<>();
                 List<Long> gone = new ArrayList<>();
@@ -68,15 +66,18 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
     }
 
     /** First records every destruction that the registry has forgotten, which needs no repair of the map. */
-    private CompletableFuture<Census> takeCensus(boolean needsAllHosts) {
+    private CompletableFuture<Census> takeCensus(ShardMap map) {
         return Census.take(host, calls).thenCompose(census -> {
-            if (needsAllHosts) {
-                census.requireAllHosts("groups that the repaired map lacks");
+            boolean repaired =
+                    map.repairs != map.reconciledRepairs || census.repairs() != map.reconciledRegistryRepairs;
+            if (repaired) {
+                census.requireAllHosts("groups that the repaired map or registry lacks");
             }
-            return Tombstones.find(host, census.upHosts(), census.liveShards(), needsAllHosts, calls.timeout())
+            census.requireRecorded(repaired);
+            return Tombstones.find(host, census.upHosts(), census.liveShards(), repaired, calls.timeout())
                     .thenCompose(revived -> revived.isEmpty()
                             ? completedFuture(census)
-                            : each(revived, this::destroy).thenCompose(any -> takeCensus(needsAllHosts)));
+                            : each(revived, this::destroy).thenCompose(any -> takeCensus(map)));
         });
     }
 
@@ -100,6 +101,7 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
                 states.values().stream().mapToLong(state -> state.move).max().orElse(0);
         map.number = Math.max(Math.max(map.number, highest), (long) map.repairs << 32) + 1;
         map.reconciledRepairs = map.repairs;
+        map.reconciledRegistryRepairs = census.repairs();
         map.reconciling = true;
         map.move = null;
         Set<Long> groups = new TreeSet<>(map.groups);

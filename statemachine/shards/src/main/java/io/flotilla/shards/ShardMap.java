@@ -29,6 +29,8 @@ final class ShardMap {
     int repairs;
     /** The repair count under which it was last reconciled. */
     int reconciledRepairs;
+    /** The {@link Registry}'s repair count at that time. */
+    int reconciledRegistryRepairs;
     /** Whether a {@link Reconciliation} is wanted or under way. */
     boolean reconciling;
     /** The number of the last move or reconciliation. */
@@ -61,6 +63,7 @@ final class ShardMap {
         map.version = in.number();
         map.repairs = (int) in.number();
         map.reconciledRepairs = in.count();
+        map.reconciledRegistryRepairs = in.count();
         map.reconciling = in.flag();
         map.number = in.number();
         map.wanted = in.count();
@@ -81,6 +84,7 @@ final class ShardMap {
                 .number(version)
                 .number(repairs)
                 .number(reconciledRepairs)
+                .number(reconciledRegistryRepairs)
                 .flag(reconciling)
                 .number(number)
                 .number(wanted);

@@ -97,12 +97,12 @@ public final class ShardService implements AutoCloseable {
         return Poll.within(scheduler, timeout)
                 .until(
                         Outcome.NOT_APPLIED,
-                        attempt -> suspend(attempt).thenApply(map -> {
+                        attempt -> suspend(attempt).thenCompose(map -> {
                             if (!map.isStill()) {
                                 throw ShardCalls.waiting(
                                         "a move or a reconciliation of the shards has not ended; see flotilla shards");
                             }
-                            return map.number;
+                            return registry(attempt).requireReconciled(map).thenApply(any -> map.number);
                         }));
     }
 
@@ -128,7 +128,9 @@ public final class ShardService implements AutoCloseable {
                                 throw new FlotillaException.SnapshotFailed(
                                         "the shards have changed during the backup; repeat it", null);
                             }
-                            return calls(attempt).change(map, next -> next.suspension = 0);
+                            return registry(attempt)
+                                    .requireReconciled(map)
+                                    .thenCompose(any -> calls(attempt).change(map, next -> next.suspension = 0));
                         }))
                 .thenAccept(any -> {});
     }
@@ -191,6 +193,10 @@ public final class ShardService implements AutoCloseable {
 
     private ShardCalls calls(Duration timeout) {
         return new ShardCalls(host(), timeout);
+    }
+
+    private Registry registry(Duration timeout) {
+        return new Registry(host(), calls(timeout));
     }
 
     private NodeHost host() {

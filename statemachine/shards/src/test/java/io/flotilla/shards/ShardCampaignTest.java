@@ -39,7 +39,7 @@ class ShardCampaignTest {
             assertThat(reached)
                     .containsKeys("backup", "failed backup", "late step", "replica move", "repair", "repair of the map")
                     .containsKeys("lost range", "step " + Step.Cancel.KIND, "step " + Step.Retire.KIND)
-                    .containsKeys("repair of the registry", "hung update")
+                    .containsKeys("repair of the registry", "forgotten group", "hung update")
                     .doesNotContainValue(0);
         }
     }

@@ -8,37 +8,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
-import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
-import io.flotilla.RepairPlan;
-import io.flotilla.ReplicaRole;
-import io.flotilla.StoppedHost;
-import io.flotilla.placement.Placement;
-import io.flotilla.placement.PlacementConfig;
 import io.flotilla.rocksdb.WriteView;
-import io.flotilla.statemachine.Result;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongPredicate;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Resizes that meet slow links, disabled replicas, groups that are gone, and repairs. */
-class ShardFaultsTest {
-    private static final long FIRST = Shards.MAP_GROUP + 1;
-
-    private ShardStage cluster = new ShardStage(1, 2);
-
+/** Resizes that meet slow links, disabled replicas, and groups that are gone. */
+class ShardFaultsTest extends ShardFaults {
     @Test
     void waitingBackupDoesNotStarveAReconciliation() {
         cluster.bootstrap().stage.setDelays(80);
@@ -108,19 +90,6 @@ class ShardFaultsTest {
     }
 
     @Test
-    void statusIsNotSettledWhileARepairedGroupIsSilent() {
-        cluster.bootstrap();
-        String survivor = hostsOf(FIRST).get(0);
-        repair(survivor, group -> group == FIRST);
-        HOSTS.stream().filter(id -> !id.equals(survivor)).forEach(cluster::start);
-        cluster.stage.runFor(10_000);
-
-        assertThat(cluster.await(cluster.on(cluster.up().get(0)).status(TIMEOUT))
-                        .settled())
-                .isFalse();
-    }
-
-    @Test
     void recordedResizeNeverFailsAsNotApplied() {
         ClusterClient client = cluster.bootstrap().client("ops");
         cluster.await(cluster.service("h1").beginBackup(TIMEOUT));
@@ -146,86 +115,6 @@ class ShardFaultsTest {
         assertThat(cluster.await(shards.resize(3, TIMEOUT)).groups())
                 .extracting(ShardStatus.Group::id)
                 .containsExactly(FIRST, FIRST + 1, FIRST + 3);
-    }
-
-    @Test
-    void repairedGroupIgnoresAnOldReconciliation() {
-        Map<Long, byte[]> steps = new LinkedHashMap<>();
-        cluster.bootstrap();
-        String survivor = hostsOf(FIRST + 1).get(0);
-        cluster.around = (group, command, store, update) -> {
-            byte[] step = command.copyBytes();
-            if (group == FIRST + 1 && (step[0] == Step.Fence.KIND || step[0] == Step.Resolve.KIND)) {
-                steps.putIfAbsent((long) step[0], step);
-            }
-            return update.call();
-        };
-        String other = stop(survivor);
-        ShardCalls calls = new ShardCalls(host(other), TIMEOUT);
-        cluster.await(calls.map().thenCompose(map -> calls.change(map, next -> next.reconciling = true)));
-        cluster.await(cluster.on(other).resize(1, TIMEOUT));
-        repair(survivor, group -> group == FIRST + 1);
-        HOSTS.forEach(cluster::start);
-        cluster.stage.runFor(100);
-        hostsOf(Shards.MAP_GROUP).forEach(id -> cluster.await(host(id).groups().stopReplica(Shards.MAP_GROUP)));
-        ShardCalls late = new ShardCalls(host(survivor), TIMEOUT);
-        assertThat(cluster.await(late.state(FIRST + 1)).isReconciled()).isFalse();
-
-        assertThat(steps.values()).hasSize(2).allSatisfy(step -> cluster.await(late.step(FIRST + 1, step)));
-
-        assertThat(cluster.await(late.state(FIRST + 1)).isReconciled()).isFalse();
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void groupThatARepairHasForgottenIsReconciled(boolean returnsLater) {
-        cluster.bootstrap();
-        cluster.await(cluster.on("h1").resize(1, TIMEOUT));
-        cluster.stage.runFor(2 * ShardStage.LIMITS.destroyAfterMs());
-        String survivor = hostsOf(FIRST).stream()
-                .filter(hostsOf(Shards.MAP_GROUP)::contains)
-                .findFirst()
-                .orElseThrow();
-        Shards before = cluster.on(stop(survivor));
-        cluster.await(before.resize(2, TIMEOUT));
-        Workload.KEYS.forEach(key -> cluster.await(before.propose(bytes(key), bytes("1,"), TIMEOUT)));
-        repair(survivor, group -> true);
-        (returnsLater ? List.of(survivor) : HOSTS).forEach(cluster::start);
-        cluster.stage.runFor(30_000);
-        HOSTS.stream().filter(id -> !cluster.up().contains(id)).forEach(cluster::start);
-        cluster.stage.runFor(60_000);
-
-        ShardCalls calls = new ShardCalls(host(survivor), TIMEOUT);
-        long served = 0;
-        for (long group : cluster.await(host(survivor).groups().list(TIMEOUT)).keySet()) {
-            served += Shards.isShard(group)
-                    ? cluster.await(calls.state(group)).owned.sizeOf(Ranges.IN)
-                    : 0;
-        }
-        assertThat(served).isEqualTo(Ranges.END);
-        Shards after = cluster.on(survivor);
-        assertThat(Workload.KEYS).anyMatch(key -> cluster.read(after, key).equals("1,"));
-        assertThat(cluster.await(after.resize(3, TIMEOUT)).groups()).hasSize(3);
-    }
-
-    @Test
-    void repairedMapWaitsUntilLostHostsAreRemoved() {
-        cluster.await(cluster.bootstrap().on("h1").resize(1, TIMEOUT));
-        cluster.stage.runFor(2 * ShardStage.LIMITS.destroyAfterMs());
-        String survivor = hostsOf(FIRST).stream()
-                .filter(hostsOf(Shards.MAP_GROUP)::contains)
-                .findFirst()
-                .orElseThrow();
-        repair(survivor, group -> true);
-        cluster.start(survivor);
-        cluster.stage.runFor(60_000);
-        Shards shards = cluster.on(survivor);
-        assertThat(cluster.await(shards.status(TIMEOUT)).problems())
-                .anyMatch(line -> line.contains("remove it if it is lost"));
-
-        keepOnly(List.of(survivor));
-
-        cluster.await(shards.propose(bytes("a"), bytes("1,"), TIMEOUT));
     }
 
     @ParameterizedTest
@@ -322,187 +211,19 @@ class ShardFaultsTest {
     }
 
     @Test
-    void destroyedGroupThatARepairHasRevivedNeverServes() {
-        cluster.bootstrap();
-        Shards before = cluster.on(stop("h1"));
-        cluster.await(before.resize(1, TIMEOUT));
-        cluster.stage.runFor(2 * ShardStage.LIMITS.destroyAfterMs());
-        repair("h1", group -> true);
-        HOSTS.forEach(cluster::start);
-        Set<Long> resolved = new TreeSet<>();
-        cluster.around = (group, command, store, update) -> {
-            Result result = update.call();
-            if (Shards.isShard(group)
-                    && ShardState.decode(store.get(RowKeys.state())).isReconciled()
-                    && Envelope.repairsOf(command.term()) > 0) {
-                resolved.add(group);
-            }
-            return result;
-        };
-        cluster.stage.runFor(30_000);
+    void targetThatWasNotCreatedYetMakesNoReconciliationWaitForAHost() {
+        Shards shards = cluster.bootstrap().on(stop("h4"));
+        ShardCalls calls = new ShardCalls(host("h1"), TIMEOUT);
+        cluster.await(calls.map()
+                .thenCompose(map -> calls.change(map, next -> {
+                    next.groups.add(++next.lastGroup);
+                    next.wanted = 3;
+                    next.reconciling = true;
+                })));
 
-        Shards after = cluster.on("h1");
-        ShardStatus status = cluster.await(after.status(TIMEOUT));
-        assertThat(resolved).hasSize(1);
-        assertThat(status.groups()).extracting(ShardStatus.Group::id).containsExactlyElementsOf(resolved);
-        List<ShardStatus.Range> lost = status.lost();
-        assertThat(lost).isNotEmpty();
-        cluster.await(after.acceptLoss(lost, TIMEOUT));
-
-        assertThat(cluster.await(after.resize(3, TIMEOUT)).groups()).hasSize(3);
-    }
-
-    @Test
-    void revivedGroupNeverServesBesideAMapThatNeededNoRepair() {
-        cluster.bootstrap();
-        pin(Map.of(FIRST, HOSTS.subList(1, 4), FIRST + 1, HOSTS.subList(0, 3), Shards.MAP_GROUP, HOSTS.subList(1, 4)));
-        cluster.await(cluster.on(stop("h1")).resize(1, TIMEOUT));
-        cluster.stage.runFor(2 * ShardStage.LIMITS.destroyAfterMs());
-        repair("h1", group -> true);
-        Set<Long> resolved = new TreeSet<>();
-        cluster.around = (group, command, store, update) -> {
-            Result result = update.call();
-            if (Shards.isShard(group)
-                    && Envelope.repairsOf(command.term()) > 0
-                    && ShardState.decode(store.get(RowKeys.state())).isReconciled()) {
-                resolved.add(group);
-            }
-            return result;
-        };
-        cluster.start("h1");
-        cluster.stage.runFor(5_000);
-        pin(Map.of(FIRST + 1, List.of("h1"))); // or the engine meets a tombstone first
-        HOSTS.subList(1, 4).forEach(cluster::start);
-        cluster.stage.runFor(30_000);
-
-        assertThat(resolved).isEmpty();
-        assertThat(cluster.await(cluster.on("h1").resize(3, TIMEOUT)).groups()).hasSize(3);
-    }
-
-    @Test
-    void tombstoneOfAForgottenGroupDestroysNoLaterGroup() {
-        cluster.bootstrap();
-        pin(Map.of(FIRST, HOSTS.subList(0, 3), FIRST + 1, HOSTS.subList(0, 3), Shards.MAP_GROUP, HOSTS.subList(0, 3)));
-        Shards before = cluster.on(stop("h1"));
-        cluster.await(before.resize(3, TIMEOUT));
-        cluster.await(before.resize(2, TIMEOUT));
-        cluster.stage.runFor(2 * ShardStage.LIMITS.destroyAfterMs());
-        repair("h1", group -> true);
-        cluster.stage.wipe("h2");
-        cluster.stage.wipe("h3");
-        HOSTS.forEach(cluster::start);
-        cluster.stage.runFor(30_000);
-        List<Long> groups = cluster.await(cluster.on("h1").resize(3, TIMEOUT)).groups().stream()
-                .map(ShardStatus.Group::id)
-                .toList();
-        cluster.stage.runFor(30_000);
-
-        repair("h1", group -> group == Shards.MAP_GROUP);
-        HOSTS.forEach(cluster::start);
-        cluster.stage.runFor(30_000);
-
-        ShardStatus status = cluster.await(cluster.on("h1").status(TIMEOUT));
-        assertThat(status.lost()).isEmpty();
-        assertThat(status.groups()).extracting(ShardStatus.Group::id).isEqualTo(groups);
-    }
-
-    @Test
-    void destroyedGroupThatOnlyTheRepairedMapListsIsNotCreatedAgain() {
-        long third = FIRST + 2;
-        List<String> others = HOSTS.subList(0, 3);
-        cluster.bootstrap();
-        pin(Map.of(FIRST, others, FIRST + 1, others, Shards.MAP_GROUP, others));
-        PlacementConfig config = Objects.requireNonNull(host("h1").placement().cached());
-        // Away from the tombstone on h4, or the engine would refuse the second creation.
-        cluster.await(host("h1")
-                .placement()
-                .update(
-                        config.withPins(
-                                Map.of(FIRST, others, FIRST + 1, others, Shards.MAP_GROUP, others, third, others)),
-                        TIMEOUT));
-        cluster.stage.setDelays(80);
-        cluster.stage.runFor(3_000);
-        boolean[] listed = {false};
-        cluster.around = (group, command, store, update) -> {
-            Result result = update.call();
-            listed[0] |= group == Shards.MAP_GROUP
-                    && ShardMap.decode(store.get(RowKeys.state())).groups.contains(third);
-            return result;
-        };
-        var unused = cluster.on("h2").startResize(3, TIMEOUT);
-        assertThat(cluster.stage.runUntil(() -> listed[0], 20_000)).isTrue();
-        cluster.stage.runFor(20);
-        cluster.crash("h1");
-        cluster.stage.heal();
-        cluster.stage.runFor(10_000);
-        config = Objects.requireNonNull(host("h2").placement().cached());
-        cluster.await(host("h2").placement().update(config.withPins(Map.of(third, HOSTS.subList(1, 4))), TIMEOUT));
-        cluster.stage.runFor(60_000);
-        cluster.await(cluster.on("h2").resize(3, TIMEOUT));
-        cluster.await(cluster.on("h2").resize(2, TIMEOUT));
-        cluster.stage.runFor(2 * ShardStage.LIMITS.destroyAfterMs());
-        repair("h1", group -> true);
-        cluster.stage.wipe("h2");
-        cluster.stage.wipe("h3");
-        HOSTS.forEach(cluster::start);
-        cluster.stage.runFor(60_000);
-
-        Shards after = cluster.on("h1");
-        cluster.await(after.resize(3, TIMEOUT));
-        Workload.KEYS.forEach(key -> cluster.await(after.propose(bytes(key), bytes("1,"), TIMEOUT)));
-        assertThat(cluster.await(after.reconcile(TIMEOUT)).lost()).isEmpty();
-        assertThat(Workload.KEYS).allMatch(key -> cluster.read(after, key).equals("1,"));
-        assertThat(cluster.await(host("h1").groups().listAll(TIMEOUT))).doesNotContainKey(third);
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void targetThatOnlyTheRegistryForgotKeepsItsWrites(boolean startsLate) {
-        long third = FIRST + 2;
-        List<String> safe = List.of("h2", "h3");
-        Map<Long, List<String>> pins =
-                new TreeMap<>(Map.of(FIRST, safe, FIRST + 1, HOSTS.subList(0, 3), Shards.MAP_GROUP, safe));
-        cluster.bootstrap();
-        pin(pins);
-        pins.put(third, List.of("h4"));
-        PlacementConfig config = Objects.requireNonNull(host("h1").placement().cached());
-        cluster.await(host("h1").placement().update(config.withPins(pins), TIMEOUT));
-        Shards before = cluster.on(stop("h1"));
-        cluster.stage.setDelays(80);
-        Ranges[] taken = {Ranges.EMPTY};
-        cluster.around = (group, command, store, update) -> {
-            Result result = update.call();
-            if (group == third) {
-                taken[0] = ShardState.decode(store.get(RowKeys.state())).owned;
-            }
-            return result;
-        };
-        var unused = before.startResize(3, TIMEOUT);
-        assertThat(cluster.stage.runUntil(() -> taken[0].sizeOf(Ranges.IN) > 0, 60_000))
-                .isTrue();
-        // The source stops between TAKE and DROP.
-        safe.forEach(id -> {
-            var ignored = host(id).groups().stopReplica(FIRST);
-        });
-        String key = IntStream.range(0, 1000)
-                .mapToObj(i -> "k" + i)
-                .filter(each -> taken[0].at(RowKeys.hash(bytes(each))) == Ranges.IN)
-                .findFirst()
-                .orElseThrow();
-        cluster.await(before.propose(bytes(key), bytes("1,"), TIMEOUT));
-        assertThat(hostsOf(third)).containsExactly("h4");
-        cluster.stage.heal();
-
-        repair("h1", group -> group == FIRST + 1 || group == Placement.METADATA_GROUP);
-        (startsLate ? HOSTS.subList(0, 3) : HOSTS).forEach(cluster::start);
-        cluster.stage.runFor(60_000);
-        if (startsLate) {
-            cluster.start("h4");
-        }
-        cluster.stage.runFor(30_000);
-
-        assertThat(cluster.awaitSettled().lost()).isEmpty();
-        assertThat(cluster.read(cluster.on("h1"), key)).isEqualTo("1,");
+        assertThat(cluster.await(shards.resize(3, TIMEOUT)).groups())
+                .extracting(ShardStatus.Group::id)
+                .containsExactly(FIRST, FIRST + 1, FIRST + 3);
     }
 
     /** Loses all hosts but h1, which has all groups but this one, and repairs them there. */
@@ -521,64 +242,5 @@ class ShardFaultsTest {
                 cluster.start(id);
             }
         }
-    }
-
-    private void pin(Map<Long, List<String>> pins) {
-        PlacementConfig config = Objects.requireNonNull(host("h1").placement().cached());
-        cluster.await(host("h1").placement().update(config.withPins(pins), TIMEOUT));
-        cluster.stage.runFor(30_000);
-        pins.forEach((group, hosts) -> assertThat(hostsOf(group)).isEqualTo(hosts));
-    }
-
-    private void keepOnly(List<String> survivors) {
-        String survivor = survivors.get(0);
-        PlacementConfig config =
-                Objects.requireNonNull(host(survivor).placement().cached());
-        Map<String, PlacementConfig.Host> hosts = new TreeMap<>(config.hosts());
-        hosts.replaceAll((id, each) -> each.withLeaving(!survivors.contains(id)));
-        cluster.await(host(survivor)
-                .placement()
-                .update(config.withPins(Map.of()).withReplicas(survivors.size()).withHosts(hosts), TIMEOUT));
-    }
-
-    /** Crashes a host that has caught up, and returns another. */
-    private String stop(String id) {
-        cluster.stage.runFor(3_000);
-        cluster.crash(id);
-        cluster.stage.runFor(10_000);
-        return cluster.up().get(0);
-    }
-
-    /** Stops all hosts, and repairs groups from their replicas on one. */
-    private void repair(String survivor, LongPredicate wanted) {
-        cluster.up().forEach(cluster::crash);
-        List<Long> repaired = new ArrayList<>();
-        try (StoppedHost host = cluster.stage.stopped(survivor)) {
-            for (RepairPlan plan : host.plans()) {
-                if (wanted.test(plan.groupId())) {
-                    host.repair(plan);
-                    repaired.add(plan.groupId());
-                }
-            }
-        }
-        for (String id : HOSTS.stream().filter(each -> !each.equals(survivor)).toList()) {
-            try (StoppedHost host = cluster.stage.stopped(id)) {
-                host.plans().stream()
-                        .map(RepairPlan::groupId)
-                        .filter(repaired::contains)
-                        .forEach(host::discard);
-            }
-        }
-    }
-
-    private List<String> hostsOf(long group) {
-        return cluster.up().stream()
-                .filter(id -> host(id).info().groups().stream()
-                        .anyMatch(each -> each.groupId() == group && each.replicaRole() != ReplicaRole.REMOVED))
-                .toList();
-    }
-
-    private NodeHost host(String id) {
-        return cluster.stage.host(id);
     }
 }

@@ -77,6 +77,7 @@ class ShardFormatsTest {
         map.version = 1;
         map.repairs = 2;
         map.reconciledRepairs = 3;
+        map.reconciledRegistryRepairs = 13;
         map.number = 4;
         map.wanted = 5;
         map.routes = SET;

@@ -145,6 +145,8 @@ final class ShardRun {
             case 5 -> {
                 if (seed % 2 == 0 && round >= ROUNDS / 3) {
                     repair(host);
+                } else if (seed % 2 == 1) {
+                    repairRegistry(host);
                 }
             }
             case 8, 9 -> hang(host);
@@ -227,12 +229,12 @@ final class ShardRun {
     private void heal() {
         hungGroup = 0;
         stage.heal();
-        for (String id : HOSTS) {
-            if (!cluster.up().contains(id)) {
-                cluster.start(id);
-                routers.put(id, cluster.on(id));
-            }
-        }
+        HOSTS.stream().filter(id -> !cluster.up().contains(id)).forEach(this::start);
+    }
+
+    private void start(String id) {
+        cluster.start(id);
+        routers.put(id, cluster.on(id));
     }
 
     /** Pins a group to three hosts. */
@@ -309,9 +311,57 @@ final class ShardRun {
         }
         isolate(survivor);
         stage.runFor(random.nextInt(6_000));
+        workload.repaired = true;
+        stopAndRepair(survivor, chosen);
+        for (Workload.Append append : workload.appends) {
+            long hash = RowKeys.hash(Lists.bytes(append.key));
+            append.mayBeLost |=
+                    append.ackedMs >= safeMs && chosen.stream().anyMatch(group -> owners.hasHeldSinceMark(group, hash));
+        }
+        heal();
+        acceptLoss(chosen);
+    }
+
+    /**
+     * Repairs only the registry, from a replica that has missed the creation of a group. That group's only host starts
+     * late, and a backup comes first. Nothing may be lost.
+     */
+    private void repairRegistry(String survivor) {
+        heal();
+        ShardStatus before = cluster.awaitSettled();
+        String late = pick(HOSTS.stream().filter(id -> !id.equals(survivor)).toList());
+        long next = cluster.await(new ShardCalls(stage.host(late), TIMEOUT).map()).lastGroup + 1;
+        pin(late, Map.of(next, List.of(late)));
+        isolate(survivor);
+        stage.runFor(3_000);
+        var unused = cluster.on(late).startResize(before.groups().size() + 1, SHORT);
+        stage.runUntil(() -> shardGroupsOf(stage.host(late)).contains(next), 10_000);
+        stage.runFor(random.nextInt(1 << random.nextInt(14)));
+        Set<Long> chosen = new TreeSet<>(Set.of(Placement.METADATA_GROUP));
+        boolean forgotten = HOSTS.stream()
+                .filter(id -> shardGroupsOf(stage.host(id)).contains(next))
+                .toList()
+                .equals(List.of(late));
+        stopAndRepair(survivor, chosen);
+        stage.heal();
+        HOSTS.stream().filter(id -> !id.equals(late)).forEach(this::start);
+        pin(survivor, Map.of());
+        stage.runFor(random.nextInt(8_000));
+        backUp();
+        if (forgotten && !chosen.isEmpty()) {
+            count("forgotten group");
+            assertThat(cluster.up())
+                    .as("group %s is not created twice", next)
+                    .noneMatch(id -> shardGroupsOf(stage.host(id)).contains(next));
+        }
+        heal();
+        assertThat(cluster.awaitSettled().lost()).isEmpty();
+    }
+
+    /** Leaves in {@code chosen} the groups that could be repaired. */
+    private void stopAndRepair(String survivor, Set<Long> chosen) {
         HOSTS.forEach(cluster::crash);
         HOSTS.forEach(routers::remove);
-        workload.repaired = true;
         try (StoppedHost host = stage.stopped(survivor)) {
             List<RepairPlan> plans = host.plans().stream()
                     .filter(plan -> chosen.contains(plan.groupId()) && plan.obstacle() == null)
@@ -335,13 +385,16 @@ final class ShardRun {
                         .forEach(host::discard);
             }
         }
-        for (Workload.Append append : workload.appends) {
-            long hash = RowKeys.hash(Lists.bytes(append.key));
-            append.mayBeLost |=
-                    append.ackedMs >= safeMs && chosen.stream().anyMatch(group -> owners.hasHeldSinceMark(group, hash));
-        }
-        heal();
-        acceptLoss(chosen);
+    }
+
+    /** The pins stay as they are if the metadata group has no quorum. */
+    private void pin(String through, Map<Long, List<String>> pins) {
+        Placement placement = stage.host(through).placement();
+        cluster.await(placement
+                .read(SHORT)
+                .thenCompose(config ->
+                        placement.update(Objects.requireNonNull(config).withPins(pins), SHORT))
+                .handle((done, failure) -> failure == null));
     }
 
     private boolean isCaughtUp(NodeHost host, long group) {

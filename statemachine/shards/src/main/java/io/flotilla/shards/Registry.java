@@ -1,0 +1,40 @@
+package io.flotilla.shards;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.flotilla.LeaderInfo;
+import io.flotilla.NodeHost;
+import io.flotilla.placement.Placement;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Guards the use of the group registry. A repair can make it forget a group, which it would then create a second time,
+ * or leave out of a backup. So it is trusted only under the repair count that the map was last reconciled with.
+ */
+record Registry(NodeHost host, ShardCalls calls) {
+    /** Reads the registry's repair count, confirmed by its quorum. */
+    CompletableFuture<Integer> repairs() {
+        return host.groups()
+                .findLeader(Placement.METADATA_GROUP, calls.timeout())
+                .thenApply(LeaderInfo::repairCount);
+    }
+
+    /** Returns the map. If the registry was repaired since, it starts a {@link Reconciliation} and fails. */
+    CompletableFuture<ShardMap> requireReconciled(ShardMap map) {
+        int reconciled = map.reconciledRegistryRepairs;
+        return repairs()
+                .thenCompose(repairs -> repairs == reconciled
+                        ? completedFuture(map)
+                        : host.propose(Shards.MAP_GROUP, new byte[] {Envelope.RECONCILE}, calls.timeout())
+                                .thenApply(any -> {
+                                    throw ShardCalls.waiting("the repaired registry waits for a reconciliation");
+                                }));
+    }
+
+    /** Creates a group that the map lists, unless it exists. The creation retries, so a repair can fall within it. */
+    CompletableFuture<ShardMap> create(ShardMap map, long group) {
+        return requireReconciled(map)
+                .thenCompose(any -> host.groups().create(group, calls.timeout()))
+                .thenCompose(any -> requireReconciled(map));
+    }
+}
