@@ -8,7 +8,10 @@ public enum GroupState {
     CREATING,
     /** The group exists. It may be unreachable at the moment. */
     ACTIVE,
-    /** The group lost the disks of a quorum while it was being created. Destroy it, and use another id. */
+    /**
+     * While the group was being created, it lost the disks of a quorum, or the metadata group was repaired. It becomes
+     * active if it elects a leader. If it does not although all hosts are up, destroy it, and use another id.
+     */
     FAILED,
     /** The group was destroyed. Its id cannot be used again. */
     DESTROYED

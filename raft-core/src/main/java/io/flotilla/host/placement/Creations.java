@@ -108,10 +108,42 @@ final class Creations {
         Deadline deadline =
                 new Deadline(host.requests(), host.requests().attemptTimeout().multipliedBy(STEPS_PER_ATTEMPT));
         return registry.get(groupId, deadline.step())
-                .thenCompose(record -> record.state() == GroupState.ABSENT
-                        ? register(groupId, deadline)
-                        : CompletableFuture.completedFuture(record))
+                .thenCompose(record ->
+                        record.state() == GroupState.ABSENT ? register(groupId, deadline) : resume(record, deadline))
                 .thenCompose(record -> startMembers(record, deadline));
+    }
+
+    /**
+     * Fails a creation from before a repair that no member has started. Its id may belong to a group on other hosts,
+     * which makes the record active once it has a leader.
+     */
+    private CompletableFuture<RegistryRecord> resume(RegistryRecord record, Deadline deadline) {
+        Membership members = record.members();
+        if (members == null) {
+            return CompletableFuture.completedFuture(record);
+        }
+        return registry.mayPrecedeRepair(record.groupId(), deadline.step())
+                .thenCompose(doubtful -> doubtful
+                        ? host.creator()
+                                .probe(
+                                        record.groupId(),
+                                        record.groupUid(),
+                                        members.voters().values(),
+                                        deadline)
+                                .thenCompose(answers -> failUnlessStarted(record, answers, deadline))
+                        : CompletableFuture.completedFuture(record));
+    }
+
+    private CompletableFuture<RegistryRecord> failUnlessStarted(
+            RegistryRecord record, GroupCreator.Answers answers, Deadline deadline) {
+        if (answers.count(Status.PRESENT) + answers.count(Status.LOST) + answers.count(Status.DESTROYED) > 0) {
+            return CompletableFuture.completedFuture(record);
+        }
+        if (2 * (answers.count(Status.NONE) + answers.count(Status.CONFLICT))
+                < answers.all().size()) {
+            throw Deadline.notYet("too few initial members answer; " + answers.failures());
+        }
+        return registry.advance(record, GroupState.FAILED, deadline.step());
     }
 
     private CompletableFuture<RegistryRecord> register(long groupId, Deadline deadline) {

@@ -37,6 +37,9 @@ public final class MetadataMachine implements StateMachine {
     /** The local query for a copy of the registry. */
     static final Object COPY_REGISTRY = new Object();
 
+    /** The local query for the term in which a creation in progress was recorded. Its answer is null if unknown. */
+    record CreationTerm(long groupId) {}
+
     private static final int PAGE_QUERY_BYTES = Long.BYTES + Integer.BYTES;
     private static final byte WITH_REGISTRY = -1;
 
@@ -83,7 +86,8 @@ public final class MetadataMachine implements StateMachine {
         long before = ConfigCodec.version(config);
         if (next.length > 0 && next[0] < 0) {
             try {
-                return new Result(before, RegistryRecord.encode(registry.apply(ByteBuffer.wrap(next), before)));
+                return new Result(
+                        before, RegistryRecord.encode(registry.apply(ByteBuffer.wrap(next), before, command.term())));
             } catch (RuntimeException e) {
                 return Result.of(before); // a malformed command must not stop the metadata group
             }
@@ -98,6 +102,9 @@ public final class MetadataMachine implements StateMachine {
     public @Nullable Object lookup(Object query) throws IOException {
         if (COPY_REGISTRY.equals(query)) {
             return registry.copy();
+        }
+        if (query instanceof CreationTerm creation) {
+            return registry.creationTerms.get(creation.groupId);
         }
         if (query instanceof byte[] bytes && bytes.length == PAGE_QUERY_BYTES) {
             ByteBuffer in = ByteBuffer.wrap(bytes);

@@ -5,12 +5,15 @@ import io.flotilla.ProposalResult;
 import io.flotilla.Routing;
 import io.flotilla.host.calls.Deadline;
 import io.flotilla.placement.Placement;
+import io.flotilla.raft.Repair;
+import io.flotilla.replica.ReplicaHandle;
 import io.flotilla.request.ReadRequest;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** Single proposals and reads for the {@link RegistryState} in the metadata group. Thread safe. */
 record RegistryRequests(PlacementContext host) {
@@ -52,12 +55,26 @@ record RegistryRequests(PlacementContext host) {
 
     /** Copies the whole registry from the local replica, linearizably. */
     CompletableFuture<RegistryState> copy(Duration timeout) {
-        return host.requests()
-                .submit(new ReadRequest(
-                        Placement.METADATA_GROUP,
-                        MetadataMachine.COPY_REGISTRY,
-                        ReadRequest.READ_INDEX,
-                        timeout.toNanos()))
+        return readLocally(MetadataMachine.COPY_REGISTRY, timeout)
                 .thenApply(answer -> (RegistryState) Objects.requireNonNull(answer));
+    }
+
+    /** Whether a quorum repair may have followed the recording of a creation. Needs the local replica. */
+    CompletableFuture<Boolean> mayPrecedeRepair(long groupId, Duration timeout) {
+        ReplicaHandle local = host.replicas().get(Placement.METADATA_GROUP);
+        if (local == null) {
+            throw Deadline.notYet("this host no longer leads the metadata group");
+        }
+        return local.leader().repairCount() == 0
+                ? CompletableFuture.completedFuture(false)
+                : readLocally(new MetadataMachine.CreationTerm(groupId), timeout)
+                        .thenApply(term -> term == null
+                                || Repair.separatesTerms(
+                                        (Long) term, local.leader().term()));
+    }
+
+    private CompletableFuture<@Nullable Object> readLocally(Object query, Duration timeout) {
+        return host.requests()
+                .submit(new ReadRequest(Placement.METADATA_GROUP, query, ReadRequest.READ_INDEX, timeout.toNanos()));
     }
 }

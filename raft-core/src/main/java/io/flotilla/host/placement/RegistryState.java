@@ -20,7 +20,9 @@ import java.util.stream.Stream;
  * change. They are named by store incarnation, and a store keeps a tombstone of each replica that it deletes, so no
  * member can start twice with an empty log. Groups from before the registry are recorded first: it accepts no creation
  * until every configured host has durably stopped bootstrapping groups itself and has reported the groups that it has
- * or had.
+ * or had. A quorum repair can commit a record that the lost history had replaced with other members. So {@link
+ * Creations} continues a creation from before a repair only if one of its members has started, which shows that the
+ * record was committed before.
  *
  * <p>A command is an operation code, an i64 argument and a body. The codes are negative, so that they differ from the
  * first byte of a configuration.
@@ -47,6 +49,9 @@ final class RegistryState {
 
     boolean open;
 
+    /** The terms of the creations in progress. Not part of a snapshot or a copy, so a term may be unknown. */
+    final TreeMap<Long, Long> creationTerms = new TreeMap<>();
+
     static byte[] command(byte operation, long argument, byte[] body) {
         return ByteBuffer.allocate(1 + Long.BYTES + body.length)
                 .put(operation)
@@ -56,7 +61,7 @@ final class RegistryState {
     }
 
     /** Applies a command, and returns the resulting record of its last group, if it names one. */
-    List<RegistryRecord> apply(ByteBuffer command, long configVersion) {
+    List<RegistryRecord> apply(ByteBuffer command, long configVersion, long term) {
         byte operation = command.get();
         long argument = command.getLong();
         if (operation == REGISTER_HOST) {
@@ -76,6 +81,11 @@ final class RegistryState {
             };
             if (allowed) {
                 groups.put(next.groupId(), next);
+                if (operation == CREATE) {
+                    creationTerms.put(next.groupId(), term);
+                } else {
+                    creationTerms.remove(next.groupId());
+                }
             }
             result = List.of(allowed ? next : current);
         }
