@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.flotilla.GroupState;
 import io.flotilla.NodeHost;
+import io.flotilla.ReplicaRole;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.PlacementConfig;
 import java.util.List;
@@ -21,11 +22,17 @@ import org.jspecify.annotations.Nullable;
  * @param groups the registry
  * @param repairs the registry's repair count
  * @param hosted the groups of which a host has reported a replica, running or stopped
+ * @param unstarted those that have committed nothing, and have too few replicas to elect a leader
  * @param upHosts the hosts that have reported
  * @param missingHosts the hosts that may have further replicas
  */
 record Census(
-        Map<Long, GroupState> groups, int repairs, Set<Long> hosted, List<String> upHosts, List<String> missingHosts) {
+        Map<Long, GroupState> groups,
+        int repairs,
+        Set<Long> hosted,
+        Set<Long> unstarted,
+        List<String> upHosts,
+        List<String> missingHosts) {
     /** The registry is read first, so each group that it calls active had replicas before the hosts were asked. */
     static CompletableFuture<Census> take(NodeHost host, ShardCalls calls) {
         Registry registry = new Registry(host, calls);
@@ -48,7 +55,8 @@ record Census(
     void requireRecorded(boolean repaired) {
         for (long group : hosted) {
             GroupState state = groups.get(group);
-            if (Shards.isShard(group) && (state == null || (repaired && state == GroupState.FAILED))) {
+            if (Shards.isShard(group)
+                    && (state == null || (repaired && state == GroupState.FAILED && !unstarted.contains(group)))) {
                 throw ShardCalls.waiting("the registry has not found group " + group
                         + " active yet; repair that group if it has lost its quorum");
             }
@@ -95,8 +103,11 @@ record Census(
 
     private static Census of(Map<Long, GroupState> groups, int repairs, ClusterView view, NodeHost host) {
         Set<Long> hosted = new TreeSet<>();
-        view.groups().forEach(group -> hosted.add(group.groupId()));
         view.hosts().values().forEach(each -> hosted.addAll(each.stoppedGroups()));
+        Set<Long> unstarted = new TreeSet<>();
+        view.groups().stream().filter(Census::isUnstarted).forEach(group -> unstarted.add(group.groupId()));
+        unstarted.removeAll(hosted); // a stopped replica reports nothing
+        view.groups().forEach(group -> hosted.add(group.groupId()));
         PlacementConfig config = host.placement().cached();
         if (config == null) {
             throw ShardCalls.waiting("this host does not know the other hosts yet");
@@ -108,7 +119,14 @@ record Census(
                 .filter(id -> hasReportedAll(view.hosts().get(id)))
                 .sorted()
                 .toList();
-        return new Census(groups, repairs, hosted, up, List.copyOf(missing));
+        return new Census(groups, repairs, hosted, unstarted, up, List.copyOf(missing));
+    }
+
+    private static boolean isUnstarted(ClusterView.Group group) {
+        long running = group.replicas().stream()
+                .filter(replica -> replica.state() != null && replica.state() != ReplicaRole.REMOVED)
+                .count();
+        return group.commitIndex() <= 1 && 2 * running <= group.replicas().size();
     }
 
     private static boolean hasReportedAll(ClusterView.@Nullable Host report) {

@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.NodeHost;
 import io.flotilla.ReplicaRole;
+import io.flotilla.placement.Placement;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -36,15 +37,17 @@ final class Handover {
                 failingSinceMs = scheduler.nowMs();
             } else if (scheduler.nowMs() - failingSinceMs >= wait.toMillis()) {
                 failingSinceMs = null;
-                if (host.info().groups().stream().anyMatch(Handover::isQuarantinedShard)) {
+                if (host.info().groups().stream().anyMatch(Handover::isNeededAndQuarantined)) {
                     transfer(host);
                 }
             }
         });
     }
 
-    private static boolean isQuarantinedShard(GroupInfo replica) {
-        return (replica.groupId() == Shards.MAP_GROUP || Shards.isShard(replica.groupId()))
+    private static boolean isNeededAndQuarantined(GroupInfo replica) {
+        return (replica.groupId() == Shards.MAP_GROUP
+                        || replica.groupId() == Placement.METADATA_GROUP
+                        || Shards.isShard(replica.groupId()))
                 && replica.replicaRole() == ReplicaRole.QUARANTINED;
     }
 

@@ -169,8 +169,8 @@ final class MapDriver {
      */
     private CompletableFuture<Long> removeRetired(ShardMap map) {
         if (map.retired.isEmpty()) {
-            var unused = registry.requireReconciled(map); // now, and not at the next resize, when a host may be down
-            return completedFuture(LeaderTask.IDLE);
+            // Notices a repair now, and not at the next resize, when a host may be down.
+            return registry.requireReconciled(map).thenApply(any -> LeaderTask.IDLE);
         }
         Map<Long, CompletableFuture<Boolean>> gone = new TreeMap<>();
         map.retired.forEach((group, recordedMs) -> gone.put(group, retire(map, group, recordedMs)));

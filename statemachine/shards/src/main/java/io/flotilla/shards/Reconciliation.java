@@ -2,6 +2,7 @@ package io.flotilla.shards;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.flotilla.GroupState;
 import io.flotilla.NodeHost;
 import io.flotilla.shards.ShardState.Role;
 import java.util.ArrayList;
@@ -41,7 +42,8 @@ import java.util.stream.Stream;
  * one that wins nothing is retired.
  *
  * <p>A group that has lost all its replicas holds nothing, and leaves the map. It is destroyed only once no range stays
- * lost, so until the operator accepts the loss, it can return with its keys.
+ * lost, so until the operator accepts the loss, it can return with its keys. The keys in transit to it have an older
+ * copy in their source, which would win without a report. So that waits until an operator asks for the reconciliation.
  */
 record Reconciliation(NodeHost host, ShardCalls calls) {
     /** Far more groups than a map creates while one of its replicas is behind. The ids last for 10,000 repairs. */
@@ -55,12 +57,13 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
                 List<Long> gone = new ArrayList<>();
                 answers.forEach(
                         (id, answer) -> answer.ifPresentOrElse(state -> states.put(id, state), () -> gone.add(id)));
+                requireTargets(map, census, states);
                 return calls.change(map, next -> begin(next, census, states))
                         .thenCompose(begun -> needsNewGroup(states)
                                 ? host.groups()
                                         .create(begun.lastGroup, calls.timeout())
                                         .thenApply(any -> begun)
-                                : fence(begun, states.keySet(), gone));
+                                : fence(begun, census, states.keySet(), gone));
             });
         });
     }
@@ -78,6 +81,22 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
                     .thenCompose(revived -> revived.isEmpty()
                             ? completedFuture(census)
                             : each(revived, this::destroy).thenCompose(any -> takeCensus(map)));
+        });
+    }
+
+    /** Throws if a source would win keys back from a target that is missing, unless an operator has given it up. */
+    private static void requireTargets(ShardMap map, Census census, Map<Long, ShardState> states) {
+        states.forEach((id, source) -> {
+            if (!map.isRequested()
+                    && source.dropped < source.given
+                    && !states.containsKey(source.peer)
+                    && census.groups().get(source.peer) != GroupState.DESTROYED
+                    && winners(states).of(id).stream()
+                            .anyMatch(won -> won.from() < source.given && source.dropped < won.to())) {
+                throw ShardCalls.waiting(
+                        "no known server has group " + source.peer + ", which may have newer writes to keys of group "
+                                + id + "; start its servers, or give it up with flotilla shards --accept-loss");
+            }
         });
     }
 
@@ -114,10 +133,11 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
         }
     }
 
-    private CompletableFuture<ShardMap> fence(ShardMap map, Collection<Long> groups, List<Long> gone) {
+    private CompletableFuture<ShardMap> fence(ShardMap map, Census census, Collection<Long> groups, List<Long> gone) {
         return each(groups, id -> calls.step(id, new Step.Fence(map.number).encode()))
                 .thenCompose(states -> {
                     states.forEach((id, state) -> requireCurrent(id, state, map.number));
+                    requireTargets(map, census, states);
                     Ranges winners = winners(states);
                     List<Long> active = active(states, winners);
                     if (active.isEmpty()) {
@@ -198,6 +218,7 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
         map.retire(all.stream().filter(id -> !active.contains(id)).toList());
         map.wanted = map.wanted == 0 ? Math.min(Shards.MAX_GROUPS, active.size()) : map.wanted;
         map.reconciling = false;
+        map.requestedRepairs = ShardMap.NOT_REQUESTED;
     }
 
     private static void requireCurrent(long group, ShardState state, long number) {

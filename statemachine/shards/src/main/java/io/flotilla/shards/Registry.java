@@ -25,7 +25,10 @@ record Registry(NodeHost host, ShardCalls calls) {
         return repairs()
                 .thenCompose(repairs -> repairs == reconciled
                         ? completedFuture(map)
-                        : host.propose(Shards.MAP_GROUP, new byte[] {Envelope.RECONCILE}, calls.timeout())
+                        : calls.map()
+                                .thenCompose(now -> now.needsReconciliation()
+                                        ? completedFuture(now)
+                                        : calls.change(now, next -> next.reconciling = true))
                                 .thenApply(any -> {
                                     throw ShardCalls.waiting("the repaired registry waits for a reconciliation");
                                 }));

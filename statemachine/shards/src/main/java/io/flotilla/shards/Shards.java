@@ -154,8 +154,9 @@ public final class Shards {
 
     /**
      * Makes the groups compare what they hold, as they do by themselves after a repair. The ranges of a group that has
-     * lost all its replicas then appear in {@link ShardStatus#lost}. All other groups must answer, and no move starts
-     * until they do. A client needs the role administrator.
+     * lost all its replicas then appear in {@link ShardStatus#lost}. <b>Keys in transit to such a group return to their
+     * source, without the writes that it has accepted.</b> All other groups must answer, and no move starts until they
+     * do. A client needs the role administrator.
      *
      * @return the status afterwards. Fails with {@code DeadlineExceeded}, the obstacle and the outcome {@code APPLIED}
      *     if the reconciliation continues

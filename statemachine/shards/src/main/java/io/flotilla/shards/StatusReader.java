@@ -79,7 +79,8 @@ final class StatusReader {
         List<String> problems = new ArrayList<>();
         if (!map.lost().isEmpty()) {
             problems.add(
-                    map.lost().size() + " ranges were lost with their replicas; restore a backup, or accept the loss");
+                    map.lost().size()
+                            + " ranges have no replica on the known servers; start any other server that may have one, restore a backup, or accept the loss");
         }
         if (map.needsReconciliation()) {
             problems.add("the groups are being reconciled, which needs all of them");

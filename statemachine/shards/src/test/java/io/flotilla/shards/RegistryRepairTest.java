@@ -8,18 +8,26 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
+import io.flotilla.RepairPlan;
+import io.flotilla.ReplicaRole;
+import io.flotilla.StoppedHost;
 import io.flotilla.placement.Placement;
+import io.flotilla.placement.PlacementConfig;
 import io.flotilla.statemachine.Result;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Repairs of the group registry, beside a map that needs none. */
+@Tag("slow")
 class RegistryRepairTest extends ShardFaults {
     private static final long THIRD = FIRST + 2;
     private static final List<String> SAFE = List.of("h2", "h3");
@@ -44,13 +52,12 @@ class RegistryRepairTest extends ShardFaults {
         cluster.stage.runFor(40_000);
 
         assertThat(hostsOf(THIRD)).isEmpty();
-        Workload.KEYS.forEach(key -> cluster.await(cluster.on("h2").propose(bytes(key), bytes("1,"), TIMEOUT)));
+        writeAllKeys();
         assertThat(cluster.await(cluster.on("h2").status(TIMEOUT)).problems())
                 .anyMatch(line -> line.contains("host h4 may have groups"));
         cluster.start("h4");
         assertThat(cluster.awaitSettled().groups()).hasSize(3);
-        HOSTS.forEach(id -> assertThat(Workload.KEYS)
-                .allMatch(key -> cluster.read(cluster.on(id), key).equals("1,")));
+        checkAllKeys();
     }
 
     @Test
@@ -93,7 +100,7 @@ class RegistryRepairTest extends ShardFaults {
         cluster.stage.heal();
         cluster.awaitSettled();
         pin(pinsWithThirdOn("h4"));
-        Workload.KEYS.forEach(key -> cluster.await(cluster.on("h2").propose(bytes(key), bytes("1,"), TIMEOUT)));
+        writeAllKeys();
         repair("h1", group -> group == Placement.METADATA_GROUP);
         HOSTS.subList(0, 3).forEach(cluster::start);
         cluster.stage.runFor(30_000);
@@ -112,11 +119,139 @@ class RegistryRepairTest extends ShardFaults {
                 .allMatch(key -> cluster.read(cluster.on("h2"), key).equals("1,"));
     }
 
+    @ParameterizedTest
+    @CsvSource({"h1, h4, false", "h1, h4, true", "h1 h2 h3, h2 h3 h4, false", "h1 h2 h3, h2 h3 h4, true"})
+    void creationThatWasNeverCommittedStartsNoSecondGroup(String first, String second, boolean startsLate) {
+        cluster.bootstrap();
+        pin(Map.of(FIRST, SAFE, FIRST + 1, SAFE, Shards.MAP_GROUP, SAFE));
+        storePins(pinsWithThirdOn(first.split(" ", -1)));
+        cluster.stage.runFor(5_000);
+        cluster.await(host("h1").groups().transferLeadership(Placement.METADATA_GROUP, "h1", TIMEOUT));
+        cluster.stage.runFor(3_000);
+        cluster.stage.setDelays(80);
+        long last = host("h1").info(Placement.METADATA_GROUP).lastIndex();
+        var unused = cluster.on("h2").startResize(3, TIMEOUT);
+        assertThat(cluster.stage.runUntil(
+                        () -> host("h1").info(Placement.METADATA_GROUP).lastIndex() > last, 20_000))
+                .isTrue();
+        cluster.stage.partition(List.of("h1"), HOSTS.subList(1, 4));
+        HOSTS.subList(1, 4).forEach(cluster::crash);
+        cluster.stage.runFor(200); // only h1 stores the creation
+        cluster.crash("h1");
+        cluster.stage.heal();
+        HOSTS.subList(1, 4).forEach(cluster::start);
+        cluster.stage.runFor(10_000);
+        storePins(pinsWithThirdOn(second.split(" ", -1)));
+        cluster.awaitSettled();
+        writeAllKeys();
+
+        repair("h1", group -> group == Placement.METADATA_GROUP);
+        (startsLate ? HOSTS.subList(0, 3) : HOSTS).forEach(cluster::start);
+        cluster.stage.runFor(30_000);
+        HOSTS.stream().filter(id -> !cluster.up().contains(id)).forEach(cluster::start);
+
+        assertThat(cluster.awaitSettled().groups())
+                .extracting(ShardStatus.Group::id)
+                .contains(THIRD);
+        checkAllKeys();
+        assertThat(cluster.await(cluster.on("h2").resize(2, TIMEOUT)).lost()).isEmpty();
+        cluster.stage.runFor(2 * ShardStage.LIMITS.destroyAfterMs());
+        assertThat(hostsOf(THIRD)).isEmpty();
+        checkAllKeys();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {Shards.MAP_GROUP, Placement.METADATA_GROUP})
+    void creationThatFailedEarlierBlocksNoRepair(long repaired) {
+        List<String> three = HOSTS.subList(0, 3);
+        cluster.bootstrap();
+        pin(Map.of(FIRST, three, FIRST + 1, three, Shards.MAP_GROUP, three));
+        storePins(Map.of(FIRST, three, FIRST + 1, three, Shards.MAP_GROUP, three, THIRD, List.of("h3", "h4")));
+        cluster.stage.runFor(3_000);
+        writeAllKeys();
+        cluster.stage.setDelays(80);
+        var unused = cluster.on("h2").startResize(3, TIMEOUT);
+        assertThat(cluster.stage.runUntil(() -> !hostsOf(THIRD).isEmpty(), 20_000))
+                .isTrue();
+        cluster.crash("h4");
+        cluster.stage.wipe("h4");
+        cluster.stage.heal();
+        cluster.start("h4");
+        cluster.awaitSettled();
+        assertThat(cluster.await(host("h2").groups().state(THIRD, TIMEOUT))).isEqualTo(GroupState.FAILED);
+        assertThat(hostsOf(THIRD)).containsExactly("h3");
+
+        repair("h1", group -> group == repaired || group == FIRST);
+        HOSTS.forEach(cluster::start);
+
+        checkAllKeys();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void targetOnAForgottenHostIsGivenUpOnlyOnRequest(boolean returns) {
+        cluster.bootstrap();
+        pin(Map.of(FIRST, SAFE, FIRST + 1, SAFE, Shards.MAP_GROUP, SAFE));
+        setH4(true);
+        assertThat(Objects.requireNonNull(host("h1").placement().cached()).hosts())
+                .doesNotContainKey("h4");
+        Shards before = cluster.on(stop("h1"));
+        setH4(false);
+        storePins(pinsWithThirdOn("h4"));
+        String key = writeToAKeyInTransit(before);
+
+        repair("h2", group -> group == FIRST + 1); // starts a reconciliation
+        repair("h1", group -> group == Placement.METADATA_GROUP);
+        HOSTS.subList(0, 3).forEach(cluster::start);
+        cluster.stage.runFor(60_000);
+
+        Shards after = cluster.on("h2");
+        assertThat(cluster.await(after.status(TIMEOUT)).problems())
+                .anyMatch(line -> line.contains("no known server has group " + THIRD));
+        if (returns) {
+            cluster.start("h4");
+            cluster.stage.runFor(10_000); // no census knows this host until it has connected
+        } else {
+            cluster.await(after.reconcile(TIMEOUT));
+        }
+        assertThat(cluster.awaitSettled().lost()).isEmpty();
+        assertThat(cluster.read(after, key)).isEqualTo(returns ? "1," : "");
+        assertThat(cluster.await(new ShardCalls(host("h2"), TIMEOUT).map()).isRequested())
+                .isFalse();
+    }
+
+    @Test
+    void quarantinedReplicaOfTheRegistryStopsNoResize() {
+        cluster.bootstrap();
+        pin(Map.of(Shards.MAP_GROUP, HOSTS.subList(1, 4)));
+        cluster.up().forEach(cluster::crash);
+        try (StoppedHost stopped = cluster.stage.stopped("h1")) {
+            stopped.repair(stopped.plan(Placement.METADATA_GROUP));
+        }
+        for (String id : List.of("h3", "h4")) {
+            try (StoppedHost stopped = cluster.stage.stopped(id)) {
+                stopped.plans().stream()
+                        .map(RepairPlan::groupId)
+                        .filter(group -> group == Placement.METADATA_GROUP)
+                        .forEach(stopped::discard);
+            }
+        }
+        HOSTS.forEach(cluster::start);
+        cluster.stage.runFor(30_000);
+        assertThat(host("h2").info(Placement.METADATA_GROUP).replicaRole()).isEqualTo(ReplicaRole.QUARANTINED);
+        cluster.await(host("h2").groups().transferLeadership(Shards.MAP_GROUP, "h2", TIMEOUT));
+
+        assertThat(cluster.await(cluster.on("h3").resize(3, TIMEOUT)).groups()).hasSize(3);
+    }
+
     @Test
     void repairedRegistryNeedsAllHostsOnlyOnce() {
         cluster.bootstrap();
+        pin(Map.of(Shards.MAP_GROUP, List.of("h2")));
         repair("h1", group -> group == Placement.METADATA_GROUP);
-        HOSTS.forEach(cluster::start);
+        HOSTS.subList(1, 4).forEach(cluster::start);
+        cluster.stage.runFor(30_000);
+        cluster.start("h1");
         cluster.stage.runFor(60_000);
 
         Shards shards = cluster.on(stop("h4"));
@@ -134,6 +269,22 @@ class RegistryRepairTest extends ShardFaults {
         pins.put(THIRD, List.of("h4"));
         storePins(pins);
         Shards before = cluster.on(stop("h1"));
+        String key = writeToAKeyInTransit(before);
+
+        repair("h1", group -> group == FIRST + 1 || group == Placement.METADATA_GROUP);
+        (startsLate ? HOSTS.subList(0, 3) : HOSTS).forEach(cluster::start);
+        cluster.stage.runFor(60_000);
+        if (startsLate) {
+            cluster.start("h4");
+        }
+        cluster.stage.runFor(30_000);
+
+        assertThat(cluster.awaitSettled().lost()).isEmpty();
+        assertThat(cluster.read(cluster.on("h1"), key)).isEqualTo("1,");
+    }
+
+    /** Returns the key. The third group has taken it, and the first has not dropped it. */
+    private String writeToAKeyInTransit(Shards before) {
         cluster.stage.setDelays(80);
         Ranges[] taken = {Ranges.EMPTY};
         cluster.around = (group, command, store, update) -> {
@@ -158,17 +309,24 @@ class RegistryRepairTest extends ShardFaults {
         cluster.await(before.propose(bytes(key), bytes("1,"), TIMEOUT));
         assertThat(hostsOf(THIRD)).containsExactly("h4");
         cluster.stage.heal();
+        return key;
+    }
 
-        repair("h1", group -> group == FIRST + 1 || group == Placement.METADATA_GROUP);
-        (startsLate ? HOSTS.subList(0, 3) : HOSTS).forEach(cluster::start);
-        cluster.stage.runFor(60_000);
-        if (startsLate) {
-            cluster.start("h4");
-        }
+    private void setH4(boolean leaving) {
+        PlacementConfig config = Objects.requireNonNull(host("h2").placement().cached());
+        cluster.await(host("h2")
+                .placement()
+                .update(config.withHost("h4", new PlacementConfig.Host("", "", leaving)), TIMEOUT));
         cluster.stage.runFor(30_000);
+    }
 
-        assertThat(cluster.awaitSettled().lost()).isEmpty();
-        assertThat(cluster.read(cluster.on("h1"), key)).isEqualTo("1,");
+    private void writeAllKeys() {
+        Workload.KEYS.forEach(key -> cluster.await(cluster.on("h2").propose(bytes(key), bytes("1,"), TIMEOUT)));
+    }
+
+    private void checkAllKeys() {
+        HOSTS.forEach(id -> assertThat(Workload.KEYS)
+                .allMatch(key -> cluster.read(cluster.on(id), key).equals("1,")));
     }
 
     /** Stops h1, whose registry then misses all that follows, and returns a router. */
@@ -179,7 +337,7 @@ class RegistryRepairTest extends ShardFaults {
         return cluster.on(stop("h1"));
     }
 
-    private static Map<Long, List<String>> pinsWithThirdOn(String id) {
-        return Map.of(FIRST, SAFE, FIRST + 1, SAFE, Shards.MAP_GROUP, SAFE, THIRD, List.of(id));
+    private static Map<Long, List<String>> pinsWithThirdOn(String... hosts) {
+        return Map.of(FIRST, SAFE, FIRST + 1, SAFE, Shards.MAP_GROUP, SAFE, THIRD, List.of(hosts));
     }
 }

@@ -40,6 +40,7 @@ class ShardCampaignTest {
                     .containsKeys("backup", "failed backup", "late step", "replica move", "repair", "repair of the map")
                     .containsKeys("lost range", "step " + Step.Cancel.KIND, "step " + Step.Retire.KIND)
                     .containsKeys("repair of the registry", "forgotten group", "hung update")
+                    .containsKeys("uncommitted creation", "missing target")
                     .doesNotContainValue(0);
         }
     }

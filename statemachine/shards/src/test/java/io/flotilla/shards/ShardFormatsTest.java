@@ -78,6 +78,7 @@ class ShardFormatsTest {
         map.repairs = 2;
         map.reconciledRepairs = 3;
         map.reconciledRegistryRepairs = 13;
+        map.requestedRepairs = 14;
         map.number = 4;
         map.wanted = 5;
         map.routes = SET;

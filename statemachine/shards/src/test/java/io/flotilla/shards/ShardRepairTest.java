@@ -13,11 +13,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Quorum repairs of the map, and of the groups with keys. */
+@Tag("slow")
 class ShardRepairTest extends ShardFaults {
     @Test
     void statusIsNotSettledWhileARepairedGroupIsSilent() {

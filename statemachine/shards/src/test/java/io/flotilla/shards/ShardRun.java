@@ -31,6 +31,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
+import java.util.function.UnaryOperator;
 
 /** One seed: resizes under load, crashes, partitions, late steps, replica moves, backups and quorum repairs. */
 final class ShardRun {
@@ -39,7 +40,11 @@ final class ShardRun {
     private static final String STALE = "stale hot key";
 
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
-    private record Sent(long group, byte[] command) {}
+    private record Sent(long group, byte[] command) {
+        boolean isTake(long target) {
+            return group == target && command[0] == Step.Take.KIND;
+        }
+    }
 
     /** How often each situation was reached. */
     final Map<String, Integer> reached = new TreeMap<>();
@@ -324,19 +329,25 @@ final class ShardRun {
 
     /**
      * Repairs only the registry, from a replica that has missed the creation of a group. That group's only host starts
-     * late, and a backup comes first. Nothing may be lost.
+     * late. Before that, a backup is taken, or the host is thought to be lost. Nothing may be lost.
      */
     private void repairRegistry(String survivor) {
         heal();
         ShardStatus before = cluster.awaitSettled();
         String late = pick(HOSTS.stream().filter(id -> !id.equals(survivor)).toList());
         long next = cluster.await(new ShardCalls(stage.host(late), TIMEOUT).map()).lastGroup + 1;
-        pin(late, Map.of(next, List.of(late)));
+        int groups = before.groups().size() + 1;
+        boolean interrupted = random.nextBoolean() && interruptCreation(survivor, next, groups);
         isolate(survivor);
         stage.runFor(3_000);
-        var unused = cluster.on(late).startResize(before.groups().size() + 1, SHORT);
+        configure(late, config -> config.withPins(Map.of(next, List.of(late))));
+        var unused = cluster.on(late).startResize(groups, SHORT);
         stage.runUntil(() -> shardGroupsOf(stage.host(late)).contains(next), 10_000);
-        stage.runFor(random.nextInt(1 << random.nextInt(14)));
+        boolean removed = random.nextBoolean();
+        if (removed) {
+            stage.runUntil(() -> history.get(history.size() - 1).isTake(next), 10_000);
+        }
+        stage.runFor(random.nextInt(1 << random.nextInt(removed ? 8 : 14)));
         Set<Long> chosen = new TreeSet<>(Set.of(Placement.METADATA_GROUP));
         boolean forgotten = HOSTS.stream()
                 .filter(id -> shardGroupsOf(stage.host(id)).contains(next))
@@ -345,17 +356,58 @@ final class ShardRun {
         stopAndRepair(survivor, chosen);
         stage.heal();
         HOSTS.stream().filter(id -> !id.equals(late)).forEach(this::start);
-        pin(survivor, Map.of());
+        configure(survivor, config -> withHost(config.withPins(Map.of()), late, removed));
         stage.runFor(random.nextInt(8_000));
-        backUp();
+        if (!removed) {
+            backUp();
+        } else if (reconcileUnasked(survivor).contains("no known server has")) {
+            count("missing target");
+        }
         if (forgotten && !chosen.isEmpty()) {
-            count("forgotten group");
+            count(interrupted ? "uncommitted creation" : "forgotten group");
             assertThat(cluster.up())
                     .as("group %s is not created twice", next)
                     .noneMatch(id -> shardGroupsOf(stage.host(id)).contains(next));
         }
         heal();
+        for (int attempt = 0; !configure(survivor, config -> withHost(config, late, false)); attempt++) {
+            assertThat(attempt).as("attempts to add %s again", late).isLessThan(60);
+            stage.runFor(1_000);
+        }
+        stage.runFor(5_000); // a group that was thought to be lost registers itself
         assertThat(cluster.awaitSettled().lost()).isEmpty();
+    }
+
+    /** Starts a reconciliation as a repaired group would, and returns what it waits for. */
+    private String reconcileUnasked(String id) {
+        ShardCalls calls = new ShardCalls(stage.host(id), SHORT);
+        var unused = calls.map().thenCompose(map -> calls.change(map, next -> next.reconciling = true));
+        stage.runFor(8_000);
+        return cluster.await(
+                calls.report(Shards.MAP_GROUP).thenApply(Report::obstacle).exceptionally(failure -> ""));
+    }
+
+    /** Runs until this host, as the registry's leader, has appended the creation of a group on itself. */
+    private boolean interruptCreation(String id, long group, int groups) {
+        NodeHost host = stage.host(id);
+        long registry = Placement.METADATA_GROUP;
+        if (!configure(id, config -> config.withPins(Map.of(group, List.of(id))))
+                || !cluster.await(host.groups()
+                        .transferLeadership(registry, id, SHORT)
+                        .handle((done, failure) -> failure == null))) {
+            return false;
+        }
+        stage.runFor(2_000);
+        if (!host.groups().hasActiveVoter(registry)) {
+            return false;
+        }
+        long last = host.info(registry).lastIndex();
+        var unused = cluster.on(id).startResize(groups, SHORT);
+        return stage.runUntil(() -> host.info(registry).lastIndex() > last, 5_000);
+    }
+
+    private static PlacementConfig withHost(PlacementConfig config, String id, boolean leaving) {
+        return config.withHost(id, new PlacementConfig.Host("", "", leaving));
     }
 
     /** Leaves in {@code chosen} the groups that could be repaired. */
@@ -387,13 +439,12 @@ final class ShardRun {
         }
     }
 
-    /** The pins stay as they are if the metadata group has no quorum. */
-    private void pin(String through, Map<Long, List<String>> pins) {
+    /** Returns whether the change is known to be stored. */
+    private boolean configure(String through, UnaryOperator<PlacementConfig> change) {
         Placement placement = stage.host(through).placement();
-        cluster.await(placement
+        return cluster.await(placement
                 .read(SHORT)
-                .thenCompose(config ->
-                        placement.update(Objects.requireNonNull(config).withPins(pins), SHORT))
+                .thenCompose(config -> placement.update(change.apply(Objects.requireNonNull(config)), SHORT))
                 .handle((done, failure) -> failure == null));
     }
 
