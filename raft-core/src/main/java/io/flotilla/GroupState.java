@@ -10,7 +10,8 @@ public enum GroupState {
     ACTIVE,
     /**
      * While the group was being created, it lost the disks of a quorum, or the metadata group was repaired. It becomes
-     * active if it elects a leader. If it does not although all hosts are up, destroy it, and use another id.
+     * active if it elects a leader. Start all hosts. Then repair it if it has data, or else destroy it, and use another
+     * id.
      */
     FAILED,
     /** The group was destroyed. Its id cannot be used again. */

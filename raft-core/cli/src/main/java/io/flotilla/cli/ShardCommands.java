@@ -68,12 +68,12 @@ final class ShardCommands {
                     .filter(group -> group.bytes() < 0)
                     .map(ShardStatus.Group::id)
                     .toList();
-            if (acceptLoss && status.lost().isEmpty() && (!silent.isEmpty() || !status.settled())) {
+            if (acceptLoss && status.lost().isEmpty() && !silent.isEmpty()) {
                 if (!force) {
                     return refuse(
                             silent,
-                            (silent.isEmpty() ? "" : "the groups " + silent + " do not answer. ")
-                                    + "Each group that has no replica left would be given up, and its keys served without its writes. A backup may still have them");
+                            "the groups " + silent + " do not answer. The keys of each that has no replica left would"
+                                    + " be served as if they had never been written. A backup may still have them");
                 }
                 Duration wait = Collections.min(List.of(longTimeout(ClusterAdmin.of(client)), RECONCILE_WAIT));
                 status = await(shards.reconcile(wait));

@@ -114,15 +114,15 @@ final class Creations {
     }
 
     /**
-     * Fails a creation from before a repair that no member has started. Its id may belong to a group on other hosts,
-     * which makes the record active once it has a leader.
+     * Fails a creation from before a repair that no member is known to have started. Its id may belong to a group on
+     * other hosts. Any group with that id makes the record active once it has a leader.
      */
     private CompletableFuture<RegistryRecord> resume(RegistryRecord record, Deadline deadline) {
         Membership members = record.members();
         if (members == null) {
             return CompletableFuture.completedFuture(record);
         }
-        return registry.mayPrecedeRepair(record.groupId(), deadline.step())
+        return registry.precedesRepair(record.groupId(), deadline.step())
                 .thenCompose(doubtful -> doubtful
                         ? host.creator()
                                 .probe(
@@ -136,14 +136,9 @@ final class Creations {
 
     private CompletableFuture<RegistryRecord> failUnlessStarted(
             RegistryRecord record, GroupCreator.Answers answers, Deadline deadline) {
-        if (answers.count(Status.PRESENT) + answers.count(Status.LOST) + answers.count(Status.DESTROYED) > 0) {
-            return CompletableFuture.completedFuture(record);
-        }
-        if (2 * (answers.count(Status.NONE) + answers.count(Status.CONFLICT))
-                < answers.all().size()) {
-            throw Deadline.notYet("too few initial members answer; " + answers.failures());
-        }
-        return registry.advance(record, GroupState.FAILED, deadline.step());
+        return answers.count(Status.PRESENT) + answers.count(Status.LOST) + answers.count(Status.DESTROYED) > 0
+                ? CompletableFuture.completedFuture(record)
+                : registry.advance(record, GroupState.FAILED, deadline.step());
     }
 
     private CompletableFuture<RegistryRecord> register(long groupId, Deadline deadline) {

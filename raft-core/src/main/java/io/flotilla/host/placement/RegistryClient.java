@@ -70,7 +70,8 @@ record RegistryClient(PlacementContext host, Placement placement, RegistryReques
 
     static String describeFailure(RegistryRecord record) {
         return "placement cannot create group " + record.groupId()
-                + ": a quorum of its initial members is lost, or a repair of the metadata group has interrupted it; start all hosts, and if it stays failed, destroy the group and use another id";
+                + ": a quorum of its initial members is lost, or the metadata group was repaired;"
+                + " start all hosts, then destroy the group and use another id, or repair it if it has data";
     }
 
     @Override

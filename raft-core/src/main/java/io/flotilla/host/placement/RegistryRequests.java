@@ -59,8 +59,8 @@ record RegistryRequests(PlacementContext host) {
                 .thenApply(answer -> (RegistryState) Objects.requireNonNull(answer));
     }
 
-    /** Whether a quorum repair may have followed the recording of a creation. Needs the local replica. */
-    CompletableFuture<Boolean> mayPrecedeRepair(long groupId, Duration timeout) {
+    /** Whether a quorum repair is known to have followed the recording of a creation. Needs the local replica. */
+    CompletableFuture<Boolean> precedesRepair(long groupId, Duration timeout) {
         ReplicaHandle local = host.replicas().get(Placement.METADATA_GROUP);
         if (local == null) {
             throw Deadline.notYet("this host no longer leads the metadata group");
@@ -68,8 +68,8 @@ record RegistryRequests(PlacementContext host) {
         return local.leader().repairCount() == 0
                 ? CompletableFuture.completedFuture(false)
                 : readLocally(new MetadataMachine.CreationTerm(groupId), timeout)
-                        .thenApply(term -> term == null
-                                || Repair.separatesTerms(
+                        .thenApply(term -> term != null
+                                && Repair.separatesTerms(
                                         (Long) term, local.leader().term()));
     }
 

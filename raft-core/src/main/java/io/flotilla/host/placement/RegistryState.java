@@ -22,7 +22,8 @@ import java.util.stream.Stream;
  * until every configured host has durably stopped bootstrapping groups itself and has reported the groups that it has
  * or had. A quorum repair can commit a record that the lost history had replaced with other members. So {@link
  * Creations} continues a creation from before a repair only if one of its members has started, which shows that the
- * record was committed before.
+ * record was committed before. So does a snapshot from before the repair. The first round after the repair decides,
+ * without waiting for a host, so a later snapshot has an undecided record only if it is taken during that round.
  *
  * <p>A command is an operation code, an i64 argument and a body. The codes are negative, so that they differ from the
  * first byte of a configuration.
@@ -49,7 +50,7 @@ final class RegistryState {
 
     boolean open;
 
-    /** The terms of the creations in progress. Not part of a snapshot or a copy, so a term may be unknown. */
+    /** The terms of the creations in progress. Not part of a snapshot or a copy. */
     final TreeMap<Long, Long> creationTerms = new TreeMap<>();
 
     static byte[] command(byte operation, long argument, byte[] body) {
