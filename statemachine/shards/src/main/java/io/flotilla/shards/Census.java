@@ -47,16 +47,20 @@ record Census(
                                         now -> now.equals(repairs) ? completedFuture(census) : take(host, calls))));
     }
 
+    /** Whether the map or the registry was repaired since the last reconciliation. */
+    boolean followsRepair(ShardMap map) {
+        return map.repairs != map.reconciledRepairs || repairs != map.reconciledRegistryRepairs;
+    }
+
     /**
-     * Throws until the registry has caught up with the hosts, which it does by itself.
-     *
-     * @param repaired whether a repair may have undone a creation's success, so that it fails when it is repeated
+     * Throws until the registry has caught up with the hosts, which it does by itself. After a repair, it may lack a
+     * group that has keys, or call it failed.
      */
-    void requireRecorded(boolean repaired) {
+    void requireRecorded() {
         for (long group : hosted) {
             GroupState state = groups.get(group);
             if (Shards.isShard(group)
-                    && (state == null || (repaired && state == GroupState.FAILED && !unstarted.contains(group)))) {
+                    && (state == null || (state == GroupState.FAILED && !unstarted.contains(group)))) {
                 throw ShardCalls.waiting("the registry has not found group " + group
                         + " active yet; repair that group if it has lost its quorum");
             }
@@ -76,6 +80,12 @@ record Census(
         return groups.keySet().stream()
                 .filter(Shards::isShard)
                 .filter(id -> groups.get(id) != GroupState.DESTROYED && groups.get(id) != GroupState.FAILED)
+                .toList();
+    }
+
+    List<Long> failedShards() {
+        return groups.keySet().stream()
+                .filter(id -> Shards.isShard(id) && groups.get(id) == GroupState.FAILED)
                 .toList();
     }
 

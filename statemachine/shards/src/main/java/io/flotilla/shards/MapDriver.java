@@ -224,6 +224,11 @@ final class MapDriver {
                 })
                 .exceptionallyCompose(failure -> ShardCalls.cause(failure) instanceof FlotillaException.GroupDestroyed
                         ? completedFuture(true)
-                        : ifGone(group, failure, () -> completedFuture(true)));
+                        : ifGone(
+                                group,
+                                failure,
+                                () -> registry.requireReconciled(map)
+                                        .thenCompose(any -> host.groups().forceDestroy(group, limits.step()))
+                                        .thenApply(any -> true)));
     }
 }

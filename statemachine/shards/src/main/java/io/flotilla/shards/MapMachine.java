@@ -84,7 +84,7 @@ record MapMachine(LeaderTask task, IntSupplier repairs) implements RocksDbStateM
     }
 
     private static ShardMap reconcile(ShardMap map) {
-        map.requestedRepairs = map.repairs;
+        map.requested = true;
         map.reconciling = true;
         return map;
     }

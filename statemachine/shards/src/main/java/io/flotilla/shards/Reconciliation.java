@@ -34,16 +34,16 @@ import java.util.stream.Stream;
  * <p>A repair can also undo a fence, so a resolution holds only under the repair count of the state that it was
  * computed from. A repair can make the map or the {@link Registry} forget a group. So after a repair of either, it
  * waits until each configured host has said which replicas it has, or is being removed, and until the registry has
- * recorded them. A group that is still missed starts a further
- * reconciliation through its {@link Registration}, and loses to the groups that were resolved. Each reconciliation asks
- * the hosts which groups were destroyed, because a revived one would lose the writes that it accepts
- * ({@link Tombstones}). They answer by group id, so keys move only to groups that own some, or that have a new id. A
- * repaired map skips the ids that its lost log may have used, a listed group that no host has is not created again, and
- * one that wins nothing is retired.
+ * recorded them. A group that is still missed starts a further reconciliation through its {@link Registration}, and
+ * loses to the groups that were resolved. Each reconciliation asks the hosts which groups were destroyed, because a
+ * revived one would lose the writes that it accepts ({@link Tombstones}). They answer by group id, so keys move only to
+ * groups that own some, or that have a new id. A repaired map skips the ids that its lost log may have used, a listed
+ * group that no host has is not created again, and one that wins nothing is retired.
  *
- * <p>A group that has lost all its replicas holds nothing, and leaves the map. It is destroyed only once no range stays
- * lost, so until the operator accepts the loss, it can return with its keys. The keys in transit to it have an older
- * copy in their source, which would win without a report. So that waits until an operator asks for the reconciliation.
+ * <p>A group that has lost all its replicas, or whose creation has failed, holds nothing, and leaves the map. It is
+ * destroyed only once no range stays lost, so until the operator accepts the loss, it can return with its keys. The
+ * keys in transit to it have an older copy in their source, which would win without a report. So that waits until an
+ * operator asks for the reconciliation. A repair can make more groups go missing, so it ends that request.
  */
 record Reconciliation(NodeHost host, ShardCalls calls) {
     /** Far more groups than a map creates while one of its replicas is behind. The ids last for 10,000 repairs. */
@@ -51,32 +51,34 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
 
     /** Nothing is fenced until all groups answer, so a move between healthy groups can still finish. */
     CompletableFuture<ShardMap> run(ShardMap map) {
-        return takeCensus(map).thenCompose(census -> {
-            return each(census.liveShards(), id -> census.read(id, host, calls)).thenCompose(answers -> {
-                SortedMap<Long, ShardState> states = new TreeMap<>();
-                List<Long> gone = new ArrayList<>();
-                answers.forEach(
-                        (id, answer) -> answer.ifPresentOrElse(state -> states.put(id, state), () -> gone.add(id)));
-                requireTargets(map, census, states);
-                return calls.change(map, next -> begin(next, census, states))
-                        .thenCompose(begun -> needsNewGroup(states)
-                                ? host.groups()
-                                        .create(begun.lastGroup, calls.timeout())
-                                        .thenApply(any -> begun)
-                                : fence(begun, census, states.keySet(), gone));
-            });
-        });
+        return takeCensus(map)
+                .thenCompose(census -> each(census.liveShards(), id -> census.read(id, host, calls))
+                        .thenCompose(answers -> {
+                            SortedMap<Long, ShardState> states = new TreeMap<>();
+                            List<Long> gone = new ArrayList<>(census.failedShards());
+                            answers.forEach((id, answer) ->
+                                    answer.ifPresentOrElse(state -> states.put(id, state), () -> gone.add(id)));
+                            if (!census.followsRepair(map) && map.groups.containsAll(missingTargets(census, states))) {
+                                requireTargets(
+                                        map, census, states); // the map is up to date, so the wait need not change it
+                            }
+                            return calls.change(map, next -> begin(next, census, states))
+                                    .thenCompose(begun -> needsNewGroup(states)
+                                            ? host.groups()
+                                                    .create(begun.lastGroup, calls.timeout())
+                                                    .thenApply(any -> begun)
+                                            : fence(begun, census, states.keySet(), gone));
+                        }));
     }
 
     /** First records every destruction that the registry has forgotten, which needs no repair of the map. */
     private CompletableFuture<Census> takeCensus(ShardMap map) {
         return Census.take(host, calls).thenCompose(census -> {
-            boolean repaired =
-                    map.repairs != map.reconciledRepairs || census.repairs() != map.reconciledRegistryRepairs;
+            boolean repaired = census.followsRepair(map);
             if (repaired) {
                 census.requireAllHosts("groups that the repaired map or registry lacks");
             }
-            census.requireRecorded(repaired);
+            census.requireRecorded();
             return Tombstones.find(host, census.upHosts(), census.liveShards(), repaired, calls.timeout())
                     .thenCompose(revived -> revived.isEmpty()
                             ? completedFuture(census)
@@ -84,20 +86,28 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
         });
     }
 
-    /** Throws if a source would win keys back from a target that is missing, unless an operator has given it up. */
+    /** The groups that may exist without having answered, and from which a source would win keys back. */
+    private static List<Long> missingTargets(Census census, Map<Long, ShardState> states) {
+        return states.entrySet().stream()
+                .filter(each -> {
+                    ShardState source = each.getValue();
+                    return source.dropped < source.given
+                            && !states.containsKey(source.peer)
+                            && census.groups().get(source.peer) != GroupState.DESTROYED
+                            && winners(states).of(each.getKey()).stream()
+                                    .anyMatch(won -> won.from() < source.given && source.dropped < won.to());
+                })
+                .map(each -> each.getValue().peer)
+                .toList();
+    }
+
     private static void requireTargets(ShardMap map, Census census, Map<Long, ShardState> states) {
-        states.forEach((id, source) -> {
-            if (!map.isRequested()
-                    && source.dropped < source.given
-                    && !states.containsKey(source.peer)
-                    && census.groups().get(source.peer) != GroupState.DESTROYED
-                    && winners(states).of(id).stream()
-                            .anyMatch(won -> won.from() < source.given && source.dropped < won.to())) {
-                throw ShardCalls.waiting(
-                        "no known server has group " + source.peer + ", which may have newer writes to keys of group "
-                                + id + "; start its servers, or give it up with flotilla shards --accept-loss");
-            }
-        });
+        List<Long> missing = missingTargets(census, states);
+        if (!missing.isEmpty() && !map.requested) {
+            throw ShardCalls.waiting("no known server has group " + missing.get(0)
+                    + ", which may have the latest writes to keys in transit; start its servers,"
+                    + " or give it up with flotilla shards --accept-loss --force");
+        }
     }
 
     private static boolean needsNewGroup(Map<Long, ShardState> states) {
@@ -110,6 +120,7 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
                         states.values().stream().map(state -> state.peer))
                 .filter(Shards::isShard)
                 .forEach(id -> map.lastGroup = Math.max(map.lastGroup, id));
+        map.requested &= !census.followsRepair(map);
         if (map.repairs != map.reconciledRepairs) {
             map.lastGroup += SKIPPED_IDS_PER_REPAIR * Math.max(1, map.repairs - map.reconciledRepairs);
             // The operator's consent and the backup belong to the history that was lost.
@@ -127,6 +138,7 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
         groups.retainAll(census.groups().keySet());
         groups.addAll(states.keySet());
         groups.removeAll(map.retired.keySet());
+        groups.addAll(missingTargets(census, states)); // so that the status names them
         map.groups = new ArrayList<>(groups); // a later attempt may not reach all hosts
         if (needsNewGroup(states)) {
             map.lastGroup++; // the map lists it once a census has found it
@@ -218,7 +230,7 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
         map.retire(all.stream().filter(id -> !active.contains(id)).toList());
         map.wanted = map.wanted == 0 ? Math.min(Shards.MAX_GROUPS, active.size()) : map.wanted;
         map.reconciling = false;
-        map.requestedRepairs = ShardMap.NOT_REQUESTED;
+        map.requested = false;
     }
 
     private static void requireCurrent(long group, ShardState state, long number) {

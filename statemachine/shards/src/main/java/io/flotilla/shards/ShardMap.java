@@ -18,8 +18,6 @@ final class ShardMap {
     /** The route of hashes that the next {@link Reconciliation} may serve empty. */
     static final long ACCEPTED = -1;
 
-    static final int NOT_REQUESTED = -1;
-
     private static final int FORMAT = 1;
 
     /** @param cancelled whether it should end at what its source has given */
@@ -35,8 +33,8 @@ final class ShardMap {
     int reconciledRegistryRepairs;
     /** Whether a {@link Reconciliation} is wanted or under way. */
     boolean reconciling;
-    /** The repair count under which an operator has asked for that, or {@link #NOT_REQUESTED}. */
-    int requestedRepairs = NOT_REQUESTED;
+    /** Whether an operator has asked for it, and so has given up the groups that are missing. */
+    boolean requested;
     /** The number of the last move or reconciliation. */
     long number;
 
@@ -69,7 +67,7 @@ final class ShardMap {
         map.reconciledRepairs = in.count();
         map.reconciledRegistryRepairs = in.count();
         map.reconciling = in.flag();
-        map.requestedRepairs = (int) in.number();
+        map.requested = in.flag();
         map.number = in.number();
         map.wanted = in.count();
         map.routes = Ranges.read(in);
@@ -91,7 +89,7 @@ final class ShardMap {
                 .number(reconciledRepairs)
                 .number(reconciledRegistryRepairs)
                 .flag(reconciling)
-                .number(requestedRepairs)
+                .flag(requested)
                 .number(number)
                 .number(wanted);
         routes.write(out);
@@ -113,11 +111,6 @@ final class ShardMap {
 
     boolean needsReconciliation() {
         return reconciling || repairs != reconciledRepairs;
-    }
-
-    /** Whether an operator has asked for the reconciliation, since the last repair of the map. */
-    boolean isRequested() {
-        return requestedRepairs == repairs;
     }
 
     /** Whether no group can change what it owns until {@link #number} changes. */

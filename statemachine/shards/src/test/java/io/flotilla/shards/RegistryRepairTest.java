@@ -128,12 +128,7 @@ class RegistryRepairTest extends ShardFaults {
         cluster.stage.runFor(5_000);
         cluster.await(host("h1").groups().transferLeadership(Placement.METADATA_GROUP, "h1", TIMEOUT));
         cluster.stage.runFor(3_000);
-        cluster.stage.setDelays(80);
-        long last = host("h1").info(Placement.METADATA_GROUP).lastIndex();
-        var unused = cluster.on("h2").startResize(3, TIMEOUT);
-        assertThat(cluster.stage.runUntil(
-                        () -> host("h1").info(Placement.METADATA_GROUP).lastIndex() > last, 20_000))
-                .isTrue();
+        startCreation();
         cluster.stage.partition(List.of("h1"), HOSTS.subList(1, 4));
         HOSTS.subList(1, 4).forEach(cluster::crash);
         cluster.stage.runFor(200); // only h1 stores the creation
@@ -162,7 +157,7 @@ class RegistryRepairTest extends ShardFaults {
 
     @ParameterizedTest
     @ValueSource(longs = {Shards.MAP_GROUP, Placement.METADATA_GROUP})
-    void creationThatFailedEarlierBlocksNoRepair(long repaired) {
+    void failedCreationIsDestroyedAndBlocksNoRepair(long repaired) {
         List<String> three = HOSTS.subList(0, 3);
         cluster.bootstrap();
         pin(Map.of(FIRST, three, FIRST + 1, three, Shards.MAP_GROUP, three));
@@ -178,8 +173,9 @@ class RegistryRepairTest extends ShardFaults {
         cluster.stage.heal();
         cluster.start("h4");
         cluster.awaitSettled();
-        assertThat(cluster.await(host("h2").groups().state(THIRD, TIMEOUT))).isEqualTo(GroupState.FAILED);
-        assertThat(hostsOf(THIRD)).containsExactly("h3");
+        cluster.stage.runFor(10_000);
+        assertThat(cluster.await(host("h2").groups().state(THIRD, TIMEOUT))).isEqualTo(GroupState.DESTROYED);
+        assertThat(hostsOf(THIRD)).isEmpty();
 
         repair("h1", group -> group == repaired || group == FIRST);
         HOSTS.forEach(cluster::start);
@@ -200,14 +196,20 @@ class RegistryRepairTest extends ShardFaults {
         storePins(pinsWithThirdOn("h4"));
         String key = writeToAKeyInTransit(before);
 
-        repair("h2", group -> group == FIRST + 1); // starts a reconciliation
+        cluster.crash("h4");
+        assertThatThrownBy(() -> cluster.await(before.reconcile(Duration.ofSeconds(20))))
+                .hasCauseInstanceOf(FlotillaException.DeadlineExceeded.class);
+        assertThat(cluster.await(new ShardCalls(host("h2"), TIMEOUT).map()).requested)
+                .isTrue();
+
         repair("h1", group -> group == Placement.METADATA_GROUP);
         HOSTS.subList(0, 3).forEach(cluster::start);
         cluster.stage.runFor(60_000);
 
         Shards after = cluster.on("h2");
-        assertThat(cluster.await(after.status(TIMEOUT)).problems())
-                .anyMatch(line -> line.contains("no known server has group " + THIRD));
+        ShardStatus status = cluster.await(after.status(TIMEOUT));
+        assertThat(status.problems()).anyMatch(line -> line.contains("no known server has group " + THIRD));
+        assertThat(status.groups()).anyMatch(group -> group.id() == THIRD && group.bytes() < 0);
         if (returns) {
             cluster.start("h4");
             cluster.stage.runFor(10_000); // no census knows this host until it has connected
@@ -216,8 +218,49 @@ class RegistryRepairTest extends ShardFaults {
         }
         assertThat(cluster.awaitSettled().lost()).isEmpty();
         assertThat(cluster.read(after, key)).isEqualTo(returns ? "1," : "");
-        assertThat(cluster.await(new ShardCalls(host("h2"), TIMEOUT).map()).isRequested())
+        assertThat(cluster.await(new ShardCalls(host("h2"), TIMEOUT).map()).requested)
                 .isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"h1", "h4"})
+    void creationOnLostHostsDoesNotBlockTheOnlySurvivor(String member) {
+        List<String> three = HOSTS.subList(0, 3);
+        cluster.bootstrap();
+        pin(Map.of(FIRST, three, FIRST + 1, three, Shards.MAP_GROUP, three));
+        storePins(Map.of(FIRST, three, FIRST + 1, three, Shards.MAP_GROUP, three, THIRD, List.of(member, "h2", "h3")));
+        writeAllKeys();
+        cluster.stage.runFor(5_000);
+        startCreation();
+        cluster.stage.runFor(20);
+
+        repair("h1", group -> true);
+        cluster.stage.heal();
+        cluster.start("h1");
+        cluster.stage.runFor(20_000);
+        assertThat(cluster.await(host("h1").groups().state(THIRD, TIMEOUT))).isEqualTo(GroupState.FAILED);
+        keepOnly(List.of("h1"));
+
+        checkAllKeys();
+        assertThat(cluster.awaitSettled().groups()).hasSize(3);
+    }
+
+    @Test
+    void creationInASnapshotContinuesLongAfterARepair() {
+        cluster.bootstrap();
+        repair("h1", group -> group == Placement.METADATA_GROUP);
+        HOSTS.forEach(cluster::start);
+        cluster.stage.runFor(60_000);
+        var unused = host("h1").groups().create(7, TIMEOUT); // every resolver declines it
+        cluster.stage.runFor(10_000);
+        hostsOf(Placement.METADATA_GROUP)
+                .forEach(id -> cluster.await(host(id).snapshot(Placement.METADATA_GROUP, TIMEOUT)));
+
+        HOSTS.forEach(cluster::crash);
+        HOSTS.forEach(cluster::start);
+        cluster.stage.runFor(20_000);
+
+        assertThat(cluster.await(host("h1").groups().state(7, TIMEOUT))).isEqualTo(GroupState.CREATING);
     }
 
     @Test
@@ -312,6 +355,16 @@ class RegistryRepairTest extends ShardFaults {
         return key;
     }
 
+    /** Runs until the registry on h1 has appended the creation of the third group. */
+    private void startCreation() {
+        cluster.stage.setDelays(80);
+        long last = host("h1").info(Placement.METADATA_GROUP).lastIndex();
+        var unused = cluster.on("h2").startResize(3, TIMEOUT);
+        assertThat(cluster.stage.runUntil(
+                        () -> host("h1").info(Placement.METADATA_GROUP).lastIndex() > last, 20_000))
+                .isTrue();
+    }
+
     private void setH4(boolean leaving) {
         PlacementConfig config = Objects.requireNonNull(host("h2").placement().cached());
         cluster.await(host("h2")
@@ -325,8 +378,9 @@ class RegistryRepairTest extends ShardFaults {
     }
 
     private void checkAllKeys() {
-        HOSTS.forEach(id -> assertThat(Workload.KEYS)
-                .allMatch(key -> cluster.read(cluster.on(id), key).equals("1,")));
+        cluster.up()
+                .forEach(id -> assertThat(Workload.KEYS)
+                        .allMatch(key -> cluster.read(cluster.on(id), key).equals("1,")));
     }
 
     /** Stops h1, whose registry then misses all that follows, and returns a router. */

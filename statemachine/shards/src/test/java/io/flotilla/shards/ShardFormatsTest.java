@@ -78,7 +78,7 @@ class ShardFormatsTest {
         map.repairs = 2;
         map.reconciledRepairs = 3;
         map.reconciledRegistryRepairs = 13;
-        map.requestedRepairs = 14;
+        map.requested = true;
         map.number = 4;
         map.wanted = 5;
         map.routes = SET;
