@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param unstarted those that have committed nothing, and have too few replicas to elect a leader
  * @param upHosts the hosts that have reported
  * @param missingHosts the hosts that may have further replicas
+ * @param hasLostHost whether any host counts as lost
  */
 record Census(
         Map<Long, GroupState> groups,
@@ -32,7 +33,8 @@ record Census(
         Set<Long> hosted,
         Set<Long> unstarted,
         List<String> upHosts,
-        List<String> missingHosts) {
+        List<String> missingHosts,
+        boolean hasLostHost) {
     /** The registry is read first, so each group that it calls active had replicas before the hosts were asked. */
     static CompletableFuture<Census> take(NodeHost host, ShardCalls calls) {
         Registry registry = new Registry(host, calls);
@@ -60,7 +62,7 @@ record Census(
         for (long group : hosted) {
             GroupState state = groups.get(group);
             if (Shards.isShard(group)
-                    && (state == null || (state == GroupState.FAILED && !unstarted.contains(group)))) {
+                    && (state == null || (state == GroupState.FAILED && repairs > 0 && hasStarted(group)))) {
                 throw ShardCalls.waiting("the registry has not found group " + group
                         + " active yet; repair that group if it has lost its quorum");
             }
@@ -89,26 +91,37 @@ record Census(
                 .toList();
     }
 
+    /** The destroyed groups of which a host still has a replica. */
+    List<Long> undeletedShards() {
+        return hosted.stream()
+                .filter(id -> Shards.isShard(id) && groups.get(id) == GroupState.DESTROYED)
+                .toList();
+    }
+
     /**
      * Reads the state of one of the {@link #liveShards}, and first awaits its creation if necessary.
      *
-     * @return empty if the group has lost all its replicas. The hosts report at different times, and could miss a
-     *     replica that moves, so the group must also fail to answer
+     * @return empty if the group has lost all its replicas, or the hosts on which it was being created. The hosts
+     *     report at different times, and could miss a replica that moves, so the group must also fail to answer
      */
     CompletableFuture<Optional<ShardState>> read(long group, NodeHost host, ShardCalls calls) {
-        if (groups.get(group) != GroupState.ACTIVE) {
-            return host.groups()
-                    .create(group, calls.timeout())
-                    .thenCompose(any -> calls.state(group))
-                    .thenApply(Optional::of);
-        }
-        return calls.state(group).thenApply(Optional::of).exceptionallyCompose(failure -> {
-            if (hosted.contains(group) || !ShardCalls.isUnanswered(failure)) {
-                return CompletableFuture.failedFuture(failure);
-            }
-            requireAllHosts("the last replica of group " + group);
-            return completedFuture(Optional.empty());
-        });
+        boolean active = groups.get(group) == GroupState.ACTIVE;
+        boolean mayBeLost = active ? !hosted.contains(group) : hasLostHost && !hasStarted(group);
+        CompletableFuture<?> created =
+                active ? completedFuture(group) : host.groups().create(group, calls.timeout());
+        return created.thenCompose(any -> calls.state(group))
+                .thenApply(Optional::of)
+                .exceptionallyCompose(failure -> {
+                    if (!mayBeLost || !ShardCalls.isUnanswered(failure)) {
+                        return CompletableFuture.failedFuture(failure);
+                    }
+                    requireAllHosts("the last replica of group " + group);
+                    return completedFuture(Optional.empty());
+                });
+    }
+
+    private boolean hasStarted(long group) {
+        return hosted.contains(group) && !unstarted.contains(group);
     }
 
     private static Census of(Map<Long, GroupState> groups, int repairs, ClusterView view, NodeHost host) {
@@ -124,12 +137,13 @@ record Census(
         }
         Set<String> missing = new TreeSet<>(config.hosts().keySet()); // it may be newer than the view
         missing.addAll(view.hosts().keySet());
-        missing.removeIf(id -> hasReportedAll(view.hosts().get(id)) || isLost(id, view, config));
+        missing.removeIf(id -> hasReportedAll(view.hosts().get(id)));
+        boolean hasLostHost = missing.removeIf(id -> isLost(id, view, config));
         List<String> up = view.hosts().keySet().stream()
                 .filter(id -> hasReportedAll(view.hosts().get(id)))
                 .sorted()
                 .toList();
-        return new Census(groups, repairs, hosted, unstarted, up, List.copyOf(missing));
+        return new Census(groups, repairs, hosted, unstarted, up, List.copyOf(missing), hasLostHost);
     }
 
     private static boolean isUnstarted(ClusterView.Group group) {

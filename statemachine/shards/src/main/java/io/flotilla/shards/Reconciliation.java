@@ -71,7 +71,10 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
                         }));
     }
 
-    /** First records every destruction that the registry has forgotten, which needs no repair of the map. */
+    /**
+     * First records every destruction that the registry has forgotten, which needs no repair of the map. It also
+     * repeats those that a host has missed. Placement does that by uid, and a repaired record may have another one.
+     */
     private CompletableFuture<Census> takeCensus(ShardMap map) {
         return Census.take(host, calls).thenCompose(census -> {
             boolean repaired = census.followsRepair(map);
@@ -79,7 +82,9 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
                 census.requireAllHosts("groups that the repaired map or registry lacks");
             }
             census.requireRecorded();
-            return Tombstones.find(host, census.upHosts(), census.liveShards(), repaired, calls.timeout())
+            return each(census.undeletedShards(), this::destroy)
+                    .thenCompose(any ->
+                            Tombstones.find(host, census.upHosts(), census.liveShards(), repaired, calls.timeout()))
                     .thenCompose(revived -> revived.isEmpty()
                             ? completedFuture(census)
                             : each(revived, this::destroy).thenCompose(any -> takeCensus(map)));

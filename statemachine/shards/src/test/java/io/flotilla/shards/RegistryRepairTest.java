@@ -125,17 +125,7 @@ class RegistryRepairTest extends ShardFaults {
         cluster.bootstrap();
         pin(Map.of(FIRST, SAFE, FIRST + 1, SAFE, Shards.MAP_GROUP, SAFE));
         storePins(pinsWithThirdOn(first.split(" ", -1)));
-        cluster.stage.runFor(5_000);
-        cluster.await(host("h1").groups().transferLeadership(Placement.METADATA_GROUP, "h1", TIMEOUT));
-        cluster.stage.runFor(3_000);
-        startCreation();
-        cluster.stage.partition(List.of("h1"), HOSTS.subList(1, 4));
-        HOSTS.subList(1, 4).forEach(cluster::crash);
-        cluster.stage.runFor(200); // only h1 stores the creation
-        cluster.crash("h1");
-        cluster.stage.heal();
-        HOSTS.subList(1, 4).forEach(cluster::start);
-        cluster.stage.runFor(10_000);
+        storeCreationOnlyOnH1();
         storePins(pinsWithThirdOn(second.split(" ", -1)));
         cluster.awaitSettled();
         writeAllKeys();
@@ -156,18 +146,18 @@ class RegistryRepairTest extends ShardFaults {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {Shards.MAP_GROUP, Placement.METADATA_GROUP})
-    void failedCreationIsDestroyedAndBlocksNoRepair(long repaired) {
-        List<String> three = HOSTS.subList(0, 3);
-        cluster.bootstrap();
-        pin(Map.of(FIRST, three, FIRST + 1, three, Shards.MAP_GROUP, three));
-        storePins(Map.of(FIRST, three, FIRST + 1, three, Shards.MAP_GROUP, three, THIRD, List.of("h3", "h4")));
+    @CsvSource({"true, 0", "false, 0", "true, 800"})
+    void failedCreationIsDestroyedAndBlocksNoRepair(boolean ofMap, int lostAfterMs) {
+        long repaired = ofMap ? Shards.MAP_GROUP : Placement.METADATA_GROUP;
+        bootstrapOnThreeHosts();
+        storePins(widePinsWithThirdOn("h3", "h4"));
         cluster.stage.runFor(3_000);
         writeAllKeys();
         cluster.stage.setDelays(80);
         var unused = cluster.on("h2").startResize(3, TIMEOUT);
         assertThat(cluster.stage.runUntil(() -> !hostsOf(THIRD).isEmpty(), 20_000))
                 .isTrue();
+        cluster.stage.runFor(lostAfterMs); // after 800 ms, the group has committed its first entry
         cluster.crash("h4");
         cluster.stage.wipe("h4");
         cluster.stage.heal();
@@ -223,26 +213,64 @@ class RegistryRepairTest extends ShardFaults {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"h1", "h4"})
-    void creationOnLostHostsDoesNotBlockTheOnlySurvivor(String member) {
-        List<String> three = HOSTS.subList(0, 3);
-        cluster.bootstrap();
-        pin(Map.of(FIRST, three, FIRST + 1, three, Shards.MAP_GROUP, three));
-        storePins(Map.of(FIRST, three, FIRST + 1, three, Shards.MAP_GROUP, three, THIRD, List.of(member, "h2", "h3")));
+    @CsvSource({"h1, false", "h4, false", "h1, true", "h4, true"})
+    void creationOnLostHostsDoesNotBlockTheOnlySurvivor(String member, boolean inSnapshot) {
+        bootstrapOnThreeHosts();
+        storePins(widePinsWithThirdOn(member, "h2", "h3"));
         writeAllKeys();
         cluster.stage.runFor(5_000);
         startCreation();
-        cluster.stage.runFor(20);
+        if (inSnapshot) {
+            long index = host("h1").info(Placement.METADATA_GROUP).lastIndex();
+            cluster.stage.runUntil(
+                    () -> host("h1").info(Placement.METADATA_GROUP).commitIndex() >= index, 5_000);
+            cluster.stage.runFor(5);
+            cluster.await(host("h1").snapshot(Placement.METADATA_GROUP, TIMEOUT));
+        } else {
+            cluster.stage.runFor(20);
+        }
 
         repair("h1", group -> true);
         cluster.stage.heal();
         cluster.start("h1");
         cluster.stage.runFor(20_000);
-        assertThat(cluster.await(host("h1").groups().state(THIRD, TIMEOUT))).isEqualTo(GroupState.FAILED);
+        assertThat(cluster.await(host("h1").groups().state(THIRD, TIMEOUT)))
+                .isEqualTo(inSnapshot ? GroupState.CREATING : GroupState.FAILED);
         keepOnly(List.of("h1"));
 
         checkAllKeys();
         assertThat(cluster.awaitSettled().groups()).hasSize(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void destroyedGroupWithAnotherUidDoesNotReturn(boolean repairsAll) {
+        bootstrapOnThreeHosts();
+        setH4(true);
+        storePins(widePinsWithThirdOn("h1"));
+        storeCreationOnlyOnH1();
+        PlacementConfig config = Objects.requireNonNull(host("h2").placement().cached());
+        cluster.await(host("h2")
+                .placement()
+                .update(
+                        config.withHost("h4", new PlacementConfig.Host("", "", false))
+                                .withPins(widePinsWithThirdOn("h4")),
+                        TIMEOUT));
+        cluster.awaitSettled();
+        Shards client = Shards.of(cluster.client("web"), cluster.scheduler);
+        Workload.KEYS.forEach(key -> cluster.read(client, key)); // learns the routes to h4
+        repair("h1", group -> repairsAll || group == Placement.METADATA_GROUP);
+        HOSTS.subList(0, 3).forEach(cluster::start);
+        cluster.stage.runFor(60_000);
+        cluster.await(cluster.on("h2").acceptLoss(cluster.awaitSettled().lost(), TIMEOUT));
+        assertThat(cluster.await(host("h2").groups().state(THIRD, TIMEOUT))).isEqualTo(GroupState.DESTROYED);
+
+        cluster.start("h4");
+        cluster.stage.runFor(10_000);
+
+        assertThat(hostsOf(THIRD)).isEmpty();
+        Workload.KEYS.forEach(key -> cluster.await(client.propose(bytes(key), bytes("1,"), TIMEOUT)));
+        checkAllKeys();
     }
 
     @Test
@@ -363,6 +391,33 @@ class RegistryRepairTest extends ShardFaults {
         assertThat(cluster.stage.runUntil(
                         () -> host("h1").info(Placement.METADATA_GROUP).lastIndex() > last, 20_000))
                 .isTrue();
+    }
+
+    /** Leaves h1 down, with a creation in its log that is not committed. */
+    private void storeCreationOnlyOnH1() {
+        cluster.stage.runFor(5_000);
+        cluster.await(host("h1").groups().transferLeadership(Placement.METADATA_GROUP, "h1", TIMEOUT));
+        cluster.stage.runFor(3_000);
+        startCreation();
+        cluster.stage.partition(List.of("h1"), HOSTS.subList(1, 4));
+        HOSTS.subList(1, 4).forEach(cluster::crash);
+        cluster.stage.runFor(200);
+        cluster.crash("h1");
+        cluster.stage.heal();
+        HOSTS.subList(1, 4).forEach(cluster::start);
+        cluster.stage.runFor(10_000);
+    }
+
+    /** Keeps the other groups on h1 to h3. */
+    private static Map<Long, List<String>> widePinsWithThirdOn(String... hosts) {
+        List<String> three = HOSTS.subList(0, 3);
+        return Map.of(FIRST, three, FIRST + 1, three, Shards.MAP_GROUP, three, THIRD, List.of(hosts));
+    }
+
+    private void bootstrapOnThreeHosts() {
+        List<String> three = HOSTS.subList(0, 3);
+        cluster.bootstrap();
+        pin(Map.of(FIRST, three, FIRST + 1, three, Shards.MAP_GROUP, three));
     }
 
     private void setH4(boolean leaving) {
