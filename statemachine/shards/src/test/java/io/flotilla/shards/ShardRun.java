@@ -138,7 +138,8 @@ final class ShardRun {
 
     private void injectFault(int round) {
         String host = pick(HOSTS);
-        switch (random.nextInt(mayHang() ? 10 : 8)) {
+        // Few seeds may hang, so they do not leave it to chance.
+        switch (mayHang() && round % 6 == 0 ? 8 : random.nextInt(mayHang() ? 10 : 8)) {
             case 0, 1 -> {
                 routers.remove(host);
                 cluster.crash(host);
