@@ -70,7 +70,7 @@ class ShardCampaignTest {
         Map<Long, Future<ShardRun>> results = new TreeMap<>();
         LongStream.range(FIRST, FIRST + seeds)
                 .forEach(seed ->
-                        results.put(seed, threads.submit(() -> runs.apply(seed).run())));
+                        results.put(seed, threads.submit(() -> runs.apply(seed).run(threads::isShutdown))));
         Map<String, Integer> reached = new TreeMap<>();
         try {
             for (long seed = FIRST; seed < FIRST + seeds; seed++) {

@@ -31,6 +31,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 
 /** One seed: resizes under load, crashes, partitions, late steps, replica moves, backups and quorum repairs. */
@@ -97,7 +98,9 @@ final class ShardRun {
         assertThat(reached).as("the hot key has its stored value").doesNotContainKey(STALE);
     }
 
-    ShardRun run() {
+    /** @param abandoned whether the result is no longer needed */
+    ShardRun run(BooleanSupplier abandoned) {
+        cluster.abandoned = abandoned;
         try {
             runRounds();
         } finally {

@@ -42,6 +42,8 @@ final class ShardStage {
     ClientAccess clients = ClientAccess.writers("web").admins("ops");
     KeyAccess keys = (request, key) -> {};
     int applicationVersion;
+    /** Ends {@link #awaitSettled} early. A planted mistake can stop a move for good, which takes long to simulate. */
+    BooleanSupplier abandoned = () -> false;
 
     private final Map<String, ShardService> running = new TreeMap<>();
     private final Map<String, RocksDbStores> databases = new TreeMap<>();
@@ -143,6 +145,7 @@ final class ShardStage {
         ShardStatus status = await(on(up().get(0)).status(TIMEOUT));
         for (long endMs = stage.nowMs() + 5 * TIMEOUT.toMillis(); !status.settled() || hasSilentGroup(status); ) {
             assertThat(stage.nowMs()).as("not settled: %s", status).isLessThan(endMs);
+            assertThat(abandoned.getAsBoolean()).as("abandoned: %s", status).isFalse();
             stage.runFor(300);
             status = await(on(up().get(0)).status(TIMEOUT));
         }
