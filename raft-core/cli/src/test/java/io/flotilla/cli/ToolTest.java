@@ -3,6 +3,7 @@ package io.flotilla.cli;
 import static io.flotilla.server.TestCluster.GROUPS;
 import static io.flotilla.server.TestCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonParser;
 import io.flotilla.FlotillaException;
@@ -135,7 +136,8 @@ class ToolTest {
             assertThat(run(1, "require-version", "1")).contains("a has version 0");
             assertThat(run(3, "remove", "c")).contains("2 copies in place of 3", "--force");
             run(0, "drain", "c");
-            run(0, "check-stop", "c");
+            // As in the manual: a new leader may not have heard from every member yet.
+            await().atMost(TIMEOUT).untilAsserted(() -> run(0, "check-stop", "c"));
             assertThat(run(3, "check-stop", "b")).contains("Do not stop b");
             run(0, "undrain", "c");
             assertThat(run(1, "inspect")).contains("in use");
