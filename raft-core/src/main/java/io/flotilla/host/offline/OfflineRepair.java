@@ -100,9 +100,8 @@ public final class OfflineRepair {
             return "the local replica is quarantined: "
                     + host.record(quarantine, QuarantineRecord.class).reason();
         }
-        if (host.groupRecord(log.key().groupId())
-                .initialMembership()
-                .isWitness(log.key().replicaId())) {
+        Membership initial = host.groupRecord(log.key().groupId()).initialMembership();
+        if (initial.isWitness(log.key().replicaId())) {
             return "its replica on this host is a witness and has no data";
         }
         if (log.terms().lastIndex() == 0) {
@@ -110,7 +109,14 @@ public final class OfflineRepair {
         }
         boolean isAlone = before.members().size() == 1
                 && before.members().containsKey(log.key().replicaId());
-        return isAlone ? "this host is already its only member" : null;
+        if (isAlone) {
+            return "this host is already its only member";
+        }
+        // The registry may still start the other initial members. Only an election shows that most have started before.
+        boolean registered = !initial.isPlain();
+        return registered && log.terms().lastIndex() == 1
+                ? "the local replica has received nothing from a leader, so it has no data; discard it instead"
+                : null;
     }
 
     private List<MembershipEntry> memberships(GroupRecord group, RecoveredLog log) {

@@ -161,6 +161,27 @@ class GroupRegistryTest {
     }
 
     @Test
+    void replicaIsNotRepairedWhileTheRegistryMayStartAQuorumBesideIt() {
+        enableWithGroupOneOn("h3", "h4", "h5");
+        fleet.failingToOpen.addAll(List.of("h3", "h4"));
+        fleet.assertFails(groups(1).create(1, TIMEOUT), FlotillaException.DeadlineExceeded.class, Outcome.UNKNOWN);
+        fleet.crash(5);
+
+        try (StoppedHost stopped = fleet.stage.stopped("h5")) {
+            assertThatThrownBy(() -> stopped.repair(stopped.plan(1)))
+                    .isInstanceOf(FlotillaException.InvalidRequest.class)
+                    .hasMessageContaining("discard it instead");
+            stopped.discard(1);
+        }
+
+        fleet.failingToOpen.clear();
+        fleet.start(5);
+        fleet.until(() -> groups(5).hasActiveVoter(1));
+        fleet.write(1);
+        assertThat(fleet.count(5)).isEqualTo(1L);
+    }
+
+    @Test
     void unreachableGroupIsNotAbsentAndIsNeverCreatedAgain() {
         enableWithGroupOneOn("h5");
         fleet.await(groups(1).create(1, TIMEOUT));
