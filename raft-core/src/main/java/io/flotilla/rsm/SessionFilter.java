@@ -1,6 +1,7 @@
 package io.flotilla.rsm;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.LeaderInfo;
 import io.flotilla.Outcome;
 import io.flotilla.ProposalResult;
 import io.flotilla.codec.SessionEntry;
@@ -127,7 +128,7 @@ final class SessionFilter {
                                     + Limits.SESSION_WINDOW
                                     + "; an earlier attempt may have been applied; open a new session"));
         } else if (verdict == Verdict.DUPLICATE) {
-            ProposalResult first = cache.find(sessionId(block), sequence(block));
+            ProposalResult first = firstResult(block);
             results.onSkipped(
                     index,
                     first,
@@ -138,6 +139,19 @@ final class SessionFilter {
         } else {
             results.onResult(index, commands.value(index), commands.data(index));
         }
+    }
+
+    /**
+     * A result from before a quorum repair counts as gone. Only the repair may have committed its entry, and the
+     * result's term would hide that repair from the caller.
+     */
+    private @Nullable ProposalResult firstResult(EntryBlock block) {
+        ProposalResult first = cache.find(sessionId(block), sequence(block));
+        return first != null && repairsOf(first.term()) == repairsOf(block.term()) ? first : null;
+    }
+
+    private static int repairsOf(long term) {
+        return new LeaderInfo(0, 0, "", term).repairCount();
     }
 
     private long sessionId(EntryBlock block) {
