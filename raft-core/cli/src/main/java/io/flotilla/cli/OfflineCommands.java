@@ -168,7 +168,8 @@ final class OfflineCommands {
                     table(replicas),
                     "Repaired " + possible.size() + " of " + plans.size()
                             + " groups. Discard them on the other survivors,"
-                            + " start the servers, and remove those that are lost.");
+                            + " start the servers, and remove those that are lost."
+                            + " If the service has shards, then run flotilla shards --survivors.");
             return possible.size() == plans.size() ? 0 : Flotilla.PROBLEM;
         }
     }

@@ -16,6 +16,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -54,6 +55,14 @@ final class ShardCommands {
 
     @Command(name = "shards", description = "Show the ranges, sizes and moves of shards. Exits with 1 on a problem.")
     static final class Show extends OnShards {
+        @Option(
+                names = "--survivors",
+                split = ",",
+                paramLabel = "HOST",
+                description = "After a repair of the metadata group: all servers that have kept their data.")
+        @Nullable
+        List<String> survivors;
+
         @Option(names = "--accept-loss", description = "Serve lost ranges again, empty.")
         boolean acceptLoss;
 
@@ -63,7 +72,10 @@ final class ShardCommands {
         @Override
         int run(ClusterClient client) {
             Shards shards = shards(client);
-            ShardStatus status = await(shards.status(timeout()));
+            ShardStatus status = await(
+                    survivors == null
+                            ? shards.status(timeout())
+                            : shards.confirmSurvivors(survivors, reconcileWait(client)));
             List<Long> silent = status.groups().stream()
                     .filter(group -> group.bytes() < 0)
                     .map(ShardStatus.Group::id)
@@ -75,8 +87,7 @@ final class ShardCommands {
                             "the groups " + silent + " do not answer. The keys of each that has no replica left would"
                                     + " be served as if they had never been written. A backup may still have them");
                 }
-                Duration wait = Collections.min(List.of(longTimeout(ClusterAdmin.of(client)), RECONCILE_WAIT));
-                status = await(shards.reconcile(wait));
+                status = await(shards.reconcile(reconcileWait(client)));
             }
             if (!acceptLoss || status.lost().isEmpty()) {
                 return show(status);
@@ -87,6 +98,10 @@ final class ShardCommands {
                                 + " they had never been written. A backup may still have them");
             }
             return show(await(shards.acceptLoss(status.lost(), longTimeout(ClusterAdmin.of(client)))));
+        }
+
+        private Duration reconcileWait(ClusterClient client) {
+            return Collections.min(List.of(longTimeout(ClusterAdmin.of(client)), RECONCILE_WAIT));
         }
     }
 

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.StoppedHost;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.rocksdb.WriteView;
@@ -112,6 +113,35 @@ class ShardToolTest {
 
             IntStream.range(0, 20)
                     .forEach(i -> shards.propose(keyOf(i), valueOf(i), TIMEOUT).join());
+        }
+    }
+
+    @Test
+    void repairedClusterServesOnceItsSurvivorsAreNamed(@TempDir Path root) {
+        try (TestCluster cluster = new TestCluster(root, "repaired", "a", "b", "c")) {
+            start(cluster, "a", "b", "c");
+            Map<String, String> tool =
+                    Map.of("FLOTILLA_DEPLOYMENT", "repaired", "FLOTILLA_SEEDS", cluster.address("a"));
+            Shards shards = Shards.of(cluster.client());
+            shards.propose(keyOf(1), valueOf(1), TIMEOUT).join();
+            cluster.awaitSettled();
+            Shards.of(cluster.server("a").host())
+                    .read(keyOf(1), new byte[0], TIMEOUT)
+                    .join();
+            cluster.wipe("b");
+            cluster.wipe("c");
+            cluster.stop("a");
+            try (StoppedHost host = StoppedServer.open(cluster.settings("a").build())) {
+                host.plans().forEach(host::repair);
+            }
+            start(cluster, "a", "b", "c");
+
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(run(tool, 1, "shards")).contains("--survivors"));
+            run(tool, 2, "shards", "--survivors=");
+            assertThat(run(tool, 0, "shards", "--survivors=a")).contains("No problems.");
+
+            assertThat(shards.read(keyOf(1), new byte[0], TIMEOUT).join()).isEqualTo(valueOf(1));
         }
     }
 

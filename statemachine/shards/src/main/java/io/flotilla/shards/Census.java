@@ -58,11 +58,11 @@ record Census(
      * Throws until the registry has caught up with the hosts, which it does by itself. After a repair, it may lack a
      * group that has keys, or call it failed.
      */
-    void requireRecorded() {
+    void requireRecorded(ShardMap map) {
         for (long group : hosted) {
             GroupState state = groups.get(group);
             if (Shards.isShard(group)
-                    && (state == null || (state == GroupState.FAILED && repairs > 0 && hasStarted(group)))) {
+                    && (state == null || (state == GroupState.FAILED && map.needsSurvivors() && hasStarted(group)))) {
                 throw ShardCalls.waiting("the registry has not found group " + group
                         + " active yet; repair that group if it has lost its quorum");
             }

@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
  * answer without data is null.
  */
 final class Envelope {
-    /** A user's command or query: the length of the routing key (u8), that key, and the payload. */
+    /**
+     * A user's command or query: the length of the routing key (u8), that key, the lowest byte of the repair count
+     * under which a command may run, and the payload.
+     */
     static final int USER = 1;
     /** A query for a {@link KeyPage}: the stored key at which it starts, and the most keys. */
     static final int LIST = 2;
@@ -31,6 +34,8 @@ final class Envelope {
     static final int REPLACE = 34;
     /** To the map: asks for a {@link Reconciliation}. */
     static final int RECONCILE = 35;
+    /** To the map: {@link Survivors}. It also asks for a {@link Reconciliation}, but gives up no group. */
+    static final int SURVIVORS = 36;
 
     private static final byte DATA = 0;
     private static final byte REFUSED = 1;
@@ -39,19 +44,28 @@ final class Envelope {
     private Envelope() {}
 
     static byte[] user(byte[] key, byte[] payload) {
-        return ByteBuffer.allocate(2 + key.length + payload.length)
+        return ByteBuffer.allocate(3 + key.length + payload.length)
                 .put((byte) USER)
                 .put((byte) key.length)
                 .put(key)
+                .put((byte) 0)
                 .put(payload)
                 .array();
     }
 
-    /** Reads the routing key that follows {@link #USER}. */
-    static byte[] readKey(Wire.Reader in) {
+    /** Sets the repair count in the result of {@link #user}. */
+    static void setRepairs(byte[] user, int repairs) {
+        user[2 + Byte.toUnsignedInt(user[1])] = (byte) repairs;
+    }
+
+    /** What follows {@link #USER}, up to the payload. */
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
+    record Header(byte[] key, byte repairs) {}
+
+    static Header readHeader(Wire.Reader in) {
         byte[] key = in.bytes(in.unsignedByte());
         Wire.require(key.length > 0, "its routing key is empty");
-        return key;
+        return new Header(key, (byte) in.unsignedByte());
     }
 
     static byte @Nullable [] answer(byte @Nullable [] data) {

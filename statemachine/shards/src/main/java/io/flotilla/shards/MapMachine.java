@@ -36,6 +36,7 @@ record MapMachine(LeaderTask task, IntSupplier repairs) implements RocksDbStateM
                 case Envelope.RESIZE -> resize(map, wanted);
                 case Envelope.ACCEPT_LOSS -> acceptLoss(map, in.number());
                 case Envelope.RECONCILE -> reconcile(map);
+                case Envelope.SURVIVORS -> nameSurvivors(map, Survivors.read(in));
                 case Envelope.REPLACE -> replace(map, in.number(), in.number(), ShardMap.decode(in.bytes()));
                 default -> throw new Wire.Malformed("it has the unknown kind " + kind);
             };
@@ -85,6 +86,17 @@ record MapMachine(LeaderTask task, IntSupplier repairs) implements RocksDbStateM
 
     private static ShardMap reconcile(ShardMap map) {
         map.requested = true;
+        map.reconciling = true;
+        return map;
+    }
+
+    private static ShardMap nameSurvivors(ShardMap map, Survivors named) {
+        Wire.require(named.command().length <= Survivors.MAX_BYTES, "it names too many survivors");
+        if (map.needsSurvivors()
+                && named.repairs() == map.survivors.repairs()
+                && !named.hostIds().isEmpty()) {
+            map.survivors = named;
+        }
         map.reconciling = true;
         return map;
     }

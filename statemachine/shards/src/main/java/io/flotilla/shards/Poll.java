@@ -5,6 +5,7 @@ import io.flotilla.Outcome;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Repeats an attempt until a deadline, for as long as it fails because a group does not answer or is not there yet. */
 record Poll(ShardScheduler scheduler, long deadlineMs) {
@@ -33,12 +34,15 @@ record Poll(ShardScheduler scheduler, long deadlineMs) {
      */
     <T> CompletableFuture<T> until(Outcome outcome, Function<Duration, CompletableFuture<T>> attempt) {
         CompletableFuture<T> result = new CompletableFuture<>();
-        run(outcome, attempt, result);
+        run(outcome, attempt, result, null);
         return result;
     }
 
     private <T> void run(
-            Outcome outcome, Function<Duration, CompletableFuture<T>> attempt, CompletableFuture<T> result) {
+            Outcome outcome,
+            Function<Duration, CompletableFuture<T>> attempt,
+            CompletableFuture<T> result,
+            @Nullable Throwable previous) {
         var unused = CompletableFuture.completedFuture(Duration.ofMillis(Math.min(ATTEMPT_MS, left().toMillis())))
                 .thenCompose(attempt)
                 .whenComplete((value, failure) -> {
@@ -47,10 +51,11 @@ record Poll(ShardScheduler scheduler, long deadlineMs) {
                     } else if (!ShardCalls.isUnanswered(failure)) {
                         result.completeExceptionally(ShardCalls.cause(failure));
                     } else if (result.isDone() || scheduler.nowMs() + PAUSE_MS >= deadlineMs) {
-                        result.completeExceptionally(
-                                new FlotillaException.DeadlineExceeded(outcome, ShardCalls.describe(failure)));
+                        // The deadline cuts the last attempt short, so the one before knows the obstacle.
+                        String obstacle = ShardCalls.describe(previous == null ? failure : previous);
+                        result.completeExceptionally(new FlotillaException.DeadlineExceeded(outcome, obstacle));
                     } else {
-                        scheduler.schedule(PAUSE_MS, () -> run(outcome, attempt, result));
+                        scheduler.schedule(PAUSE_MS, () -> run(outcome, attempt, result, failure));
                     }
                 });
     }

@@ -34,11 +34,12 @@ import java.util.stream.Stream;
  * <p>A repair can also undo a fence, so a resolution holds only under the repair count of the state that it was
  * computed from. A repair can make the map or the {@link Registry} forget a group. So after a repair of either, it
  * waits until each configured host has said which replicas it has, or is being removed, and until the registry has
- * recorded them. A group that is still missed starts a further reconciliation through its {@link Registration}, and
- * loses to the groups that were resolved. Each reconciliation asks the hosts which groups were destroyed, because a
- * revived one would lose the writes that it accepts ({@link Tombstones}). They answer by group id, so keys move only to
- * groups that own some, or that have a new id. A repaired map skips the ids that its lost log may have used, a listed
- * group that no host has is not created again, and one that wins nothing is retired.
+ * recorded them. A repaired registry can forget hosts too, so it also waits for the {@link Survivors}. A group whose
+ * hosts the operator has given up starts a further reconciliation through its {@link Registration}, and loses to the
+ * groups that were resolved. Each reconciliation asks the hosts which groups were destroyed, because a revived one
+ * would lose the writes that it accepts ({@link Tombstones}). They answer by group id, so keys move only to groups that
+ * own some, or that have a new id. A repaired map skips the ids that its lost log may have used, a listed group that no
+ * host has is not created again, and one that wins nothing is retired.
  *
  * <p>A group that has lost all its replicas, or whose creation has failed, holds nothing, and leaves the map. It is
  * destroyed only once no range stays lost, so until the operator accepts the loss, it can return with its keys. The
@@ -77,11 +78,20 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
      */
     private CompletableFuture<Census> takeCensus(ShardMap map) {
         return Census.take(host, calls).thenCompose(census -> {
+            if (census.repairs() != map.survivors.repairs()) {
+                return calls.change(map, next -> next.survivors = Survivors.unnamed(census.repairs()))
+                        .thenApply(any -> {
+                            throw ShardCalls.waiting("the registry has changed, so the reconciliation starts again");
+                        });
+            }
             boolean repaired = census.followsRepair(map);
             if (repaired) {
                 census.requireAllHosts("groups that the repaired map or registry lacks");
             }
-            census.requireRecorded();
+            if (map.needsSurvivors()) {
+                map.survivors.requireIn(census);
+            }
+            census.requireRecorded(map);
             return each(census.undeletedShards(), this::destroy)
                     .thenCompose(any ->
                             Tombstones.find(host, census.upHosts(), census.liveShards(), repaired, calls.timeout()))
@@ -170,7 +180,9 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
                     return each(routes.sizeOf(ShardMap.LOST) == 0 ? gone : List.of(), this::destroy)
                             .thenCompose(any -> each(groups, id -> resolve(id, resolution.apply(id))))
                             .thenCompose(any -> calls.map())
-                            .thenCompose(now -> now.number != map.number || now.repairs != map.repairs
+                            .thenCompose(now -> now.number != map.number
+                                            || now.repairs != map.repairs
+                                            || !now.survivors.equals(map.survivors)
                                     ? completedFuture(now)
                                     : calls.change(now, next -> {
                                         next.routes = routes;
@@ -236,6 +248,7 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
         map.wanted = map.wanted == 0 ? Math.min(Shards.MAX_GROUPS, active.size()) : map.wanted;
         map.reconciling = false;
         map.requested = false;
+        map.survivors = Survivors.unnamed(map.survivors.repairs());
     }
 
     private static void requireCurrent(long group, ShardState state, long number) {

@@ -8,7 +8,9 @@ import io.flotilla.statemachine.Result;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends a request to the owner of its hash. Routes are only hints, because each group checks what it owns. A command
  * goes to another group only after a refusal or the outcome {@code NOT_APPLIED}. Thread safe.
+ *
+ * <p>A repair rolls back a group's sessions, but not the rows that have moved away. So a command runs, and its answer
+ * counts, only under the repair count that the group had before the command was sent.
  */
 final class Router {
     private static final long LOCATE_MS = 3_000;
@@ -26,6 +31,8 @@ final class Router {
     private static final long MAX_WAITING_BYTES =
             Math.min(128 << 20, Runtime.getRuntime().maxMemory() / 8);
     private static final int CALL_BYTES = 512;
+    /** An outdated repair count fails a command. So it is read again after a pause long enough for a repair. */
+    private static final long REPAIRS_VALID_MS = 60_000;
 
     private final GroupCaller caller;
     private final ShardScheduler scheduler;
@@ -33,9 +40,14 @@ final class Router {
     /** The reads of states in flight, by group, which all waiting requests share. Guarded by {@code this}. */
     private final Map<Long, CompletableFuture<Hint>> reads = new HashMap<>();
 
+    /** The last known repair count of each group. */
+    private final Map<Long, Repairs> repairs = new ConcurrentHashMap<>();
+
     private final AtomicLong waitingBytes = new AtomicLong();
     /** The group of each hash. It is negated while it is in doubt, and is then asked before it gets a request. */
     private volatile Ranges routes = Ranges.EMPTY;
+
+    private record Repairs(int count, long seenMs) {}
 
     /** What a group or the map says about a hash. */
     private interface Hint {
@@ -107,6 +119,7 @@ final class Router {
                             move.target()));
         }
         routes = next[0];
+        repairs.keySet().retainAll(Set.copyOf(map.groups));
         return (hash, silent) -> {
             long group = map.routes.at(hash);
             if (group == ShardMap.LOST && !map.lost().isEmpty()) {
@@ -122,6 +135,9 @@ final class Router {
     }
 
     private synchronized Hint learn(long group, ShardState state) {
+        if (state.repairs >= 0) { // a host that is starting does not know it
+            repairs.put(group, new Repairs(state.repairs, scheduler.nowMs()));
+        }
         Ranges doubted = routes.with(routes.of(group), -group);
         routes = state.isReconciled() ? doubted.with(state.owned.of(Ranges.IN), group) : doubted;
         boolean moving = (state.role == Role.SOURCE || state.role == Role.TARGET) && Shards.isShard(state.peer);
@@ -131,6 +147,7 @@ final class Router {
     }
 
     private synchronized void doubt(long group) {
+        repairs.remove(group);
         routes = routes.with(routes.of(group), -group);
     }
 
@@ -161,17 +178,36 @@ final class Router {
         }
 
         void send(long group) {
-            Duration left = Duration.ofMillis(Math.max(1, deadlineMs - scheduler.nowMs()));
-            var unused = command
-                    ? caller.sessions()
-                            .propose(group, request, left)
-                            .whenComplete((answer, failure) -> onAnswer(
-                                    group,
-                                    answer == null ? 0 : answer.value(),
-                                    answer == null ? null : answer.data(),
-                                    failure))
-                    : caller.query(group, request, left)
-                            .whenComplete((data, failure) -> onAnswer(group, 0, data, failure));
+            long nowMs = scheduler.nowMs();
+            Duration left = Duration.ofMillis(Math.max(1, deadlineMs - nowMs));
+            if (!command) {
+                var unused = caller.query(group, request, left)
+                        .whenComplete((data, failure) -> onAnswer(group, 0, data, failure));
+                return;
+            }
+            Repairs known = repairs.get(group);
+            if (known == null || nowMs - known.seenMs > REPAIRS_VALID_MS) {
+                locate(group);
+                return;
+            }
+            Envelope.setRepairs(request, known.count);
+            var unused = caller.sessions().propose(group, request, left).whenComplete((answer, failure) -> {
+                if (failure != null) {
+                    onFailure(group, ShardCalls.cause(failure));
+                } else if (Envelope.repairsOf(answer.term()) == known.count) {
+                    if (nowMs - known.seenMs > REPAIRS_VALID_MS / 2) {
+                        repairs.replace(group, known, new Repairs(known.count, nowMs));
+                    }
+                    onAnswer(group, answer.value(), answer.data(), null);
+                } else {
+                    doubt(group);
+                    result.completeExceptionally(new FlotillaException.Unavailable(
+                            Outcome.UNKNOWN,
+                            "group " + group
+                                    + " was repaired, and may have forgotten an earlier attempt; read the key before you repeat the command",
+                            null));
+                }
+            });
         }
 
         /** Finds the owner by reads, so that waiting commands do not fill a log. */
@@ -203,7 +239,7 @@ final class Router {
             if (failure != null) {
                 onFailure(group, ShardCalls.cause(failure));
             } else if (Envelope.isRefusal(data)) {
-                obstacle = "it is in transit, or its group waits for a reconciliation";
+                obstacle = "it is in transit, or its group waits for a reconciliation; see flotilla shards";
                 pauseAndLocate(group);
             } else {
                 try {

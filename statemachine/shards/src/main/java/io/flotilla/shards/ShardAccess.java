@@ -9,9 +9,14 @@ import java.util.Map;
 record ShardAccess(ClientAccess server, KeyAccess keys) implements ClientAccess {
     private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
     private static final Map<Integer, String> ADMIN_SERVICES = Map.of(
-            Envelope.RESIZE, "flotilla.shards.resize",
-            Envelope.ACCEPT_LOSS, "flotilla.shards.accept-loss",
-            Envelope.RECONCILE, "flotilla.shards.reconcile");
+            Envelope.RESIZE,
+            "flotilla.shards.resize",
+            Envelope.ACCEPT_LOSS,
+            "flotilla.shards.accept-loss",
+            Envelope.RECONCILE,
+            "flotilla.shards.reconcile",
+            Envelope.SURVIVORS,
+            "flotilla.shards.survivors");
 
     @Override
     public void check(Request request) {
@@ -37,7 +42,7 @@ record ShardAccess(ClientAccess server, KeyAccess keys) implements ClientAccess 
         Wire.Reader in = new Wire.Reader(payload);
         int kind = read || command ? in.unsignedByte() : 0;
         if (kind == Envelope.USER && !map) {
-            byte[] key = Envelope.readKey(in);
+            byte[] key = Envelope.readHeader(in).key();
             Request inner = as(request, request.operation(), payload.slice());
             server.check(inner);
             keys.check(inner, key);

@@ -85,10 +85,12 @@ final class ShardMachine implements RocksDbStateMachine, LeaderAware {
     }
 
     private Result updatePartition(Wire.Reader in, Command command, WriteView store) throws Exception {
-        byte[] key = Envelope.readKey(in);
+        Envelope.Header header = Envelope.readHeader(in);
+        byte[] key = header.key();
         long hash = RowKeys.hash(key);
         ShardState state = shared(store);
-        if (!state.serves(hash, Envelope.repairsOf(command.term()))) {
+        int current = Envelope.repairsOf(command.term());
+        if (header.repairs() != (byte) current || !state.serves(hash, current)) {
             return Result.of(Envelope.refusal());
         }
         WriteView partition = new PartitionView.Writable(store, RowKeys.prefix(hash, key));
@@ -109,7 +111,7 @@ final class ShardMachine implements RocksDbStateMachine, LeaderAware {
     }
 
     private byte @Nullable [] lookUpPartition(Wire.Reader in, ReadView store) throws Exception {
-        byte[] key = Envelope.readKey(in);
+        byte[] key = Envelope.readHeader(in).key();
         long hash = RowKeys.hash(key);
         return shared(store).serves(hash, repairs.getAsInt())
                 ? Envelope.answer(application.lookup(in.rest(), new PartitionView(store, RowKeys.prefix(hash, key))))

@@ -35,6 +35,8 @@ final class ShardMap {
     boolean reconciling;
     /** Whether an operator has asked for it, and so has given up the groups that are missing. */
     boolean requested;
+    /** Those of the last repair of the registry that the map's leader has noticed. */
+    Survivors survivors = Survivors.unnamed(0);
     /** The number of the last move or reconciliation. */
     long number;
 
@@ -79,6 +81,7 @@ final class ShardMap {
         if (in.flag()) {
             map.move = new Move(in.number(), in.number(), new Range(in.position(), in.position()), in.flag());
         }
+        map.survivors = Survivors.read(in);
         return map;
     }
 
@@ -101,7 +104,7 @@ final class ShardMap {
             out.number(move.source).number(move.target);
             out.number(move.range.from()).number(move.range.to()).flag(move.cancelled);
         }
-        return out.toBytes();
+        return survivors.write(out).toBytes();
     }
 
     /** Whether the first start has not initialized it yet. */
@@ -111,6 +114,12 @@ final class ShardMap {
 
     boolean needsReconciliation() {
         return reconciling || repairs != reconciledRepairs;
+    }
+
+    /** From a repair of the registry until its reconciliation ends. A restored cluster has a new registry. */
+    boolean needsSurvivors() {
+        return !survivors.hostIds().isEmpty()
+                || (survivors.repairs() > 0 && survivors.repairs() != reconciledRegistryRepairs);
     }
 
     /** Whether no group can change what it owns until {@link #number} changes. */

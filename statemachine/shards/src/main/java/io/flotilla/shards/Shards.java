@@ -6,9 +6,11 @@ import io.flotilla.Outcome;
 import io.flotilla.statemachine.Result;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -162,12 +164,31 @@ public final class Shards {
      *     if the reconciliation continues
      */
     public CompletableFuture<ShardStatus> reconcile(Duration timeout) {
+        return checked(() -> reconcileWith(Poll.within(scheduler, timeout), new byte[] {Envelope.RECONCILE}));
+    }
+
+    /**
+     * Names the hosts that have kept their data, after a quorum repair of the metadata group. That repair can forget
+     * hosts, so repaired groups serve nothing until this call. The reconciliation then waits until each is up and in
+     * placement's configuration; meanwhile, another call replaces the names. <b>A forgotten host that is not named
+     * loses its keys to older copies.</b> Without such a repair, the groups only compare what they hold. A client needs
+     * the role administrator.
+     *
+     * @param hostIds at least one, and below 64 KiB together
+     * @return the status after the reconciliation. Fails with {@code DeadlineExceeded}, the obstacle and the outcome
+     *     {@code APPLIED} if that continues
+     */
+    public CompletableFuture<ShardStatus> confirmSurvivors(Collection<String> hostIds, Duration timeout) {
         return checked(() -> {
+            List<String> named = Survivors.requireValid(hostIds);
             Poll poll = Poll.within(scheduler, timeout);
-            byte[] command = {Envelope.RECONCILE};
-            return poll.until(Outcome.UNKNOWN, attempt -> caller.propose(MAP_GROUP, command, attempt))
-                    .thenAccept(ShardCalls::mapOf)
-                    .thenCompose(any -> afterChange(poll.until(Outcome.APPLIED, this::readReconciled)));
+            // The names hold for one repair, so the map's leader must notice that repair first.
+            return proposeToMap(poll, Survivors.unnamed(0).command())
+                    .thenCompose(any -> poll.until(
+                            Outcome.NOT_APPLIED, attempt -> readReconciled(attempt, ShardMap::needsSurvivors)))
+                    .thenApply(report -> new Survivors(
+                            ShardMap.decode(report.state()).survivors.repairs(), named))
+                    .thenCompose(survivors -> reconcileWith(poll, survivors.command()));
         });
     }
 
@@ -204,14 +225,28 @@ public final class Shards {
         });
     }
 
-    private CompletableFuture<ShardStatus> readReconciled(Duration timeout) {
-        ShardCalls calls = new ShardCalls(caller, timeout);
-        return calls.report(MAP_GROUP).thenCompose(report -> {
-            if (ShardMap.decode(report.state()).needsReconciliation()) {
+    private CompletableFuture<ShardMap> proposeToMap(Poll poll, byte[] command) {
+        return poll.until(Outcome.UNKNOWN, attempt -> caller.propose(MAP_GROUP, command, attempt))
+                .thenApply(ShardCalls::mapOf);
+    }
+
+    private CompletableFuture<ShardStatus> reconcileWith(Poll poll, byte[] command) {
+        return proposeToMap(poll, command)
+                .thenCompose(any -> afterChange(poll.until(
+                        Outcome.APPLIED,
+                        attempt -> readReconciled(attempt, map -> false)
+                                .thenCompose(report -> StatusReader.read(new ShardCalls(caller, attempt), report)))));
+    }
+
+    /** Fails during a reconciliation, unless that {@code needsCaller}. */
+    private CompletableFuture<Report> readReconciled(Duration timeout, Predicate<ShardMap> needsCaller) {
+        return new ShardCalls(caller, timeout).report(MAP_GROUP).thenApply(report -> {
+            ShardMap map = ShardMap.decode(report.state());
+            if (map.needsReconciliation() && !needsCaller.test(map)) {
                 throw ShardCalls.waiting("the groups are being reconciled, which needs all of them"
                         + (report.obstacle().isEmpty() ? "" : ": " + report.obstacle()));
             }
-            return StatusReader.read(calls, report);
+            return report;
         });
     }
 

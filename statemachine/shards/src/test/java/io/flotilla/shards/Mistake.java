@@ -28,7 +28,7 @@ enum Mistake {
         Wire.Reader in = new Wire.Reader(command.copyBytes());
         int kind = in.unsignedByte();
         if (this == WRITES_AFTER_GIVE && kind == Envelope.USER && Envelope.isRefusal(right.data())) {
-            byte[] key = Envelope.readKey(in);
+            byte[] key = Envelope.readHeader(in).key();
             long hash = RowKeys.hash(key);
             if (ShardState.decode(store.get(RowKeys.state())).held().at(hash) == Ranges.IN) {
                 var partition = new PartitionView.Writable(store, RowKeys.prefix(hash, key));

@@ -40,6 +40,11 @@ final class Owners {
         newest.put(group, new Newest(repairs, 0, Ranges.EMPTY, Ranges.EMPTY));
     }
 
+    Ranges servedBy(long group) {
+        Newest state = newest.get(group);
+        return state == null ? Ranges.EMPTY : state.served;
+    }
+
     void mark() {
         heldSinceMark.clear();
         newest.forEach((group, its) -> heldSinceMark.put(group, its.held));

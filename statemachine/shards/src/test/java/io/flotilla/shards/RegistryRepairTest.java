@@ -146,10 +146,15 @@ class RegistryRepairTest extends ShardFaults {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, 0", "false, 0", "true, 800"})
-    void failedCreationIsDestroyedAndBlocksNoRepair(boolean ofMap, int lostAfterMs) {
+    @CsvSource({"true, 0, false", "false, 0, false", "true, 800, false", "true, 800, true"})
+    void failedCreationIsDestroyedAndBlocksNoRepair(boolean ofMap, int lostAfterMs, boolean repairedEarlier) {
         long repaired = ofMap ? Shards.MAP_GROUP : Placement.METADATA_GROUP;
         bootstrapOnThreeHosts();
+        if (repairedEarlier) {
+            repair("h1", group -> group == Placement.METADATA_GROUP);
+            HOSTS.forEach(cluster::start);
+            cluster.stage.runFor(60_000);
+        }
         storePins(widePinsWithThirdOn("h3", "h4"));
         cluster.stage.runFor(3_000);
         writeAllKeys();
@@ -312,6 +317,7 @@ class RegistryRepairTest extends ShardFaults {
         assertThat(host("h2").info(Placement.METADATA_GROUP).replicaRole()).isEqualTo(ReplicaRole.QUARANTINED);
         cluster.await(host("h2").groups().transferLeadership(Shards.MAP_GROUP, "h2", TIMEOUT));
 
+        cluster.await(cluster.on("h3").confirmSurvivors(HOSTS, TIMEOUT));
         assertThat(cluster.await(cluster.on("h3").resize(3, TIMEOUT)).groups()).hasSize(3);
     }
 
@@ -418,14 +424,6 @@ class RegistryRepairTest extends ShardFaults {
         List<String> three = HOSTS.subList(0, 3);
         cluster.bootstrap();
         pin(Map.of(FIRST, three, FIRST + 1, three, Shards.MAP_GROUP, three));
-    }
-
-    private void setH4(boolean leaving) {
-        PlacementConfig config = Objects.requireNonNull(host("h2").placement().cached());
-        cluster.await(host("h2")
-                .placement()
-                .update(config.withHost("h4", new PlacementConfig.Host("", "", leaving)), TIMEOUT));
-        cluster.stage.runFor(30_000);
     }
 
     private void writeAllKeys() {

@@ -40,7 +40,7 @@ class ShardCampaignTest {
                     .containsKeys("backup", "failed backup", "late step", "replica move", "repair", "repair of the map")
                     .containsKeys("lost range", "step " + Step.Cancel.KIND, "step " + Step.Retire.KIND)
                     .containsKeys("repair of the registry", "forgotten group", "hung update")
-                    .containsKeys("uncommitted creation", "missing target")
+                    .containsKeys("uncommitted creation", "missing target", "forgotten host")
                     .doesNotContainValue(0);
         }
     }

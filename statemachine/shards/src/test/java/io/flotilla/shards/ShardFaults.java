@@ -8,6 +8,7 @@ import io.flotilla.NodeHost;
 import io.flotilla.RepairPlan;
 import io.flotilla.ReplicaRole;
 import io.flotilla.StoppedHost;
+import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,6 +27,14 @@ abstract class ShardFaults {
         storePins(pins);
         cluster.stage.runFor(30_000);
         pins.forEach((group, hosts) -> assertThat(hostsOf(group)).isEqualTo(hosts));
+    }
+
+    void setH4(boolean leaving) {
+        PlacementConfig config = Objects.requireNonNull(host("h2").placement().cached());
+        cluster.await(host("h2")
+                .placement()
+                .update(config.withHost("h4", new PlacementConfig.Host("", "", leaving)), TIMEOUT));
+        cluster.stage.runFor(30_000);
     }
 
     void keepOnly(List<String> survivors) {
@@ -47,8 +56,16 @@ abstract class ShardFaults {
         return cluster.up().get(0);
     }
 
-    /** Stops all hosts, and repairs groups from their replicas on one. */
+    /** Also names that host as the only survivor, so any wait for the others rests on the configuration. */
     void repair(String survivor, LongPredicate wanted) {
+        stopAndRepair(survivor, wanted);
+        if (wanted.test(Placement.METADATA_GROUP)) {
+            cluster.confirmSurvivorsSoon(List.of(survivor));
+        }
+    }
+
+    /** Stops all hosts, and repairs groups from their replicas on one. */
+    void stopAndRepair(String survivor, LongPredicate wanted) {
         cluster.up().forEach(cluster::crash);
         List<Long> repaired = new ArrayList<>();
         try (StoppedHost host = cluster.stage.stopped(survivor)) {

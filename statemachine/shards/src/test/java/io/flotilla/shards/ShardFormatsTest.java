@@ -46,6 +46,7 @@ class ShardFormatsTest {
         }
         add("state", ShardState.decode(state().encode()).encode());
         add("map", ShardMap.decode(map().encode()).encode());
+        add("survivors", map().survivors.command());
 
         assertThat(ShardState.Role.values())
                 .extracting(Enum::name)
@@ -79,6 +80,7 @@ class ShardFormatsTest {
         map.reconciledRepairs = 3;
         map.reconciledRegistryRepairs = 13;
         map.requested = true;
+        map.survivors = new Survivors(14, List.of("a"));
         map.number = 4;
         map.wanted = 5;
         map.routes = SET;

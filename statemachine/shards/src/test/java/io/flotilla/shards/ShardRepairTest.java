@@ -4,7 +4,10 @@ import static io.flotilla.shards.Lists.bytes;
 import static io.flotilla.shards.ShardStage.HOSTS;
 import static io.flotilla.shards.ShardStage.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.statemachine.Result;
 import java.util.LinkedHashMap;
@@ -13,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,6 +36,61 @@ class ShardRepairTest extends ShardFaults {
         assertThat(cluster.await(cluster.on(cluster.up().get(0)).status(TIMEOUT))
                         .settled())
                 .isFalse();
+    }
+
+    /** The command is only in the history that the repair loses, or only in the other. Its key then moves away. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void retryAcrossARepairHasAnUnknownOutcome(boolean committed) {
+        long source = FIRST + 1;
+        cluster.bootstrap();
+        pin(Map.of(FIRST, HOSTS.subList(1, 4), source, HOSTS.subList(0, 3), Shards.MAP_GROUP, HOSTS.subList(1, 4)));
+        ShardStatus.Range range =
+                cluster.awaitSettled().groups().get(1).ranges().get(0);
+        String key = Workload.KEYS.stream()
+                .filter(each -> range.contains(bytes(each)))
+                .findFirst()
+                .orElseThrow();
+        cluster.await(host("h1").groups().transferLeadership(source, committed ? "h2" : "h1", TIMEOUT));
+        Shards client = Shards.of(cluster.client("web"), cluster.scheduler); // shares the links of h1
+        cluster.await(client.propose(bytes(key), bytes("1,"), TIMEOUT));
+        cluster.stage.runFor(100);
+        if (committed) {
+            cluster.await(host("h1").groups().stopReplica(source));
+        }
+        cluster.stage.setDelays(80);
+        long last = host("h2").info(source).lastIndex();
+        CompletableFuture<Result> retried = client.propose(bytes(key), bytes("2,"), TIMEOUT);
+        if (committed) {
+            cluster.stage.runUntil(() -> host("h2").info(source).lastIndex() > last, 5_000);
+        }
+        cluster.stage.partition(List.of("h1"), HOSTS.subList(1, 4));
+        cluster.await(cluster.on("h2").resize(1, TIMEOUT));
+
+        repair("h1", group -> group == source);
+        cluster.stage.heal();
+        HOSTS.forEach(cluster::start);
+        cluster.stage.runFor(20_000);
+
+        assertThat(cluster.read(client, key)).isEqualTo(committed ? "1,2," : "1,");
+        assertThatThrownBy(() -> cluster.await(retried))
+                .cause()
+                .isInstanceOfSatisfying(
+                        FlotillaException.class, e -> assertThat(e.outcome()).isEqualTo(Outcome.UNKNOWN));
+        cluster.await(client.propose(bytes(key), bytes("3,"), TIMEOUT));
+    }
+
+    @Test
+    void commandFromBeforeARepairIsRefusedAfterIt() {
+        cluster.await(cluster.bootstrap().on("h1").resize(1, TIMEOUT));
+        repair(hostsOf(FIRST).get(0), group -> group == FIRST);
+        HOSTS.forEach(cluster::start);
+        Shards shards = cluster.on("h1");
+        cluster.await(shards.propose(bytes("a"), bytes("1,"), TIMEOUT));
+
+        cluster.await(host("h1").propose(FIRST, Envelope.user(bytes("a"), bytes("2,")), TIMEOUT));
+
+        assertThat(cluster.read(shards, "a")).isEqualTo("1,");
     }
 
     @Test

@@ -9,9 +9,6 @@ import io.flotilla.GroupCaller;
 import io.flotilla.GroupInfo;
 import io.flotilla.GroupState;
 import io.flotilla.NodeHost;
-import io.flotilla.RepairPlan;
-import io.flotilla.StoppedHost;
-import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.WriteView;
@@ -25,18 +22,15 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
-import java.util.function.UnaryOperator;
 
 /** One seed: resizes under load, crashes, partitions, late steps, replica moves, backups and quorum repairs. */
 final class ShardRun {
-    private static final Duration SHORT = Duration.ofSeconds(5);
+    static final Duration SHORT = Duration.ofSeconds(5);
     private static final int ROUNDS = 24;
     private static final String STALE = "stale hot key";
 
@@ -141,6 +135,7 @@ final class ShardRun {
 
     private void injectFault(int round) {
         String host = pick(HOSTS);
+        RepairEpisodes repairs = new RepairEpisodes(this, cluster, stage, random, workload, owners);
         // Few seeds may hang, so they do not leave it to chance.
         switch (mayHang() && round % 6 == 0 ? 8 : random.nextInt(mayHang() ? 10 : 8)) {
             case 0, 1 -> {
@@ -152,10 +147,12 @@ final class ShardRun {
             case 3 -> moveReplicas(host);
             case 4 -> backUp();
             case 5 -> {
-                if (seed % 2 == 0 && round >= ROUNDS / 3) {
-                    repair(host);
+                if (seed % 2 == 0 && round >= ROUNDS / 3 && random.nextInt(3) == 0) {
+                    repairs.forgetHost(host);
+                } else if (seed % 2 == 0 && round >= ROUNDS / 3) {
+                    repairs.repair(host);
                 } else if (seed % 2 == 1) {
-                    repairRegistry(host);
+                    repairs.repairRegistry(host);
                 }
             }
             case 8, 9 -> hang(host);
@@ -191,7 +188,10 @@ final class ShardRun {
             count("hung update");
         }
         byte[] bytes = command.copyBytes();
-        boolean step = bytes[0] != Envelope.USER && bytes[0] != Envelope.RESIZE && bytes[0] != Envelope.ACCEPT_LOSS;
+        boolean step = bytes[0] != Envelope.USER
+                && bytes[0] != Envelope.RESIZE
+                && bytes[0] != Envelope.ACCEPT_LOSS
+                && bytes[0] != Envelope.SURVIVORS;
         boolean stalls = step && new SplittableRandom(seed + 31 * group + 1_000_003 * command.index()).nextInt(40) == 0;
         Sent sent = new Sent(group, bytes);
         if (step && steps.putIfAbsent(group + "/" + command.term() + "/" + command.index(), sent) == null) {
@@ -220,7 +220,7 @@ final class ShardRun {
         }
     }
 
-    private void isolate(String host) {
+    void isolate(String host) {
         stage.partition(
                 List.of(host), HOSTS.stream().filter(id -> !id.equals(host)).toList());
         count("partition");
@@ -235,13 +235,13 @@ final class ShardRun {
         }
     }
 
-    private void heal() {
+    void heal() {
         hungGroup = 0;
         stage.heal();
         HOSTS.stream().filter(id -> !cluster.up().contains(id)).forEach(this::start);
     }
 
-    private void start(String id) {
+    void start(String id) {
         cluster.start(id);
         routers.put(id, cluster.on(id));
     }
@@ -261,7 +261,7 @@ final class ShardRun {
     }
 
     /** Reads the groups one after another. Some backups are so slow that their suspension ends. */
-    private void backUp() {
+    void backUp() {
         String id = pick(cluster.up());
         NodeHost host = stage.host(id);
         long startMs = stage.nowMs();
@@ -301,182 +301,13 @@ final class ShardRun {
         }
     }
 
-    /** Cuts a host off during a resize, and then repairs some of its groups there, which undoes all that it missed. */
-    private void repair(String survivor) {
-        heal();
-        stage.runFor(3_000);
-        var unused = cluster.on(survivor).startResize(1 + random.nextInt(6), SHORT);
-        stage.runFor(random.nextInt(500));
-        long safeMs = stage.nowMs();
-        owners.mark();
-        TreeSet<Long> chosen = new TreeSet<>();
-        for (long group : shardGroupsOf(stage.host(survivor))) {
-            if (random.nextBoolean() && isCaughtUp(stage.host(survivor), group)) {
-                chosen.add(group);
-            }
-        }
-        if (chosen.contains(Shards.MAP_GROUP) && random.nextInt(3) > 0) {
-            chosen.add(Placement.METADATA_GROUP);
-        }
-        isolate(survivor);
-        stage.runFor(random.nextInt(6_000));
-        workload.repaired = true;
-        stopAndRepair(survivor, chosen);
-        for (Workload.Append append : workload.appends) {
-            long hash = RowKeys.hash(Lists.bytes(append.key));
-            append.mayBeLost |=
-                    append.ackedMs >= safeMs && chosen.stream().anyMatch(group -> owners.hasHeldSinceMark(group, hash));
-        }
-        heal();
-        acceptLoss(chosen);
-    }
-
-    /**
-     * Repairs only the registry, from a replica that has missed the creation of a group. That group's only host starts
-     * late. Before that, a backup is taken, or the host is thought to be lost. Nothing may be lost.
-     */
-    private void repairRegistry(String survivor) {
-        heal();
-        ShardStatus before = cluster.awaitSettled();
-        String late = pick(HOSTS.stream().filter(id -> !id.equals(survivor)).toList());
-        long next = cluster.await(new ShardCalls(stage.host(late), TIMEOUT).map()).lastGroup + 1;
-        int groups = before.groups().size() + 1;
-        boolean interrupted = random.nextBoolean() && interruptCreation(survivor, next, groups);
-        isolate(survivor);
-        stage.runFor(3_000);
-        configure(late, config -> config.withPins(Map.of(next, List.of(late))));
-        var unused = cluster.on(late).startResize(groups, SHORT);
-        stage.runUntil(() -> shardGroupsOf(stage.host(late)).contains(next), 10_000);
-        boolean removed = random.nextBoolean();
-        if (removed) {
-            stage.runUntil(() -> history.get(history.size() - 1).isTake(next), 10_000);
-        }
-        stage.runFor(random.nextInt(1 << random.nextInt(removed ? 8 : 14)));
-        Set<Long> chosen = new TreeSet<>(Set.of(Placement.METADATA_GROUP));
-        boolean forgotten = HOSTS.stream()
-                .filter(id -> shardGroupsOf(stage.host(id)).contains(next))
-                .toList()
-                .equals(List.of(late));
-        stopAndRepair(survivor, chosen);
-        stage.heal();
-        HOSTS.stream().filter(id -> !id.equals(late)).forEach(this::start);
-        configure(survivor, config -> withHost(config.withPins(Map.of()), late, removed));
-        stage.runFor(random.nextInt(8_000));
-        if (!removed) {
-            backUp();
-        } else if (reconcileUnasked(survivor).contains("no known server has")) {
-            count("missing target");
-        }
-        if (forgotten && !chosen.isEmpty()) {
-            count(interrupted ? "uncommitted creation" : "forgotten group");
-            assertThat(cluster.up())
-                    .as("group %s is not created twice", next)
-                    .noneMatch(id -> shardGroupsOf(stage.host(id)).contains(next));
-        }
-        heal();
-        for (int attempt = 0; !configure(survivor, config -> withHost(config, late, false)); attempt++) {
-            assertThat(attempt).as("attempts to add %s again", late).isLessThan(60);
-            stage.runFor(1_000);
-        }
-        stage.runFor(5_000); // a group that was thought to be lost registers itself
-        assertThat(cluster.awaitSettled().lost()).isEmpty();
-    }
-
-    /** Starts a reconciliation as a repaired group would, and returns what it waits for. */
-    private String reconcileUnasked(String id) {
-        ShardCalls calls = new ShardCalls(stage.host(id), SHORT);
-        var unused = calls.map().thenCompose(map -> calls.change(map, next -> next.reconciling = true));
-        stage.runFor(8_000);
-        return cluster.await(
-                calls.report(Shards.MAP_GROUP).thenApply(Report::obstacle).exceptionally(failure -> ""));
-    }
-
-    /** Runs until this host, as the registry's leader, has appended the creation of a group on itself. */
-    private boolean interruptCreation(String id, long group, int groups) {
-        NodeHost host = stage.host(id);
-        long registry = Placement.METADATA_GROUP;
-        if (!configure(id, config -> config.withPins(Map.of(group, List.of(id))))
-                || !cluster.await(host.groups()
-                        .transferLeadership(registry, id, SHORT)
-                        .handle((done, failure) -> failure == null))) {
-            return false;
-        }
-        stage.runFor(2_000);
-        if (!host.groups().hasActiveVoter(registry)) {
-            return false;
-        }
-        long last = host.info(registry).lastIndex();
-        var unused = cluster.on(id).startResize(groups, SHORT);
-        return stage.runUntil(() -> host.info(registry).lastIndex() > last, 5_000);
-    }
-
-    private static PlacementConfig withHost(PlacementConfig config, String id, boolean leaving) {
-        return config.withHost(id, new PlacementConfig.Host("", "", leaving));
-    }
-
-    /** Leaves in {@code chosen} the groups that could be repaired. */
-    private void stopAndRepair(String survivor, Set<Long> chosen) {
+    void stopAll() {
         HOSTS.forEach(cluster::crash);
         HOSTS.forEach(routers::remove);
-        try (StoppedHost host = stage.stopped(survivor)) {
-            List<RepairPlan> plans = host.plans().stream()
-                    .filter(plan -> chosen.contains(plan.groupId()) && plan.obstacle() == null)
-                    .toList();
-            chosen.retainAll(plans.stream().map(RepairPlan::groupId).toList());
-            for (RepairPlan plan : plans) {
-                host.repair(plan);
-                if (plan.groupId() == Placement.METADATA_GROUP) {
-                    count("repair of the registry");
-                    continue;
-                }
-                owners.onRepair(plan.groupId(), Envelope.repairsOf(plan.lastTerm()) + 1);
-                count(plan.groupId() == Shards.MAP_GROUP ? "repair of the map" : "repair");
-            }
-        }
-        for (String other : HOSTS.stream().filter(id -> !id.equals(survivor)).toList()) {
-            try (StoppedHost host = stage.stopped(other)) {
-                host.plans().stream()
-                        .map(RepairPlan::groupId)
-                        .filter(chosen::contains)
-                        .forEach(host::discard);
-            }
-        }
     }
 
-    /** Returns whether the change is known to be stored. */
-    private boolean configure(String through, UnaryOperator<PlacementConfig> change) {
-        Placement placement = stage.host(through).placement();
-        return cluster.await(placement
-                .read(SHORT)
-                .thenCompose(config -> placement.update(change.apply(Objects.requireNonNull(config)), SHORT))
-                .handle((done, failure) -> failure == null));
-    }
-
-    private boolean isCaughtUp(NodeHost host, long group) {
-        try {
-            cluster.await(host.read(group, new byte[] {Envelope.STATE}, SHORT));
-            return true;
-        } catch (CompletionException e) {
-            return false;
-        }
-    }
-
-    /** Only what a repaired group has held may be reported as lost. */
-    private void acceptLoss(Set<Long> repaired) {
-        ShardStatus status = cluster.awaitSettled();
-        for (Workload.Append append : workload.appends) {
-            byte[] key = Lists.bytes(append.key);
-            if (status.lost().stream().anyMatch(range -> range.contains(key))) {
-                assertThat(repaired)
-                        .as("why %s is lost", append.key)
-                        .anyMatch(group -> owners.hasHeldSinceMark(group, RowKeys.hash(key)));
-                append.mayBeLost = true;
-            }
-        }
-        if (!status.lost().isEmpty()) {
-            count("lost range");
-            cluster.await(cluster.on("h1").acceptLoss(status.lost(), TIMEOUT));
-        }
+    boolean hasJustTaken(long target) {
+        return history.get(history.size() - 1).isTake(target);
     }
 
     private void audit(int groups) {
@@ -505,18 +336,18 @@ final class ShardRun {
                 .count());
     }
 
-    private static List<Long> shardGroupsOf(NodeHost host) {
+    static List<Long> shardGroupsOf(NodeHost host) {
         return host.info().groups().stream()
                 .map(GroupInfo::groupId)
                 .filter(id -> id == Shards.MAP_GROUP || Shards.isShard(id))
                 .toList();
     }
 
-    private <T> T pick(List<T> choices) {
+    <T> T pick(List<T> choices) {
         return choices.get(random.nextInt(choices.size()));
     }
 
-    private void count(String situation) {
+    void count(String situation) {
         reached.merge(situation, 1, Integer::sum);
     }
 }

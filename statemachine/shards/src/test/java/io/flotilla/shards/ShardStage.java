@@ -141,6 +141,22 @@ final class ShardStage {
                 .client();
     }
 
+    /** Names the survivors in the background, as early as the first of them can. */
+    void confirmSurvivorsSoon(List<String> survivors) {
+        String id = survivors.get(0);
+        Runnable retry = () -> scheduler.schedule(10, () -> confirmSurvivorsSoon(survivors));
+        if (!running.containsKey(id)) {
+            retry.run();
+            return;
+        }
+        ShardService own = service(id);
+        var unused = on(id).confirmSurvivors(survivors, Duration.ofSeconds(20)).whenComplete((done, failure) -> {
+            if (failure != null && own.equals(running.get(id))) {
+                retry.run();
+            }
+        });
+    }
+
     ShardStatus awaitSettled() {
         ShardStatus status = await(on(up().get(0)).status(TIMEOUT));
         for (long endMs = stage.nowMs() + 5 * TIMEOUT.toMillis(); !status.settled() || hasSilentGroup(status); ) {

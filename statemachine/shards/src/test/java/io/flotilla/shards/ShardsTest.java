@@ -72,6 +72,9 @@ class ShardsTest {
                 shards.keys(new byte[] {7}, 10, TIMEOUT),
                 shards.keys(null, 0, TIMEOUT),
                 shards.resize(0, TIMEOUT),
+                shards.confirmSurvivors(List.of(), TIMEOUT),
+                shards.confirmSurvivors(List.of("h1", ""), TIMEOUT),
+                shards.confirmSurvivors(List.of("h".repeat(70_000)), TIMEOUT),
                 shards.resize(1_025, TIMEOUT))) {
             assertThatThrownBy(() -> call.getNow(null)).hasCauseInstanceOf(FlotillaException.InvalidRequest.class);
         }
@@ -126,6 +129,7 @@ class ShardsTest {
                 shards.read(bytes("ab"), new byte[0], TIMEOUT),
                 shards.keys(null, 1, TIMEOUT),
                 shards.resize(3, TIMEOUT),
+                shards.confirmSurvivors(List.of("h1"), TIMEOUT),
                 web.nextIndex(FIRST, TIMEOUT),
                 web.query(FIRST, new byte[] {Envelope.PAGE}, TIMEOUT),
                 web.propose(FIRST, new Step.Fence(99).encode(), TIMEOUT),

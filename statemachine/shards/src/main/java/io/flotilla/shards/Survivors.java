@@ -1,0 +1,67 @@
+package io.flotilla.shards;
+
+import io.flotilla.FlotillaException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.TreeSet;
+
+/**
+ * The hosts that have kept their data through a repair of the {@link Registry}. The repair can roll back the list of
+ * hosts, so only the operator knows them all.
+ *
+ * @param repairs the registry's repair count
+ * @param hostIds empty until the operator names them, and after the {@link Reconciliation}
+ */
+record Survivors(int repairs, List<String> hostIds) {
+    /** Keeps the map far below the size of a command. */
+    static final int MAX_BYTES = 65_536;
+
+    static Survivors unnamed(int repairs) {
+        return new Survivors(repairs, List.of());
+    }
+
+    /** Returns a sorted copy. */
+    static List<String> requireValid(Collection<String> hostIds) {
+        List<String> sorted = List.copyOf(new TreeSet<>(hostIds));
+        if (sorted.isEmpty() || sorted.contains("")) {
+            throw new FlotillaException.InvalidRequest(
+                    "the survivors are " + sorted + "; name at least one, and no empty id");
+        }
+        Shards.requireWithin("the bytes of the survivors' ids", new Survivors(0, sorted).command().length, MAX_BYTES);
+        return sorted;
+    }
+
+    static Survivors read(Wire.Reader in) {
+        int repairs = in.count();
+        List<String> hostIds = new ArrayList<>();
+        for (long left = in.number(0, MAX_BYTES); left > 0; left--) {
+            hostIds.add(in.text());
+        }
+        return new Survivors(repairs, hostIds);
+    }
+
+    Wire.Writer write(Wire.Writer out) {
+        out.number(repairs).number(hostIds.size());
+        hostIds.forEach(out::text);
+        return out;
+    }
+
+    byte[] command() {
+        return write(new Wire.Writer(Envelope.SURVIVORS)).toBytes();
+    }
+
+    /** Throws until they are named, and each has reported its replicas. */
+    void requireIn(Census census) {
+        if (hostIds.isEmpty()) {
+            throw ShardCalls.waiting("the repaired metadata group may have forgotten servers;"
+                    + " name all that have kept their data with flotilla shards --survivors");
+        }
+        for (String id : hostIds) {
+            if (!census.upHosts().contains(id)) {
+                throw ShardCalls.waiting("survivor " + id + " is down, or is not in the cluster's configuration;"
+                        + " start it, or name the survivors again");
+            }
+        }
+    }
+}
