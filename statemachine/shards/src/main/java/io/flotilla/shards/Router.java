@@ -31,8 +31,6 @@ final class Router {
     private static final long MAX_WAITING_BYTES =
             Math.min(128 << 20, Runtime.getRuntime().maxMemory() / 8);
     private static final int CALL_BYTES = 512;
-    /** An outdated repair count fails a command. So it is read again after a pause long enough for a repair. */
-    private static final long REPAIRS_VALID_MS = 60_000;
 
     private final GroupCaller caller;
     private final ShardScheduler scheduler;
@@ -41,13 +39,11 @@ final class Router {
     private final Map<Long, CompletableFuture<Hint>> reads = new HashMap<>();
 
     /** The last known repair count of each group. */
-    private final Map<Long, Repairs> repairs = new ConcurrentHashMap<>();
+    private final Map<Long, Integer> repairs = new ConcurrentHashMap<>();
 
     private final AtomicLong waitingBytes = new AtomicLong();
     /** The group of each hash. It is negated while it is in doubt, and is then asked before it gets a request. */
     private volatile Ranges routes = Ranges.EMPTY;
-
-    private record Repairs(int count, long seenMs) {}
 
     /** What a group or the map says about a hash. */
     private interface Hint {
@@ -136,7 +132,7 @@ final class Router {
 
     private synchronized Hint learn(long group, ShardState state) {
         if (state.repairs >= 0) { // a host that is starting does not know it
-            repairs.put(group, new Repairs(state.repairs, scheduler.nowMs()));
+            repairs.put(group, state.repairs);
         }
         Ranges doubted = routes.with(routes.of(group), -group);
         routes = state.isReconciled() ? doubted.with(state.owned.of(Ranges.IN), group) : doubted;
@@ -178,26 +174,22 @@ final class Router {
         }
 
         void send(long group) {
-            long nowMs = scheduler.nowMs();
-            Duration left = Duration.ofMillis(Math.max(1, deadlineMs - nowMs));
+            Duration left = Duration.ofMillis(Math.max(1, deadlineMs - scheduler.nowMs()));
             if (!command) {
                 var unused = caller.query(group, request, left)
                         .whenComplete((data, failure) -> onAnswer(group, 0, data, failure));
                 return;
             }
-            Repairs known = repairs.get(group);
-            if (known == null || nowMs - known.seenMs > REPAIRS_VALID_MS) {
+            Integer known = repairs.get(group);
+            if (known == null) {
                 locate(group);
                 return;
             }
-            Envelope.setRepairs(request, known.count);
+            Envelope.setRepairs(request, known);
             var unused = caller.sessions().propose(group, request, left).whenComplete((answer, failure) -> {
                 if (failure != null) {
                     onFailure(group, ShardCalls.cause(failure));
-                } else if (Envelope.repairsOf(answer.term()) == known.count) {
-                    if (nowMs - known.seenMs > REPAIRS_VALID_MS / 2) {
-                        repairs.replace(group, known, new Repairs(known.count, nowMs));
-                    }
+                } else if (Envelope.repairsOf(answer.term()) == known) {
                     onAnswer(group, answer.value(), answer.data(), null);
                 } else {
                     doubt(group);
@@ -239,7 +231,7 @@ final class Router {
             if (failure != null) {
                 onFailure(group, ShardCalls.cause(failure));
             } else if (Envelope.isRefusal(data)) {
-                obstacle = "it is in transit, or its group waits for a reconciliation; see flotilla shards";
+                obstacle = "it is in transit, or its group waits for a reconciliation";
                 pauseAndLocate(group);
             } else {
                 try {
@@ -310,7 +302,9 @@ final class Router {
 
         private void expire() {
             result.completeExceptionally(new FlotillaException.DeadlineExceeded(
-                    Outcome.NOT_APPLIED, "the key with the hash " + hash + " was not served in time: " + obstacle));
+                    Outcome.NOT_APPLIED,
+                    "the key with the hash " + hash + " was not served in time: " + obstacle
+                            + "; see flotilla shards"));
         }
     }
 }

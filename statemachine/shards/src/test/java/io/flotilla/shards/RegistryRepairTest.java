@@ -274,7 +274,14 @@ class RegistryRepairTest extends ShardFaults {
         cluster.stage.runFor(10_000);
 
         assertThat(hostsOf(THIRD)).isEmpty();
-        Workload.KEYS.forEach(key -> cluster.await(client.propose(bytes(key), bytes("1,"), TIMEOUT)));
+        // The client learns of each group's repair from one failed command, which must have no effect.
+        int failed = 0;
+        for (String key : Workload.KEYS) {
+            while (cluster.await(
+                    client.propose(bytes(key), bytes("1,"), TIMEOUT).handle((done, failure) -> failure != null))) {
+                assertThat(++failed).isLessThanOrEqualTo(repairsAll ? 2 : 0);
+            }
+        }
         checkAllKeys();
     }
 
