@@ -73,7 +73,8 @@ public final class MoveProgress {
         List<ClusterView.Group> held =
                 groupsWith(view, replica -> replica.hostId().equals(host));
         if (held.isEmpty()) {
-            return "no group reports a replica on it; waiting for the metadata group to remove it from the configuration";
+            return "no group reports a replica on it; waiting for the metadata group to remove it from the configuration"
+                    + "; if this lasts, the cluster's status says why";
         }
         String left = "it is still a member of " + held.size() + " groups; ";
         String obstacle = obstacle(config, held);

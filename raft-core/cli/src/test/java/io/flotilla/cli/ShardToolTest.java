@@ -138,8 +138,11 @@ class ShardToolTest {
 
             await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(run(tool, 1, "shards")).contains("--survivors"));
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(run(tool, 1, "status")).contains("see flotilla shards"));
             run(tool, 2, "shards", "--survivors=");
             assertThat(run(tool, 0, "shards", "--survivors=a")).contains("No problems.");
+            run(tool, 0, "status", "--wait", "--timeout=1m");
 
             assertThat(shards.read(keyOf(1), new byte[0], TIMEOUT).join()).isEqualTo(valueOf(1));
         }

@@ -3,6 +3,7 @@ package io.flotilla.server;
 import io.flotilla.ClientAccess;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +25,14 @@ public interface ServerExtension {
 
     /** Called once when the host is open, before any replica starts. Register calls here. */
     default void start(ClusterServer server) {}
+
+    /**
+     * Returns a line for each problem that needs an operator, for the cluster's status. It must not block, and may be
+     * called before {@link #start}. An exception is reported as a problem.
+     */
+    default List<String> problems() {
+        return List.of();
+    }
 
     /** Called once before the host closes, if {@link #start} has returned. */
     default void stop() {}

@@ -8,6 +8,7 @@ import io.flotilla.server.ServerExtension;
 import io.flotilla.server.ServerSettings;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -57,6 +58,11 @@ public final class ShardServer implements ServerExtension {
     public void start(ClusterServer server) {
         service.attach(server.host());
         createMapWhenReady(server);
+    }
+
+    @Override
+    public List<String> problems() {
+        return service.problems();
     }
 
     @Override

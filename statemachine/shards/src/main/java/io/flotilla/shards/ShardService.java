@@ -4,10 +4,12 @@ import io.flotilla.ClientAccess;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
+import io.flotilla.ReplicaRole;
 import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -139,6 +141,24 @@ public final class ShardService implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
+    }
+
+    /** What the shards need from an operator. Only the map's leader says it, and no group wakes up. */
+    List<String> problems() {
+        ShardMap map;
+        try {
+            if (host().info(Shards.MAP_GROUP).replicaRole() != ReplicaRole.LEADER) {
+                return List.of();
+            }
+            map = ShardMap.decode(
+                    Envelope.open((byte[]) host().staleRead(Shards.MAP_GROUP, new byte[] {Envelope.STATE})));
+        } catch (FlotillaException e) {
+            return List.of(); // this host has no replica of the map in service
+        }
+        if (map.needsReconciliation()) {
+            return List.of("the shards are being reconciled; if this lasts, see flotilla shards");
+        }
+        return map.lost().isEmpty() ? List.of() : List.of("the shards have lost keys; see flotilla shards");
     }
 
     void attach(NodeHost openHost) {
