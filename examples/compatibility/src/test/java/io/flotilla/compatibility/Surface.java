@@ -83,11 +83,6 @@ enum Surface {
         Collection<Class<?>> types() throws IOException {
             return publicTypes(ClusterServer.class, "io.flotilla.server");
         }
-
-        @Override
-        boolean isReleased() {
-            return false;
-        }
     },
 
     /** Routing by key, and resizing. */
@@ -95,11 +90,6 @@ enum Surface {
         @Override
         Collection<Class<?>> types() throws IOException {
             return publicTypes(Shards.class, "io.flotilla.shards");
-        }
-
-        @Override
-        boolean isReleased() {
-            return false;
         }
     },
 

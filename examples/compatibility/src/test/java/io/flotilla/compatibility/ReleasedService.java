@@ -1,0 +1,86 @@
+package io.flotilla.compatibility;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.flotilla.ClusterClient;
+import io.flotilla.rocksdb.ReadView;
+import io.flotilla.rocksdb.RocksDbStores;
+import io.flotilla.rocksdb.WriteView;
+import io.flotilla.server.ClusterServer;
+import io.flotilla.server.ServerSettings;
+import io.flotilla.shards.PartitionCommand;
+import io.flotilla.shards.PartitionMachine;
+import io.flotilla.shards.ShardServer;
+import io.flotilla.shards.ShardService;
+import io.flotilla.statemachine.Result;
+import io.flotilla.transport.NettyTransport;
+import io.flotilla.transport.NettyTransportConfig;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+
+/** The sharded service that wrote the sample of release 0.7. The data records its loopback ports. */
+final class ReleasedService implements AutoCloseable {
+    static final Duration TIMEOUT = Duration.ofSeconds(60);
+    static final int VERSION = 2;
+
+    private static final Map<String, String> MEMBERS =
+            Map.of("a", "127.0.0.1:27630", "b", "127.0.0.1:27631", "c", "127.0.0.1:27632");
+
+    final List<ServerSettings> settings;
+    final ClusterClient client;
+
+    private final List<RocksDbStores> stores = new ArrayList<>();
+    private final List<ClusterServer> servers = new ArrayList<>();
+
+    /** Stores each command under its revision, so a read shows their order and any repetition. */
+    private static final class Journal implements PartitionMachine {
+        @Override
+        public Result update(PartitionCommand command, WriteView rows) {
+            rows.put(ByteBuffer.allocate(Long.BYTES).putLong(command.revision()).array(), command.payload());
+            return Result.NONE;
+        }
+
+        @Override
+        public byte[] lookup(byte[] query, ReadView rows) {
+            return rows.scan(new byte[0], null, 100).stream()
+                    .map(row -> new String(row.value(), UTF_8))
+                    .collect(Collectors.joining(" "))
+                    .getBytes(UTF_8);
+        }
+    }
+
+    ReleasedService(Path root, String deployment) {
+        settings = MEMBERS.keySet().stream()
+                .map(id -> ServerSettings.builder(root.resolve(deployment).resolve(id))
+                        .deployment(deployment)
+                        .id(id)
+                        .initialMembers(MEMBERS)
+                        .build())
+                .toList();
+        client = ClusterClient.connect(
+                deployment, List.copyOf(MEMBERS.values()), NettyTransport.factory(NettyTransportConfig.loopback()));
+    }
+
+    void start() {
+        for (ServerSettings each : settings) {
+            RocksDbStores own = new RocksDbStores(each.stateDirectory(), 16 << 20);
+            stores.add(own);
+            servers.add(ShardServer.builder(each, new ShardService(own, Journal::new, 3))
+                    .host(config -> config.applicationVersion(VERSION))
+                    .start());
+        }
+        servers.forEach(server -> server.ready(TIMEOUT).join());
+    }
+
+    @Override
+    public void close() {
+        client.close();
+        servers.parallelStream().forEach(ClusterServer::close);
+        stores.forEach(RocksDbStores::close);
+    }
+}
