@@ -13,12 +13,12 @@
   <modules>
     <module>statemachine</module>
     <module>statemachine/rocksdb</module>
-    <module>statemachine/shards</module>
     <module>raft-core</module>
     <module>raft-core/bom</module>
     <module>raft-core/micrometer</module>
     <module>raft-core/testkit</module>
     <module>raft-core/server</module>
+    <module>raft-core/shards</module>
     <module>raft-core/cli</module>
     <module>raft-logdb</module>
     <module>raft-transport</module>
