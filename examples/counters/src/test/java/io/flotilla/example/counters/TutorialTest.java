@@ -40,7 +40,7 @@ class TutorialTest {
 
     @Test
     void tutorialShowsTheWholeSources() throws IOException {
-        assertThat(blocks("raft-core/docs/tutorial.md", "java")).containsExactly(source("Counters"), source("Count"));
+        assertThat(blocks("raft-core/docs/start/tutorial.md", "java")).containsExactly(source("Counters"), source("Count"));
     }
 
     @Test
@@ -80,14 +80,14 @@ class TutorialTest {
         }
         assertThat(process.exitValue()).as("%s", Files.readString(output)).isZero();
         List<String> expected = new ArrayList<>();
-        blocks("raft-core/docs/tutorial.md", "text")
+        blocks("raft-core/docs/start/tutorial.md", "text")
                 .forEach(block -> expected.addAll(block.lines().toList()));
         assertThat(Files.readAllLines(output)).containsSubsequence(expected);
     }
 
     private static String script() throws IOException {
         StringBuilder script = new StringBuilder(MAVEN).append("trap 'kill -KILL $(jobs -p) || true' EXIT\n");
-        String page = Files.readString(ROOT.resolve("raft-core/docs/tutorial.md"));
+        String page = Files.readString(ROOT.resolve("raft-core/docs/start/tutorial.md"));
         List<Integer> ports = Ports.nonEphemeral(4);
         for (int i = 0; i < ports.size(); i++) {
             page = page.replace(":" + (FIRST_PORT + i), ":" + ports.get(i));

@@ -38,10 +38,10 @@ class ManualTest extends DirectoryStateMachineContract {
                 sources.append(withoutSpace(Files.readString(file)));
             }
         }
-        String page = Files.readString(Path.of("../../raft-core/docs/directories.md"))
-                + Files.readString(Path.of("../../raft-core/docs/rocksdb.md"))
-                + Files.readString(Path.of("../../raft-core/docs/server.md"))
-                + Files.readString(Path.of("../../raft-core/docs/shards.md"));
+        String page = Files.readString(Path.of("../../raft-core/docs/embed/directories.md"))
+                + Files.readString(Path.of("../../raft-core/docs/build/rocksdb.md"))
+                + Files.readString(Path.of("../../raft-core/docs/build/server.md"))
+                + Files.readString(Path.of("../../raft-core/docs/build/shards.md"));
 
         assertThat(Pattern.compile("(?s)```java\n(.*?)```").matcher(page).results())
                 .isNotEmpty()
