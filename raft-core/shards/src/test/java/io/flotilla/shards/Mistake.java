@@ -4,27 +4,114 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupCaller;
 import io.flotilla.Outcome;
 import io.flotilla.client.ManagedSessions;
+import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.Result;
 import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** A broken rule, planted from outside the module, which the campaign must find. */
 enum Mistake {
-    NONE,
+    NONE("", 0),
     /** A source applies commands to what it has given, until it drops that. */
-    WRITES_AFTER_GIVE,
+    WRITES_AFTER_GIVE("nothing is lost", 1),
     /** A target stores a page whatever its cursor. */
-    TAKE_IGNORES_CURSOR,
+    TAKE_IGNORES_CURSOR("nothing is lost", 1),
     /** The router takes an unknown outcome for a refusal. */
-    REROUTES_UNKNOWN,
+    REROUTES_UNKNOWN("nothing is repeated", 1),
+    /** A group rejects some commands after it has applied them. */
+    REJECTS_APPLIED("nothing that was refused is applied", 1),
     /** A backup counts although the shards have changed. */
-    BACKUP_IS_NOT_CHECKED;
+    BACKUP_IS_NOT_CHECKED("a backup", 1),
+    /** A source still owns what it has given. */
+    GIVE_KEEPS_OWNERSHIP("one owner", 1),
+    /** A repaired group keeps the hashes that another has won. */
+    RESOLVE_KEEPS_OWNERSHIP("one owner", 8),
+    /** A group answers queries for keys that it does not own. */
+    READS_IGNORE_OWNERSHIP("linearizable from the start", 1),
+    /** A repaired group answers queries before it is reconciled. */
+    READS_IGNORE_REPAIR("linearizable after repair", 6),
+    /** A page of a listing lacks its keys. */
+    LISTING_SKIPS_KEYS("a listing lacks", 1),
+    /** A page of a listing has its keys twice. */
+    LISTING_REPEATS_KEYS("a listing has a key twice", 1),
+    /** A source keeps a row in the range that it has dropped. */
+    DROP_LEAVES_A_ROW("are its own", 1);
 
-    /** Returns the result of a command in a group with keys, given the right one. */
-    Result afterUpdate(Command command, WriteView store, Result right) {
+    /** A part of the message of the check that must fail. */
+    final String invariant;
+    /** A seed on which it fails. */
+    final long seed;
+
+    Mistake(String invariant, long seed) {
+        this.invariant = invariant;
+        this.seed = seed;
+    }
+
+    /** Runs a command in a group with keys. */
+    Result update(Command command, WriteView store, Callable<Result> update) throws Exception {
+        if (this == NONE) {
+            return update.call();
+        }
+        ShardState before = ShardState.decode(store.get(RowKeys.state()));
+        int kind = command.copyBytes()[0];
+        List<ReadView.Entry> kept = this == DROP_LEAVES_A_ROW && kind == Step.Drop.KIND
+                ? store.scan(RowKeys.start(before.purged), RowKeys.start(before.given), 1)
+                : List.of();
+        Result right = update.call();
+        kept.forEach(row -> store.put(row.key(), row.value()));
+        if ((this == GIVE_KEEPS_OWNERSHIP && kind == Step.Give.KIND)
+                || (this == RESOLVE_KEEPS_OWNERSHIP && kind == Step.Resolve.KIND)) {
+            ShardState after = ShardState.decode(store.get(RowKeys.state()));
+            after.owned = after.owned.with(before.owned.of(Ranges.IN), Ranges.IN);
+            store.put(RowKeys.state(), after.encode());
+        }
+        return this == REJECTS_APPLIED && kind == Envelope.USER && command.index() % 10 == 0
+                ? Result.of(Envelope.error("planted"))
+                : afterUpdate(command, store, right);
+    }
+
+    /** Returns the answer to a query, given the right one. */
+    @Nullable
+    Object afterLookup(long group, Object query, ReadView store, @Nullable Object right) {
+        if (this == NONE || !Shards.isShard(group) || !(right instanceof byte[] answer)) {
+            return right;
+        }
+        Wire.Reader in = new Wire.Reader((byte[]) query);
+        int kind = in.unsignedByte();
+        if (kind == Envelope.USER && Envelope.isRefusal(answer)) {
+            byte[] key = Envelope.readHeader(in).key();
+            long hash = RowKeys.hash(key);
+            boolean owns = ShardState.decode(store.get(RowKeys.state())).owned.at(hash) == Ranges.IN;
+            if (this == (owns ? READS_IGNORE_REPAIR : READS_IGNORE_OWNERSHIP)) {
+                return Envelope.answer(
+                        new Lists().lookup(in.rest(), new PartitionView(store, RowKeys.prefix(hash, key))));
+            }
+        } else if (kind == Envelope.LIST && !Envelope.isRefusal(answer)) {
+            Wire.Reader page = new Wire.Reader(Objects.requireNonNull(Envelope.open(answer)));
+            byte[] cursor =
+                    new Wire.Writer(page.unsignedByte()).bytes(page.bytes()).toBytes();
+            byte[] keys = page.rest();
+            if (this == LISTING_SKIPS_KEYS) {
+                return Envelope.answer(cursor);
+            } else if (this == LISTING_REPEATS_KEYS) {
+                return ByteBuffer.allocate(answer.length + keys.length)
+                        .put(answer)
+                        .put(keys)
+                        .array();
+            }
+        }
+        return right;
+    }
+
+    private Result afterUpdate(Command command, WriteView store, Result right) {
         Wire.Reader in = new Wire.Reader(command.copyBytes());
         int kind = in.unsignedByte();
         if (this == WRITES_AFTER_GIVE && kind == Envelope.USER && Envelope.isRefusal(right.data())) {

@@ -15,7 +15,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param onHotKey gets the hot key, if there is one, and the view: after each update, and before each lookup
  */
-record ObservedMachine(long group, RocksDbStateMachine machine, Around around, BiConsumer<byte[], ReadView> onHotKey)
+record ObservedMachine(
+        long group,
+        RocksDbStateMachine machine,
+        Around around,
+        AfterLookup afterLookup,
+        BiConsumer<byte[], ReadView> onHotKey)
         implements RocksDbStateMachine, LeaderAware {
     /** The query for the whole store, which {@link MemoryStore#decode} reads. */
     static final byte DUMP = 99;
@@ -24,6 +29,13 @@ record ObservedMachine(long group, RocksDbStateMachine machine, Around around, B
     @FunctionalInterface
     interface Around {
         Result update(long group, Command command, WriteView store, Callable<Result> update) throws Exception;
+    }
+
+    /** Returns the answer to a query, given the right one. */
+    @FunctionalInterface
+    interface AfterLookup {
+        @Nullable
+        Object answer(long group, Object query, ReadView store, @Nullable Object right);
     }
 
     @Override
@@ -38,7 +50,7 @@ record ObservedMachine(long group, RocksDbStateMachine machine, Around around, B
         showHotKey(store);
         return query instanceof byte[] bytes && bytes.length == 1 && bytes[0] == DUMP
                 ? MemoryStore.encode(store)
-                : machine.lookup(query, store);
+                : afterLookup.answer(group, query, store, machine.lookup(query, store));
     }
 
     private void showHotKey(ReadView store) {

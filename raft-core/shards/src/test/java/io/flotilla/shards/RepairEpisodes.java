@@ -43,10 +43,11 @@ record RepairEpisodes(
         }
         run.isolate(survivor);
         stage.runFor(random.nextInt(6_000));
-        workload.repaired = true;
         stopAndRepair(survivor, chosen);
+        workload.onRepair();
         allowLoss(chosen, safeMs, Ranges.EMPTY);
         run.heal();
+        readFromRepaired(survivor, chosen);
         if (chosen.contains(Placement.METADATA_GROUP)) {
             confirmSurvivors(survivor);
         }
@@ -78,11 +79,12 @@ record RepairEpisodes(
         stage.runUntil(() -> owners.servedBy(next).sizeOf(Ranges.IN) > 0, 15_000);
         stage.runFor(random.nextInt(4_000));
         Ranges kept = owners.servedBy(next);
-        workload.repaired = true;
         stopAndRepair(survivor, chosen);
+        workload.onRepair();
         allowLoss(chosen, safeMs, kept);
         stage.heal();
         HOSTS.stream().filter(id -> !id.equals(late)).forEach(run::start);
+        readFromRepaired(survivor, chosen);
         if (random.nextBoolean()) {
             var unusedEarly = cluster.on(survivor).confirmSurvivors(HOSTS, SHORT);
         }
@@ -98,6 +100,14 @@ record RepairEpisodes(
         if (forgotten && kept.sizeOf(Ranges.IN) > 0) {
             run.count("forgotten host");
         }
+    }
+
+    /** Few routers would ask a repaired group for the keys that it has given away, before it is reconciled. */
+    private void readFromRepaired(String survivor, Set<Long> repaired) {
+        NodeHost host = stage.host(survivor);
+        List<Long> groups = repaired.stream().filter(Shards::isShard).toList();
+        stage.runUntil(() -> shardGroupsOf(host).containsAll(groups), 1_000);
+        groups.forEach(group -> workload.readAllFrom(host, group));
     }
 
     /** A repair may lose later writes to what its groups held, unless a healthy group has {@code kept} them. */

@@ -1,11 +1,12 @@
 package io.flotilla.shards;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * -Dshards.rocksDbSeeds} on RocksDB.
  */
 @Tag("long")
+@Tag("virtual")
 class ShardCampaignTest {
     private static final long FIRST = Long.getLong("shards.first", 1);
     private static final int SEEDS = Integer.getInteger("shards.seeds", 20);
@@ -40,7 +42,7 @@ class ShardCampaignTest {
                     .containsKeys("backup", "failed backup", "late step", "replica move", "repair", "repair of the map")
                     .containsKeys("lost range", "step " + Step.Cancel.KIND, "step " + Step.Retire.KIND)
                     .containsKeys("repair of the registry", "forgotten group", "hung update")
-                    .containsKeys("uncommitted creation", "missing target", "forgotten host")
+                    .containsKeys("uncommitted creation", "missing target", "forgotten host", "read after a repair")
                     .doesNotContainValue(0);
         }
     }
@@ -56,12 +58,25 @@ class ShardCampaignTest {
         }
     }
 
+    /** Any change of timing can spoil a pinned seed. The campaign's own seeds must then find the mistake. */
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-    void plantedMistakeIsFound(Mistake mistake) {
-        assertThatThrownBy(() -> run(SEEDS, seed -> new ShardRun(seed, mistake)))
-                .isInstanceOf(AssertionError.class)
-                .hasMessageFindingMatch("nothing is lost|nothing is repeated|nothing that was refused|a backup");
+    void plantedMistakeBreaksItsInvariant(Mistake mistake) {
+        if (!isFound(mistake, mistake.seed)) {
+            OptionalLong seed = LongStream.range(FIRST, FIRST + SEEDS)
+                    .filter(each -> each != mistake.seed && isFound(mistake, each))
+                    .findFirst();
+            assertThat(seed)
+                    .as("a seed on which %s breaks \"%s\"", mistake, mistake.invariant)
+                    .isPresent();
+            System.out.println("pin seed " + seed.getAsLong() + " for " + mistake);
+        }
+    }
+
+    private static boolean isFound(Mistake mistake, long seed) {
+        Throwable failure = catchThrowable(() -> new ShardRun(seed, mistake).run(() -> false));
+        return failure instanceof AssertionError
+                && String.valueOf(failure.getMessage()).contains(mistake.invariant);
     }
 
     /** Runs two seeds at a time, and throws the failure of the lowest one. */

@@ -68,6 +68,7 @@ final class ShardRun {
         this.stage = cluster.stage;
         this.workload = new Workload(cluster.scheduler, random.split());
         cluster.around = this::update;
+        cluster.afterLookup = mistake::afterLookup;
     }
 
     /** Real files are slow, and their sizes can make two runs of a seed differ. */
@@ -123,6 +124,7 @@ final class ShardRun {
             stage.runFor(random.nextInt(600));
             injectFault(round);
             owners.check();
+            workload.checkCalls();
             checkHotKey();
         }
         faults = false;
@@ -204,14 +206,14 @@ final class ShardRun {
         if (stalls) {
             return Result.of(Envelope.refusal());
         }
-        Result result = update.call();
         if (group == Shards.MAP_GROUP) {
-            return result;
+            return update.call();
         }
+        Result result = mistake.update(command, store, update);
         if (step) {
             owners.onStep(group, command, ShardState.decode(store.get(RowKeys.state())));
         }
-        return mistake.afterUpdate(command, store, result);
+        return result;
     }
 
     private void resend(Sent sent) {
@@ -330,6 +332,7 @@ final class ShardRun {
         stage.runFor(2 * ShardStage.LIMITS.destroyAfterMs());
         Map<Long, GroupState> left = cluster.await(host.groups().list(TIMEOUT));
         assertThat(left).as("retired groups are destroyed").hasSize(groups + 1);
+        reached.put("read after a repair", workload.readsAfterRepair);
         reached.put("listing", workload.listings);
         reached.put("acknowledged", (int) workload.appends.stream()
                 .filter(each -> each.ackedMs < Long.MAX_VALUE)

@@ -37,6 +37,7 @@ final class ShardStage {
     final ShardScheduler scheduler = schedulerWhile(() -> true);
 
     ObservedMachine.Around around = (group, command, store, update) -> update.call();
+    ObservedMachine.AfterLookup afterLookup = (group, query, store, right) -> right;
     BiConsumer<byte[], ReadView> onHotKey = (key, view) -> {};
     BiFunction<String, ShardScheduler, ShardService> services;
     ClientAccess clients = ClientAccess.writers("web").admins("ops");
@@ -69,6 +70,7 @@ final class ShardStage {
                                 group,
                                 maker.make(group, replica),
                                 (g, command, store, update) -> around.update(g, command, store, update),
+                                afterLookup,
                                 onHotKey)),
                 Lists::new,
                 firstGroups,

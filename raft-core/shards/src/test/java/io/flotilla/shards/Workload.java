@@ -4,20 +4,21 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.GroupCaller;
 import io.flotilla.Outcome;
-import io.flotilla.history.Event;
 import io.flotilla.history.EventType;
 import io.flotilla.history.Function;
-import io.flotilla.history.HistoryBuilder;
-import io.flotilla.history.LinearizabilityChecker;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,15 +46,15 @@ final class Workload {
     }
 
     final List<Append> appends = new ArrayList<>();
-    /** Set from the first repair, which may undo acknowledged writes. */
-    boolean repaired;
 
     int listings;
+    int readsAfterRepair;
 
     private final ShardScheduler time;
     private final SplittableRandom random;
-    private final HistoryBuilder history = new HistoryBuilder();
     private final List<String> violations = new ArrayList<>();
+    private ListHistory history = new ListHistory(1, Set.of(), Set.of());
+    private int repairs;
     private long processes;
 
     Workload(ShardScheduler time, SplittableRandom random) {
@@ -67,7 +68,7 @@ final class Workload {
         if (choice == 0) {
             list(shards, null, time.nowMs(), new TreeSet<>());
         } else if (choice < 100) {
-            read(shards, key);
+            read(key, () -> shards.read(Lists.bytes(key), new byte[0], TIMEOUT));
         } else {
             append(shards, key);
         }
@@ -75,7 +76,7 @@ final class Workload {
 
     /** Checks the content of one list against the appends that were acknowledged by some time. */
     void checkList(String key, String content, long byMs, String what) {
-        List<String> items = content.isEmpty() ? List.of() : List.of(content.split("(?<=,)(?=.)", -1));
+        List<String> items = ListHistory.items(content);
         assertThat(items).as("%s of %s: nothing is repeated", what, key).doesNotHaveDuplicates();
         assertThat(items)
                 .as("%s of %s: nothing is lost", what, key)
@@ -85,11 +86,41 @@ final class Workload {
                 .containsAll(items);
     }
 
-    /** The history ends at the first repair. */
-    void checkHistory() {
+    /** Reads every key from one group, as routers with outdated maps would. */
+    void readAllFrom(GroupCaller caller, long group) {
+        for (String key : KEYS) {
+            read(
+                    key,
+                    () -> caller.query(group, Envelope.user(Lists.bytes(key), new byte[0]), TIMEOUT)
+                            .thenApply(Envelope::open)); // it throws for a refusal
+        }
+    }
+
+    /** Checks the history so far, and begins a new one. Call it while all hosts are stopped. */
+    void onRepair() {
+        checkHistory();
+        Set<String> acknowledged = new HashSet<>();
+        Set<String> undecided = new HashSet<>();
+        appends.stream()
+                .filter(each -> !each.refused)
+                .forEach(each -> (each.ackedMs < Long.MAX_VALUE ? acknowledged : undecided).add(each.item));
+        history = new ListHistory(processes + 1, acknowledged, undecided);
+        repairs++;
+    }
+
+    /** Checks the listings and the failures so far. */
+    void checkCalls() {
         assertThat(violations).isEmpty();
-        LinearizabilityChecker.Verdict verdict = new LinearizabilityChecker().check(history.build());
-        assertThat(verdict.isLinearizable()).as("linearizable: %s", verdict).isTrue();
+    }
+
+    /** Checks the history since the last repair. */
+    void checkHistory() {
+        checkCalls();
+        if (repairs == 0) {
+            history.check("from the start");
+        } else {
+            readsAfterRepair += history.check("after repair " + repairs);
+        }
     }
 
     private List<String> itemsOf(String key, Predicate<Append> wanted) {
@@ -119,16 +150,16 @@ final class Workload {
                 });
     }
 
-    private void read(Shards shards, String key) {
+    private void read(String key, Supplier<CompletableFuture<byte @Nullable []>> call) {
         long process = ++processes;
-        record(process, EventType.INVOKE, Function.READ, key, null);
-        var unused = shards.read(Lists.bytes(key), new byte[0], TIMEOUT)
+        record(process, EventType.INVOKE, Function.READ, key, "");
+        var unused = call.get()
                 .whenComplete((list, failure) -> record(
                         process,
                         failure == null ? EventType.OK : EventType.FAIL,
                         Function.READ,
                         key,
-                        list == null || list.length == 0 ? null : new String(list, UTF_8)));
+                        list == null ? "" : new String(list, UTF_8)));
     }
 
     private void list(Shards shards, byte @Nullable [] from, long startMs, Set<String> seen) {
@@ -141,18 +172,16 @@ final class Workload {
             if (page.next() != null) {
                 time.schedule(
                         random.nextInt(100), () -> list(shards, Objects.requireNonNull(page.next()), startMs, seen));
-            } else if (!repaired) {
+            } else {
                 listings++;
                 appends.stream()
-                        .filter(each -> each.ackedMs < startMs && !seen.contains(each.key))
+                        .filter(each -> each.ackedMs < startMs && !each.mayBeLost && !seen.contains(each.key))
                         .forEach(each -> violations.add("a listing lacks " + each.key));
             }
         });
     }
 
-    private void record(long process, EventType type, Function function, String key, @Nullable String value) {
-        if (!repaired) {
-            history.add(new Event(process, type, function, key, value, time.nowMs() * 1_000_000));
-        }
+    private void record(long process, EventType type, Function function, String key, String value) {
+        history.add(process, type, function, key, value, time.nowMs());
     }
 }
