@@ -2,6 +2,23 @@
  * Routes commands by key, and changes the number of groups online. Write a {@link io.flotilla.shards.PartitionMachine},
  * run it with {@link io.flotilla.shards.ShardServer}, and call it with {@link io.flotilla.shards.Shards}.
  *
+ * <p>The package has these parts. The client, and every class that it uses, needs neither RocksDB nor the server.
+ *
+ * <ul>
+ *   <li><b>Client:</b> {@code Shards}, {@code Router}, {@code StatusReader}, {@code ShardStatus}, {@code KeyPage}.
+ *   <li><b>Formats and calls that all parts share:</b> {@code Envelope}, {@code Wire}, {@code RowKeys},
+ *       {@code Ranges}, {@code ShardMap}, {@code ShardState}, {@code Report}, {@code ResizePlanner},
+ *       {@code ShardCalls}, {@code Poll}, {@code ShardScheduler}.
+ *   <li><b>State machines:</b> {@code MapMachine}, {@code ShardMachine}, {@code Step}, {@code Pages},
+ *       {@code PartitionMachine}, {@code PartitionCommand}, {@code PartitionView}.
+ *   <li><b>Drivers, which run on leaders:</b> {@code LeaderTask}, {@code MapDriver}, {@code SourceDriver},
+ *       {@code Handover}, {@code ShardLimits}.
+ *   <li><b>Repair:</b> {@code Reconciliation}, {@code Census}, {@code Registry}, {@code Registration},
+ *       {@code Survivors}, {@code Tombstones}.
+ *   <li><b>Server and access control:</b> {@code ShardServer}, {@code ShardService}, {@code ShardAccess},
+ *       {@code KeyAccess}.
+ * </ul>
+ *
  * @since 0.7
  */
 @NullMarked
