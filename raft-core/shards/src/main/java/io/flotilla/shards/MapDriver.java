@@ -64,8 +64,8 @@ final class MapDriver {
             } else if (map.suspension != 0) {
                 return expireSuspension(map);
             }
-            Move next = Planner.next(map);
-            List<Long> emptied = Planner.emptied(map);
+            Move next = ResizePlanner.next(map);
+            List<Long> emptied = ResizePlanner.emptied(map);
             if (next == null && emptied.isEmpty()) {
                 return removeRetired(map);
             }

@@ -128,7 +128,9 @@ final class ShardMap {
     }
 
     boolean isSettled() {
-        return isStill() && Planner.next(this) == null && Planner.emptied(this).isEmpty();
+        return isStill()
+                && ResizePlanner.next(this) == null
+                && ResizePlanner.emptied(this).isEmpty();
     }
 
     List<Range> lost() {

@@ -59,7 +59,7 @@ final class StatusReader {
         return new ShardStatus(
                 map.wanted,
                 settled,
-                share(Math.max(0, Planner.remaining(map) - given)),
+                share(Math.max(0, ResizePlanner.remaining(map) - given)),
                 groups,
                 move == null
                         ? null

@@ -82,7 +82,7 @@ final class BatchView extends View implements WriteView {
     }
 
     /** Stores the writes and {@code progress} atomically. */
-    void commit(WriteOptions options, Progress progress) {
+    void commit(WriteOptions options, LastApplied progress) {
         requireUsable();
         try {
             progress.addTo(writes);

@@ -21,8 +21,8 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteOptions;
 
 /**
- * One replica's RocksDB. It holds the {@link Progress} and the application's {@link Keys}. Its methods throw RocksDB's
- * errors as {@link Failures} translates them.
+ * One replica's RocksDB. It holds the {@link LastApplied} and the application's {@link Keys}. Its methods throw
+ * RocksDB's errors as {@link Failures} translates them.
  *
  * <p>Writes go to RocksDB's WAL, and {@link #sync} syncs that. The engine syncs every few seconds, so a flush for each
  * sync would fill level 0 with tiny files.
@@ -97,9 +97,9 @@ final class Database implements AutoCloseable {
         return warnings;
     }
 
-    Progress progress() {
+    LastApplied progress() {
         try {
-            return Progress.readFrom(db);
+            return LastApplied.readFrom(db);
         } catch (RocksDBException e) {
             throw Failures.of(directory, e);
         }
@@ -161,7 +161,7 @@ final class Database implements AutoCloseable {
     }
 
     /** Stores a batch's writes and its progress atomically. */
-    void commit(BatchView batch, Progress progress) {
+    void commit(BatchView batch, LastApplied progress) {
         batch.commit(unsynced, progress);
         unflushable = false;
     }

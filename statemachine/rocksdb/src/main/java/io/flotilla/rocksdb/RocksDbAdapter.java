@@ -42,7 +42,7 @@ class RocksDbAdapter implements DirectoryStateMachine {
     public final long open(Path directory, StopSignal stop) throws IOException {
         database = new Database(stores.newOptions(), directory);
         memory = stores.memtableLimit().add(database());
-        Progress progress = database().progress();
+        LastApplied progress = database().progress();
         index = progress.index();
         timeMs = progress.timeMs();
         byte[] hotKey = machine.hotKey();
@@ -83,7 +83,7 @@ class RocksDbAdapter implements DirectoryStateMachine {
     }
 
     private void commit(BatchView view, long lastIndex) {
-        database().commit(view, new Progress(lastIndex, timeMs));
+        database().commit(view, new LastApplied(lastIndex, timeMs));
         index = lastIndex;
         Objects.requireNonNull(memory).afterWrite(view);
     }

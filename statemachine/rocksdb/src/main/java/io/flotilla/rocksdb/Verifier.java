@@ -85,7 +85,7 @@ final class Verifier implements AutoCloseable {
         tables.getLiveFilesMetaData()
                 .forEach(table -> unnamed.remove(table.fileName().replace("/", "")));
         for (String name : unnamed) {
-            if (indexIn(name) > Progress.readFrom(tables).index()) {
+            if (indexIn(name) > LastApplied.readFrom(tables).index()) {
                 throw Failures.damage(directory, "the MANIFEST lacks the newer table file " + name);
             }
         }
@@ -97,8 +97,8 @@ final class Verifier implements AutoCloseable {
             reader.open(directory.resolve(table).toString());
             try (SstFileReaderIterator first = reader.newIterator(reads)) {
                 first.seekToFirst();
-                return first.isValid() && Arrays.equals(first.key(), Progress.KEY)
-                        ? Progress.atEndOf(first.value()).index()
+                return first.isValid() && Arrays.equals(first.key(), LastApplied.KEY)
+                        ? LastApplied.atEndOf(first.value()).index()
                         : 0;
             }
         } catch (RocksDBException e) {
@@ -114,7 +114,7 @@ final class Verifier implements AutoCloseable {
         options.setWalRecoveryMode(WALRecoveryMode.AbsoluteConsistency);
         try (WalSequence wal = WalSequence.readAfter(recorded);
                 RocksDB copy = RocksDB.openReadOnly(options.setWalFilter(wal), directory.toString())) {
-            long found = Objects.requireNonNullElse(wal.lastProgress(), Progress.readFrom(copy))
+            long found = Objects.requireNonNullElse(wal.lastProgress(), LastApplied.readFrom(copy))
                     .index();
             if (found != index) {
                 throw Failures.damage(directory, "the WAL ends at index " + found + " instead of " + index);

@@ -52,8 +52,8 @@ final class WalSequence extends AbstractWalFilter {
 
     /** The progress of the last batch that {@link #readAfter} has read; null if there was none. */
     @Nullable
-    Progress lastProgress() {
-        return lastBatch == null ? null : Progress.atEndOf(lastBatch);
+    LastApplied lastProgress() {
+        return lastBatch == null ? null : LastApplied.atEndOf(lastBatch);
     }
 
     @Override

@@ -48,7 +48,7 @@ class BackgroundWorkTest extends Replicas {
     private static void put(Database database, long index) {
         BatchView batch = database.newBatch();
         batch.put(Replica.key(index), Replica.noise(index, 100));
-        database.commit(batch, new Progress(index, 0));
+        database.commit(batch, new LastApplied(index, 0));
         batch.release();
     }
 

@@ -54,7 +54,7 @@ class HotKeyTest {
                 }
                 assertAgrees(batch);
                 if (random.nextInt(5) > 0) {
-                    database.commit(batch, new Progress(++index, 0));
+                    database.commit(batch, new LastApplied(++index, 0));
                 }
                 batch.release();
                 views.add(database.newSnapshot());
@@ -124,7 +124,7 @@ class HotKeyTest {
     private void commit(byte[] value) {
         BatchView batch = database.newBatch();
         write(batch, value);
-        database.commit(batch, new Progress(++index, 0));
+        database.commit(batch, new LastApplied(++index, 0));
         batch.release();
     }
 

@@ -89,7 +89,7 @@ class ViewProperties {
                     assertThat(operate(lookup.view, seed, false)).isEqualTo(operate(lookup.model, seed, false));
                 }
                 if (random.nextInt(12) > 0) {
-                    database.commit(batch, new Progress(index, 0));
+                    database.commit(batch, new LastApplied(index, 0));
                     committed = pending;
                 }
             } finally {

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-class PlannerTest {
+class ResizePlannerTest {
     private final ShardMap map = new ShardMap();
 
-    PlannerTest() {
+    ResizePlannerTest() {
         map.groups.add(++map.lastGroup);
         map.routes = Ranges.EMPTY.with(0, Ranges.END, map.lastGroup);
     }
@@ -31,9 +31,9 @@ class PlannerTest {
     /** Returns the number of hashes that have moved. */
     private long resize(int groups) {
         map.wanted = groups;
-        long expected = Planner.remaining(map);
+        long expected = ResizePlanner.remaining(map);
         long moved = 0;
-        for (ShardMap.Move move = Planner.next(map); move != null; move = Planner.next(map)) {
+        for (ShardMap.Move move = ResizePlanner.next(map); move != null; move = ResizePlanner.next(map)) {
             if (move.target() > map.lastGroup) {
                 map.groups.add(++map.lastGroup);
             }
@@ -44,7 +44,7 @@ class PlannerTest {
             map.routes = map.routes.with(move.range().from(), move.range().to(), move.target());
             moved += move.range().to() - move.range().from();
         }
-        map.groups.removeAll(Planner.emptied(map));
+        map.groups.removeAll(ResizePlanner.emptied(map));
         assertThat(moved).isEqualTo(expected);
         return moved;
     }

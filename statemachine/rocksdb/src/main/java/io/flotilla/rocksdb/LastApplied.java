@@ -6,18 +6,18 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatchWithIndex;
 
 /** The last entry that was applied, and its group time. The key {@code 0x00} holds both, as big-endian i64. */
-record Progress(long index, long timeMs) {
+record LastApplied(long index, long timeMs) {
     static final byte[] KEY = {0};
 
-    static Progress readFrom(RocksDB db) throws RocksDBException {
+    static LastApplied readFrom(RocksDB db) throws RocksDBException {
         byte[] stored = db.get(KEY);
-        return stored == null ? new Progress(0, 0) : atEndOf(stored);
+        return stored == null ? new LastApplied(0, 0) : atEndOf(stored);
     }
 
     /** Decodes the stored value, or the end of a serialized batch, whose last write is always its progress. */
-    static Progress atEndOf(byte[] bytes) {
+    static LastApplied atEndOf(byte[] bytes) {
         ByteBuffer fields = ByteBuffer.wrap(bytes).position(bytes.length - 2 * Long.BYTES);
-        return new Progress(fields.getLong(), fields.getLong());
+        return new LastApplied(fields.getLong(), fields.getLong());
     }
 
     void addTo(WriteBatchWithIndex batch) throws RocksDBException {

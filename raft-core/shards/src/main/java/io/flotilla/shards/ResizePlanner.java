@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * Chooses the moves of a resize. The oldest groups stay, and each gets an equal share of the hashes. Hashes move only
  * from a group above its share to one below it, so none moves twice.
  */
-final class Planner {
-    private Planner() {}
+final class ResizePlanner {
+    private ResizePlanner() {}
 
     /** Returns null if nothing is left to move. Its target may be the next new group. */
     static ShardMap.@Nullable Move next(ShardMap map) {
