@@ -78,10 +78,8 @@ final class ServiceCluster implements AutoCloseable {
 
     /** Runs a program to its end, and returns its output. Throws if it fails. */
     static String run(Class<?> main, String heap, Object... arguments) throws IOException, InterruptedException {
-        List<String> command = ChildJvm.command(main, "-Xmx" + heap, "-XX:+ExitOnOutOfMemoryError");
-        List.of(arguments).forEach(argument -> command.add(argument.toString()));
-        Process process = new ProcessBuilder(command)
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
+        Process process = ChildJvm.of(main, "-Xmx" + heap, "-XX:+ExitOnOutOfMemoryError")
+                .with(arguments)
                 .start();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
         if (process.waitFor() != 0) {
@@ -102,11 +100,11 @@ final class ServiceCluster implements AutoCloseable {
     void start() throws IOException, InterruptedException {
         for (String id : IDS) {
             if (!running.containsKey(id)) {
-                List<String> command = ChildJvm.command(ServiceServer.class, "-Xmx512m", "-XX:+ExitOnOutOfMemoryError");
-                command.addAll(List.of(directory.resolve(id + ".conf").toString(), Integer.toString(groups)));
+                ChildJvm server = ChildJvm.of(ServiceServer.class, "-Xmx512m", "-XX:+ExitOnOutOfMemoryError")
+                        .with(directory.resolve(id + ".conf"), groups);
                 // Linux shares the CPU between sessions, so thousands of clients' threads do not starve the server.
-                command.add(0, "setsid");
-                running.put(id, new ProcessBuilder(command).inheritIO().start());
+                server.builder().inheritIO().command().add(0, "setsid");
+                running.put(id, server.start());
             }
         }
         long endNs = System.nanoTime() + 3 * TIMEOUT.toNanos();
@@ -121,10 +119,7 @@ final class ServiceCluster implements AutoCloseable {
 
     /** Sends SIGKILL and waits for the exit. */
     void kill(String id) {
-        Objects.requireNonNull(running.remove(id), id)
-                .destroyForcibly()
-                .onExit()
-                .join();
+        ChildJvm.kill(Objects.requireNonNull(running.remove(id), id));
     }
 
     /** Asks each server that runs. */

@@ -29,12 +29,10 @@ public final class HostProcess {
 
     /** Starts the process with this JVM's class path and access flags. */
     HostProcess(Class<?> mainClass, String hostId, Path directory) throws IOException {
-        List<String> command = ChildJvm.command(mainClass, "-Xmx256m");
-        command.addAll(List.of(hostId, directory.resolve(hostId).toString()));
         this.hostId = hostId;
-        this.process = new ProcessBuilder(command)
-                .redirectError(ProcessBuilder.Redirect.appendTo(
-                        directory.resolve(hostId + ".log").toFile()))
+        this.process = ChildJvm.of(mainClass, "-Xmx256m")
+                .with(hostId, directory.resolve(hostId))
+                .logErrorsTo(directory.resolve(hostId + ".log"))
                 .start();
         this.requests = new PrintWriter(process.outputWriter(UTF_8), true);
         new Thread(this::readAnswers, "answers-" + hostId).start();
@@ -65,7 +63,7 @@ public final class HostProcess {
 
     /** Sends SIGKILL and waits for the exit. */
     public void kill() {
-        process.destroyForcibly().onExit().join();
+        ChildJvm.kill(process);
     }
 
     /** Lets the host shut down cleanly, and waits for the exit. */

@@ -3,9 +3,7 @@ package io.flotilla.example.chaos.service;
 import io.flotilla.example.infrastructure.ChildJvm;
 import io.flotilla.example.infrastructure.Directories;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -107,7 +105,7 @@ final class ServerProcess {
     private void kill() {
         running = null;
         if (last != null) {
-            last.destroyForcibly().onExit().join();
+            ChildJvm.kill(last);
         }
     }
 
@@ -118,12 +116,10 @@ final class ServerProcess {
         // A killed process leaves its native libraries behind, so each start empties their directory.
         Path temporary = directory.resolve(id + "-tmp");
         Directories.remove(temporary);
-        Files.createDirectories(temporary);
-        List<String> command = ChildJvm.command(MixedServer.class, "-Xmx256m", "-Djava.io.tmpdir=" + temporary);
-        command.add(settingsFile().toString());
-        running = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile().toFile()))
+        running = ChildJvm.of(MixedServer.class, "-Xmx256m")
+                .with(settingsFile())
+                .temporaryDirectory(temporary)
+                .logTo(logFile())
                 .start();
         last = running;
     }

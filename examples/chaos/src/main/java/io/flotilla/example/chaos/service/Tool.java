@@ -97,28 +97,27 @@ final class Tool {
     /** Runs a command as a process of its own. */
     Exit runProcess(String... arguments) throws IOException {
         Instant began = Instant.now();
-        List<String> command = ChildJvm.command(Flotilla.class, "-Xmx128m");
-        command.addAll(List.of(arguments));
         Path output = Files.createTempFile(directory, "tool-", ".out");
-        ProcessBuilder builder =
-                new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
-        builder.environment().keySet().removeIf(name -> name.startsWith("FLOTILLA_"));
-        builder.environment().putAll(environment.get());
-        Process process = builder.start();
+        ChildJvm tool = ChildJvm.of(Flotilla.class, "-Xmx128m")
+                .with((Object[]) arguments)
+                .logTo(output);
+        tool.builder().environment().keySet().removeIf(name -> name.startsWith("FLOTILLA_"));
+        tool.builder().environment().putAll(environment.get());
+        Process process = tool.start();
         processes.add(process);
         process.onExit()
                 .completeOnTimeout(process, PROCESS_MINUTES, TimeUnit.MINUTES)
                 .join();
-        int code = process.destroyForcibly().onExit().join().exitValue();
+        ChildJvm.kill(process);
         processes.remove(process);
-        Exit exit = new Exit(String.join(" ", arguments), code, Files.readString(output));
+        Exit exit = new Exit(String.join(" ", arguments), process.exitValue(), Files.readString(output));
         Files.delete(output);
         return log(began, exit);
     }
 
     /** Kills the commands that run as processes. Any thread may call it. */
     void killProcesses() {
-        processes.forEach(process -> process.destroyForcibly().onExit().join());
+        processes.forEach(ChildJvm::kill);
     }
 
     private Exit log(Instant began, Exit exit) throws IOException {

@@ -2,7 +2,6 @@ package io.flotilla.example.kv.demo;
 
 import io.flotilla.example.infrastructure.ChildJvm;
 import io.flotilla.example.kv.KvNode;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,8 +22,7 @@ public final class NodeProcess {
     private final int httpPort;
     private final int raftPort;
     private final Path dataDir;
-    private final List<String> command;
-    private final Path temporary;
+    private final ChildJvm jvm;
     private volatile @Nullable Process process;
     private boolean ended;
 
@@ -44,11 +42,10 @@ public final class NodeProcess {
         this.httpPort = httpPort;
         this.raftPort = raftPort;
         this.dataDir = directory.resolve(id);
-
-        // Unpack native libraries inside the run's directory, so that they are deleted with it even after a SIGKILL.
-        temporary = directory.resolve("tmp");
-        command = ChildJvm.command(KvNode.class, "-Xmx512m", "-Djava.io.tmpdir=" + temporary);
-        command.addAll(List.of("--host.id=" + id, "--data.dir=" + dataDir, "--http.port=" + httpPort));
+        this.jvm = ChildJvm.of(KvNode.class, "-Xmx512m")
+                .with("--host.id=" + id, "--data.dir=" + dataDir, "--http.port=" + httpPort)
+                .temporaryDirectory(directory.resolve("tmp"))
+                .logTo(dataDir.resolve("node.log"));
     }
 
     /**
@@ -72,15 +69,15 @@ public final class NodeProcess {
 
     /** Adds flags, such as {@code --thrift.port=7004}. */
     public NodeProcess with(String... settings) {
-        command.addAll(List.of(settings));
+        command().addAll(List.of(settings));
         return this;
     }
 
     /** Starts the node through another main class, which gets {@code argument} before the node's flags. */
     public void launchedBy(Class<?> main, String argument) {
-        int position = command.indexOf(KvNode.class.getName());
-        command.set(position, main.getName());
-        command.add(position + 1, argument);
+        int position = command().indexOf(KvNode.class.getName());
+        command().set(position, main.getName());
+        command().add(position + 1, argument);
     }
 
     /** Stops the node from advertising an address, so that each peer uses its own {@code members} setting. */
@@ -106,7 +103,7 @@ public final class NodeProcess {
 
     /** Returns the command line that starts this node. */
     public List<String> command() {
-        return command;
+        return jvm.builder().command();
     }
 
     /** Returns the process id; -1 if it was never started. */
@@ -130,12 +127,7 @@ public final class NodeProcess {
             throw new IOException("node " + id + " cannot be started after shutdown");
         }
         Files.createDirectories(dataDir);
-        Files.createDirectories(temporary);
-        File log = dataDir.resolve("node.log").toFile();
-        process = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(log))
-                .start();
+        process = jvm.start();
     }
 
     /** Sends SIGKILL. */

@@ -38,12 +38,10 @@ final class BackupRun {
             }
             fill(client);
             Path target = directory.resolve("backup");
-            List<String> command = ChildJvm.command(Flotilla.class, "-Xmx128m", "-XX:+ExitOnOutOfMemoryError");
-            command.addAll(List.of("backup", target.toString(), "--settings=" + directory.resolve("h1.conf")));
             long startNs = System.nanoTime();
-            Process tool = new ProcessBuilder(command)
-                    .redirectErrorStream(true)
-                    .redirectOutput(directory.resolve("tool.log").toFile())
+            Process tool = ChildJvm.of(Flotilla.class, "-Xmx128m", "-XX:+ExitOnOutOfMemoryError")
+                    .with("backup", target, "--settings=" + directory.resolve("h1.conf"))
+                    .logTo(directory.resolve("tool.log"))
                     .start();
             String load = writeDuring(tool, new DocumentsClient(client, Duration.ofSeconds(10)));
             double seconds = (System.nanoTime() - startNs) / 1e9;

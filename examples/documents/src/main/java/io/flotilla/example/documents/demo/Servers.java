@@ -58,23 +58,17 @@ public final class Servers implements AutoCloseable {
                         "listen = " + address(id),
                         "initial.members = " + initial,
                         "replicas = " + replicas));
-        List<String> command = ChildJvm.command(main, "-Xmx256m");
-        command.add(settings.toString());
         running.put(
                 id,
-                new ProcessBuilder(command)
-                        .redirectErrorStream(true)
-                        .redirectOutput(ProcessBuilder.Redirect.appendTo(
-                                directory.resolve(id + ".log").toFile()))
+                ChildJvm.of(main, "-Xmx256m")
+                        .with(settings)
+                        .logTo(directory.resolve(id + ".log"))
                         .start());
     }
 
     /** Sends SIGKILL and waits for the exit. */
     void kill(String id) {
-        Objects.requireNonNull(running.remove(id), id)
-                .destroyForcibly()
-                .onExit()
-                .join();
+        ChildJvm.kill(Objects.requireNonNull(running.remove(id), id));
     }
 
     @Override
