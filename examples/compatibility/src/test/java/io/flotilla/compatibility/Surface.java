@@ -10,6 +10,8 @@ import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.server.ClusterServer;
 import io.flotilla.shards.Shards;
 import io.flotilla.sim.Campaign;
+import io.flotilla.sim.ClientNetwork;
+import io.flotilla.sim.ClientProcess;
 import io.flotilla.sim.Scenario;
 import io.flotilla.sim.SeededNumbers;
 import io.flotilla.sim.Seeds;
@@ -149,6 +151,7 @@ enum Surface {
                     " new(",
                     " configure(",
                     " start(java.lang.String)",
+                    " startClient(",
                     " host(",
                     " crash(",
                     " impersonate(",
@@ -161,6 +164,9 @@ enum Surface {
                     " runUntil(",
                     " waive(",
                     " world("));
+            lines.addAll(linesWith(ClientProcess.class, ": class", " client(", " network(", " kill(", " crash("));
+            lines.addAll(linesWith(
+                    ClientNetwork.class, ": class", " BALANCER", " setOnlyBalancer(", " setCut(", " heal(", " reset("));
             lines.addAll(linesWith(Violation.class, ": class", ": is a "));
             // The only constructor of Stage that takes a Shape needs this argument.
             lines.addAll(linesWith(InternalLimits.class, " PRODUCTION"));
