@@ -13,6 +13,7 @@ import io.flotilla.codec.Lane;
 import io.flotilla.config.Limits;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.identity.AddressBook;
+import io.flotilla.engine.identity.RefusedHosts;
 import io.flotilla.engine.worker.GroupEvents;
 import io.flotilla.model.StorePoint;
 import io.flotilla.spi.AgentRunner;
@@ -130,6 +131,17 @@ class InboundDispatcherTest {
         assertRefused(of(1, "sim", "h2", 5, max - 1), null, null, Reason.LIMITS);
         assertThat(accept(of(1, "sim", "h2", 5, max), "h2", "h2")).isEqualTo("h2");
         assertRefused(of(1, "sim", "h2", 6, max), "h2", "h2", Reason.STORE_INCARNATION);
+    }
+
+    /** A host that has lost its disk looks for this text in the refusals of peers of any release; see WIRE.md. */
+    @Test
+    void refusalOfANewStoreBeginsWithItsReleasedText() throws HandshakeRefusedException {
+        String released = "host h2 has store incarnation ab0, but ";
+        accept(of(1, "sim", "h2", 5, Limits.MAX_FRAME_BYTES), null, null);
+
+        assertThatThrownBy(() -> accept(of(1, "sim", "h2", 0xab0, Limits.MAX_FRAME_BYTES), null, null))
+                .hasMessageStartingWith(released);
+        assertThat(RefusedHosts.describeNewStore("h2", 0xab0)).isEqualTo(released);
     }
 
     @Test
