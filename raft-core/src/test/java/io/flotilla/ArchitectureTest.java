@@ -21,7 +21,6 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -188,33 +187,10 @@ final class ArchitectureTest {
 
     @Test
     void cycleAroundReplicaDoesNotGrow() {
-        Map<String, Set<String>> uses = new TreeMap<>();
-        for (JavaClass each : CORE.getPackage(BASE + ".replica").getClasses()) {
-            Set<String> used = uses.computeIfAbsent(topLevelName(each), name -> new TreeSet<>());
-            each.getDirectDependenciesFromSelf().forEach(use -> used.add(topLevelName(use.getTargetClass())));
-        }
-        String replica = BASE + ".replica.Replica";
-        assertThat(reachableFrom(replica, uses))
-                .filteredOn(name -> reachableFrom(name, uses).contains(replica))
+        ClassGraph graph = new ClassGraph(CORE.getPackage(BASE + ".replica").getClasses());
+        assertThat(graph.cycleOf(BASE + ".replica.Replica"))
                 .as("the classes in a cycle with Replica; give a new class a narrower interface than ReplicaServices")
                 .hasSizeBetween(2, 20);
-    }
-
-    private static String topLevelName(JavaClass type) {
-        return type.getBaseComponentType().getName().replaceFirst("\\$.*", "");
-    }
-
-    private static Set<String> reachableFrom(String start, Map<String, Set<String>> uses) {
-        Set<String> reached = new TreeSet<>();
-        ArrayDeque<String> pending = new ArrayDeque<>(List.of(start));
-        while (!pending.isEmpty()) {
-            for (String used : uses.getOrDefault(pending.remove(), Set.of())) {
-                if (reached.add(used)) {
-                    pending.add(used);
-                }
-            }
-        }
-        return reached;
     }
 
     @Test
@@ -326,20 +302,39 @@ final class ArchitectureTest {
         assertThat(core).as("system property project.basedir, set by the build").isNotNull();
         Path root = Path.of(core).toAbsolutePath().getParent();
         assertThat(root).isNotNull();
-        List<Path> sources = new ArrayList<>();
-        for (Path parent : List.of(root, root.resolve("examples"))) {
-            for (Path module : children(parent)) {
-                sources.add(module.resolve("src").resolve("main"));
-                sources.add(module.resolve("src").resolve("generated"));
-            }
-        }
-        sources.removeIf(path -> !Files.isDirectory(path));
+        List<Path> sources = sourceRoots(root);
         assertThat(sources)
-                .contains(root.resolve("raft-logdb/src/main"), root.resolve("examples/kv/src/main"))
+                .containsAll(Stream.of(
+                                "raft-logdb",
+                                "raft-core/server",
+                                "raft-core/cli",
+                                "raft-core/shards",
+                                "raft-core/micrometer",
+                                "statemachine/rocksdb",
+                                "examples/kv",
+                                "examples/kv/client")
+                        .map(module -> root.resolve(module + "/src/main"))
+                        .toList())
                 .allSatisfy(path -> assertThat(serializing(path)).isEmpty());
         assertThat(serializing(Path.of(core, "src", "test", "java", "io", "flotilla")))
                 .as("the canary's source is objected to")
                 .anyMatch(path -> path.endsWith("BannedCallsCanary.java"));
+    }
+
+    /** The main and generated sources of the modules at any depth. */
+    private static List<Path> sourceRoots(Path directory) throws IOException {
+        List<Path> roots = new ArrayList<>();
+        for (Path child : children(directory)) {
+            if (child.endsWith("src")) {
+                Stream.of("main", "generated")
+                        .map(child::resolve)
+                        .filter(Files::isDirectory)
+                        .forEach(roots::add);
+            } else if (Files.isDirectory(child) && !child.endsWith("target") && !child.endsWith(".git")) {
+                roots.addAll(sourceRoots(child));
+            }
+        }
+        return roots;
     }
 
     private static List<Path> children(Path directory) throws IOException {
