@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Opens the data of four key-value nodes, with key tags, TTLs and transactions, and restores their backup. Node 4 was
  * killed. {@code expected.json} has a watch cursor, and the value, revision and TTL of every key. The data of 33cc8c10
- * and 6927f259 also has clock records and more stored settings. All archives record the same ports, so they share this
+ * and later also has clock records and more stored settings. All archives record the same ports, so they share this
  * class, whose tests run one at a time.
  */
 @Tag("long")
@@ -49,7 +49,7 @@ class ReleasedTaggedDataTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"81fb7912", "33cc8c10", "6927f259"})
+    @ValueSource(strings = {"81fb7912", "33cc8c10", "6927f259", "a7d10047"})
     void everyNodeHasEveryValueRevisionAndTtl(String release) throws Exception {
         JsonObject saved = unpack(release);
         try (ReleasedNodes nodes = ReleasedNodes.asRecorded(directory, NODES)) {
@@ -66,7 +66,7 @@ class ReleasedTaggedDataTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"81fb7912, false", "33cc8c10, false", "33cc8c10, true", "6927f259, false"})
+    @CsvSource({"81fb7912, false", "33cc8c10, false", "33cc8c10, true", "6927f259, false", "a7d10047, false"})
     void backupIsRestoredWithEveryValueRevisionAndTtl(String release, boolean regroups) throws Exception {
         JsonObject expected = unpack(release).getAsJsonObject("backup");
         try (ReleasedNodes nodes = regroups ? regroupedBackup() : ReleasedNodes.fromBackup(directory)) {
@@ -97,7 +97,7 @@ class ReleasedTaggedDataTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"33cc8c10", "6927f259"})
+    @ValueSource(strings = {"33cc8c10", "6927f259", "a7d10047"})
     void storedSettingsAreRead(String release) throws Exception {
         ReleasedNodes.unpack(release, directory);
 
