@@ -19,6 +19,8 @@
 
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-transport</artifactId></dependency>
+    <!-- The installed POM lacks the transport, and so would lack this dependency of it. -->
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId></dependency>
     <!-- For Javadoc only. -->
     <dependency><groupId>io.netty</groupId><artifactId>netty-tcnative-classes</artifactId><scope>provided</scope></dependency>
   </dependencies>

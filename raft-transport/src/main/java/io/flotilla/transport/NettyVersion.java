@@ -58,7 +58,23 @@ final class NettyVersion {
                 "this program has " + found + ", and Flotilla needs " + MAJOR + "." + MINOR
                         + " or later of every Netty module: import one io.netty:netty-bom of such a version in the build (mvn"
                         + " dependency:tree shows which dependency needs the older one), or use flotilla-raft-transport-shaded, which"
-                        + " bundles its own Netty",
+                        + " bundles its own Netty. It must replace flotilla-raft-transport, so a POM with flotilla-server needs:\n"
+                        + shadedDependencies(),
                 cause);
+    }
+
+    private static String shadedDependencies() {
+        String version = NettyVersion.class.getPackage().getImplementationVersion();
+        return """
+                <dependency>
+                  <groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId><version>%1$s</version>
+                  <exclusions>
+                    <exclusion><groupId>io.flotilla</groupId><artifactId>flotilla-raft-transport</artifactId></exclusion>
+                  </exclusions>
+                </dependency>
+                <dependency>
+                  <groupId>io.flotilla</groupId><artifactId>flotilla-raft-transport-shaded</artifactId><version>%1$s</version>
+                </dependency>
+                """.formatted(version == null ? "${flotilla.version}" : version);
     }
 }

@@ -296,6 +296,7 @@ public final class ClusterServer implements AutoCloseable {
          * @throws FlotillaException.InvalidRequest as {@link NodeHost#open} does
          */
         public ClusterServer start() {
+            GsonVersion.requireSupported();
             List<ServerExtension> layers = List.copyOf(extensions);
             ServerResolver resolver = ServerResolver.of(replicas, layers);
             NodeHostConfig.Builder builder = settings.hostConfig();

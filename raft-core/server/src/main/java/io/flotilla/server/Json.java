@@ -23,6 +23,7 @@ final class Json {
 
     /** Throws {@link FlotillaException.InvalidRequest} if the bytes are not such a record. */
     static <T> T decode(byte[] bytes, Class<T> type) {
+        GsonVersion.requireSupported();
         T value;
         try {
             value = GSON.fromJson(new String(bytes, UTF_8), type);
