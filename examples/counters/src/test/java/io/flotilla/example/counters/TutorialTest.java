@@ -40,7 +40,8 @@ class TutorialTest {
 
     @Test
     void tutorialShowsTheWholeSources() throws IOException {
-        assertThat(blocks("raft-core/docs/start/tutorial.md", "java")).containsExactly(source("Counters"), source("Count"));
+        assertThat(blocks("raft-core/docs/start/tutorial.md", "java"))
+                .containsExactly(source("Counters"), source("Count"));
     }
 
     @Test
