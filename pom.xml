@@ -75,6 +75,8 @@
     <!-- The profile "checks" overrides the next two properties. -->
     <flotilla.javadoc.phase>install</flotilla.javadoc.phase>
     <flotilla.errorprone/>
+    <!-- A regular expression for the paths that Error Prone skips. .ci/run names the tests that a release has checked. -->
+    <flotilla.unlinted>none</flotilla.unlinted>
     <!-- Set by the profiles of later JDKs. -->
     <flotilla.lint.later/>
     <!-- Test runs are too short to repay the optimizing compiler. A fixed heap on huge pages (Linux only) saves GC time.
@@ -344,7 +346,7 @@
         <groups>slow</groups>
         <excludedGroups>long</excludedGroups>
         <flotilla.javadoc.phase>verify</flotilla.javadoc.phase>
-        <flotilla.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:DoNotCallSuggester:OFF -Xep:InlineMeSuggester:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.flotilla -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepExcludedPaths:.*/generated(-sources)?/.*</flotilla.errorprone>
+        <flotilla.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:DoNotCallSuggester:OFF -Xep:InlineMeSuggester:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.flotilla -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:HandleTestAssertionLibraries=true -XepExcludedPaths:.*/generated(-sources)?/.*|${flotilla.unlinted}</flotilla.errorprone>
       </properties>
       <build>
         <plugins>
@@ -434,6 +436,49 @@
                 </configuration>
               </execution>
             </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Runs only the long tests tagged "virtual". They compute for minutes, so they use the optimizing compiler.
+           The campaign shares their JVM and its compiled code. Its seeds are fixed, so that a failure belongs to a change. -->
+      <id>virtual</id>
+      <properties>
+        <groups>long &amp; virtual</groups>
+        <excludedGroups/>
+        <flotilla.test.flags>-Xms2g -Xmx4g -XX:+IgnoreUnrecognizedVMOptions -XX:+NeverActAsServerClassMachine -XX:TieredStopAtLevel=4 -XX:+UseTransparentHugePages -ea</flotilla.test.flags>
+        <sim.first>1</sim.first>
+        <sim.seeds>16</sim.seeds>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <includes combine.children="append"><include>**/SimulationCampaign.java</include></includes>
+              <systemPropertyVariables>
+                <sim.first>${sim.first}</sim.first>
+                <sim.seeds>${sim.seeds}</sim.seeds>
+              </systemPropertyVariables>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- For .ci/run: tests the classes and archives of an earlier "verify", also in a copy of the tree. -->
+      <id>built</id>
+      <properties>
+        <maven.source.skip>true</maven.source.skip>
+        <assembly.skipAssembly>true</assembly.skipAssembly>
+        <enforcer.skip>true</enforcer.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration><skipMain>true</skipMain><skip>true</skip></configuration>
           </plugin>
         </plugins>
       </build>

@@ -129,10 +129,10 @@
       </build>
     </profile>
     <profile>
-      <!-- The long form of the simulation: -Psim -Dseeds=10000 -Dminutes=30 prints its figures. The root says that nothing else runs. -->
+      <!-- The long form of the simulation: -Psim with -Dseeds=10000 or -Dminutes=30 prints its figures. The root says that nothing else runs. -->
       <id>sim</id>
       <properties>
-        <seeds>1000000000</seeds>
+        <seeds>0</seeds>
         <minutes>10</minutes>
         <!-- Two seeds run at once, and the simulated disks of a seed with large values can hold 1 GiB. -->
         <flotilla.test.flags>-Xmx4g -ea</flotilla.test.flags>

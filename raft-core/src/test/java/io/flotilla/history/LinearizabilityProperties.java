@@ -17,6 +17,7 @@ import net.jqwik.api.Tag;
  * that fails.
  */
 @Tag("long")
+@Tag("virtual")
 class LinearizabilityProperties {
     private static final List<Function> ALL = List.of(Function.values());
     private static final long MOST_EXPLORED = 20_000;

@@ -98,6 +98,7 @@ class PlannerProperties {
 
     @Example
     @Tag("long")
+    @Tag("virtual")
     void growsToAThousandHostsWithAHundredThousandGroups() {
         Random random = new Random(1);
         Map<String, PlacementConfig.Host> hosts = new TreeMap<>();

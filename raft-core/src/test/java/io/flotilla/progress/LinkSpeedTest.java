@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Replication runs at the speed of the link and the disk. All times are virtual, so the bounds are free of noise. */
 @Tag("long")
+@Tag("virtual")
 @Tag("release")
 class LinkSpeedTest {
     private static final Shape REGIONS =

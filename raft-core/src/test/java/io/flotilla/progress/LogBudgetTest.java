@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** One budget bounds the logs of a host, and lagging members keep their log within it. */
 @Tag("long")
+@Tag("virtual")
 class LogBudgetTest {
     private static final int BUDGET = 4 << 20;
     private static final EngineConfig SMALL = EngineConfig.DEFAULT.withLogBudgetBytes(BUDGET);

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** Failover from a host that can send but not receive. */
 @Tag("long")
+@Tag("virtual")
 class OneWayPartitionTest {
     private static final Set<String> OTHERS = Set.of("h2", "h3");
 

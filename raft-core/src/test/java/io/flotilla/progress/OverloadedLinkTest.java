@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A link that cannot carry all requests in time is spent on those that succeed. */
 @Tag("long")
+@Tag("virtual")
 class OverloadedLinkTest {
     private static final Shape REGIONS =
             Deployment.FAST.with(Setting.ROUND_TRIP_US, 80_000).with(Setting.SOCKET_KB, 16 << 10);

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Several busy groups add h4 at once, so their transfers wait for each other, or use the snapshots of followers. */
 @Tag("long")
+@Tag("virtual")
 @Tag("release")
 class QueuedTransfersTest {
     /** The small group 1 takes the leader's only slot for 10 s. Group 2 is then being fetched from a follower. */

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * group has a leader, no change in progress, and every committed entry.
  */
 @Tag("long")
+@Tag("virtual")
 class InterruptedChangeTest {
     private static final long SECOND = 1_000_000_000L;
     private static final long PATIENCE = 30 * SECOND;

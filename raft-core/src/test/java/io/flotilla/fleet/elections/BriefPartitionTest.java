@@ -38,6 +38,7 @@ class BriefPartitionTest {
     /** The followers never see the lost entries, so they do not ask for heartbeats. Uses the production limits. */
     @Test
     @Tag("long")
+    @Tag("virtual")
     @Tag("release")
     void groupsCommitSoonAfterAConnectionReset() {
         Fleet groups = ledByOneHost(15_000, PRODUCTION);

@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Group 1 on h1 to h3, led by h1. Several cases are hibernation bugs that other Raft implementations have had. */
 @Tag("long")
+@Tag("virtual")
 class HibernationTest {
     private final Fleet fleet = new Fleet(StateMachineKind.ON_DISK).create(1, 3);
 

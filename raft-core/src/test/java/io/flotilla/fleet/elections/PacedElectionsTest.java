@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /** A restart of more groups than may hold elections at once, on h1 to h3 with one step worker each. */
 @Tag("long")
+@Tag("virtual")
 @Tag("release")
 class PacedElectionsTest {
     private static final int GROUPS = 4_500;

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The cost and the limits of many groups that are busy at once. */
 @Tag("long")
+@Tag("virtual")
 class BusyGroupsTest {
     /** An append and an acknowledgement for each follower. */
     private static final int MESSAGES_PER_WRITE = 4;

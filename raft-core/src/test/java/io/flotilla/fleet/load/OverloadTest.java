@@ -158,6 +158,7 @@ class OverloadTest {
 
     @Test
     @Tag("long")
+    @Tag("virtual")
     void groupRecoversFromOverloadAndAPartition() {
         Fleet sim = Fleet.unstarted(83, 1, engine(true));
         sim.startAll();

@@ -120,6 +120,7 @@ class BusyMachineTest {
     /** More machines than there are threads for user code, and threads that may take their places. */
     @Test
     @Tag("long")
+    @Tag("virtual")
     void hostWhoseStateMachinesAreAllBusyHandsOverEachGroupOnce() {
         int groups = 12;
         Fleet sim = led(82, groups, now -> now.stage.runFor(BUSY_SECONDS * 1_000));

@@ -23,6 +23,7 @@ class SleepingDrainTest {
 
     @Test
     @Tag("long")
+    @Tag("virtual")
     @Tag("release")
     void drainMovesAllLeadersIfAPeerHasJustCrashed() {
         Fleet groups = Fleet.manyGroups(9_000, PRODUCTION);

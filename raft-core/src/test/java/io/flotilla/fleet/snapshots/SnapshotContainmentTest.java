@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Snapshots that wait, hang or fail take little from their own group and from others. */
 @Tag("long")
+@Tag("virtual")
 class SnapshotContainmentTest {
     private static final Duration LONG = Duration.ofHours(1);
     private static final byte[] LARGE = new byte[100_000];

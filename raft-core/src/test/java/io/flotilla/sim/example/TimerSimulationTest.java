@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
  * The simulator runs the timers and leader callbacks of a user's state machine, and compares replicas after each timer.
  */
 @Tag("long")
+@Tag("virtual")
 class TimerSimulationTest {
     private final AtomicLong fired = new AtomicLong();
     private final AtomicLong stops = new AtomicLong();

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.TestFactory;
 
 /** Injects each kind of fault alone, many times. It must take effect, change the run, and violate no invariant. */
 @Tag("long")
+@Tag("virtual")
 @Tag("release")
 class FaultsTest {
     private static final long EVENTS = 6_000;

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 
 /** A few seeds of the fleet simulation. {@code -Dsim.seed=N} replays one seed, with the engine's log. */
 @Tag("long")
+@Tag("virtual")
 class FleetSimulationTest {
     @Test
     void aSeedRepeatsItsRun() {

@@ -38,6 +38,7 @@ import org.junit.jupiter.api.Test;
 
 /** The recovery phase detects a core that does not converge, holds needless elections, or leaks. */
 @Tag("long")
+@Tag("virtual")
 class LivenessTest {
     private static final long MS = 1_000_000;
     private static final Shape SHAPE =

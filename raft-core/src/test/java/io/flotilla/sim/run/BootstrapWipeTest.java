@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
  * entry must never send again.
  */
 @Tag("long")
+@Tag("virtual")
 @Tag("release")
 class BootstrapWipeTest {
     private static final long SEEDS = Long.getLong("sim.founders", 300);

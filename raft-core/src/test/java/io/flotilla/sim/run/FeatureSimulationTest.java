@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** Sessions, leases and witnesses under all faults, from the same seeds in every build. */
 @Tag("long")
+@Tag("virtual")
 @Tag("release")
 class FeatureSimulationTest {
     private static final long SEEDS = Long.getLong("sim.features", 40);

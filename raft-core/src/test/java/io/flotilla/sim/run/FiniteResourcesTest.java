@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Faults on links, disks and state machines of finite speed. The campaign runs many more seeds. */
 @Tag("long")
+@Tag("virtual")
 class FiniteResourcesTest {
     private static final long EVENTS = Long.getLong("sim.events", 5_000);
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** All faults, with clients so slow that groups fall asleep between requests. */
 @Tag("long")
+@Tag("virtual")
 @Tag("release")
 class HibernationSimulationTest {
     private static final long SEEDS = Long.getLong("sim.hibernation", 30);

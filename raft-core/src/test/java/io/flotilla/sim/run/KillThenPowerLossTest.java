@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
  * synced, and is lost. An engine that trusted it would have compacted the log too early.
  */
 @Tag("long")
+@Tag("virtual")
 class KillThenPowerLossTest {
     private static final long SEEDS = Long.getLong("sim.killed", 30);
     private static final long EVENTS = 10_000;

@@ -14,15 +14,18 @@ import io.flotilla.sim.fleet.FleetSimulation;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The long campaign, run only by {@code -Psim}. It runs the requested number of seeds or minutes, from {@code
- * -Dsim.first} on. The default first seed comes from the clock, so that campaigns differ. It prints its totals even if
- * seeds fail. Half of the seeds run the fleet simulation. With {@code -Dsim.coverage}, further fleet seeds run until
- * every situation of {@link FleetCoverage} was reached. The fleet runs together must cut most of their commands into
- * parts.
+ * The campaign, run only by {@code -Psim} and {@code -Pvirtual}. It runs {@code sim.seeds} seeds, however long they
+ * take, or else for {@code sim.minutes}, from {@code sim.first} on. The default first seed comes from the clock, so
+ * that campaigns differ. It prints its totals even if seeds fail. Half of the seeds run the fleet simulation. With
+ * {@code -Dsim.coverage}, further fleet seeds run until every situation of {@link FleetCoverage} was reached. The fleet
+ * runs together must cut most of their commands into parts.
  */
+@Tag("long")
+@Tag("virtual")
 class SimulationCampaign {
     private static final long EVENTS = Long.getLong("sim.events", 20_000);
     /** Coverage must be complete within this many seeds, half of them fleet seeds. */
@@ -36,16 +39,19 @@ class SimulationCampaign {
     @Test
     void noSeedFails() throws InterruptedException {
         long first = Long.getLong("sim.first", TimeUnit.MILLISECONDS.toSeconds(System.currentTimeMillis()) * 1_000);
-        long maxNs = TimeUnit.MINUTES.toNanos(Long.getLong("sim.minutes", 10));
+        long seeds = Long.getLong("sim.seeds", 0);
         try (Quiet quiet = new Quiet()) {
             Campaign campaign = new Campaign(this::run, 2);
-            Campaign.Result result = campaign.seeds(first, Long.getLong("sim.seeds", Long.MAX_VALUE / 2), maxNs);
+            Campaign.Result result = seeds > 0
+                    ? campaign.seeds(first, seeds, Long.MAX_VALUE)
+                    : campaign.seeds(
+                            first, Long.MAX_VALUE / 2, TimeUnit.MINUTES.toNanos(Long.getLong("sim.minutes", 10)));
             System.out.println("simulation from seed " + first + ", " + EVENTS + " events a seed, "
                     + Replay.versionAndCommit() + ": " + result);
             CutShare share = coverage.cutShare();
             System.out.println("fleet, " + share.runs() + " runs: " + share);
             report(result.failures());
-            assertThat(result.seeds()).as("seeds that were run").isPositive();
+            assertThat(result.seeds()).as("seeds that were run").isGreaterThanOrEqualTo(Math.max(1, seeds));
             assertThat(result.failures()).as("failed seeds").isEmpty();
             if (Boolean.getBoolean("sim.coverage")) {
                 completeCoverage(first + result.seeds(), COVERAGE_SEEDS - result.seeds());

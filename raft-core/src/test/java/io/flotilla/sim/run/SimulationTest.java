@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /** The campaign of every build: whole hosts under all faults, from fixed seeds. */
 @Tag("long")
+@Tag("virtual")
 @Tag("release")
 class SimulationTest {
     private static final long SEEDS = Long.getLong("sim.seeds", 120);

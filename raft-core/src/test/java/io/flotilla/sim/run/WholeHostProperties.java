@@ -18,6 +18,7 @@ import net.jqwik.api.constraints.IntRange;
 
 /** Whole hosts, with random seeds and shapes that differ in each build. */
 @Tag("long")
+@Tag("virtual")
 @Tag("release")
 class WholeHostProperties {
     private static final long EVENTS = 3_000;

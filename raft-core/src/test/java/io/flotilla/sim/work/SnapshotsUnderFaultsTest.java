@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /** With low thresholds, in-memory state machines take and restore many snapshots while faults are injected. */
 @Tag("long")
+@Tag("virtual")
 class SnapshotsUnderFaultsTest {
     private static final long EVENTS = 4_000;
     private static final int SEEDS = 5;

@@ -53,6 +53,7 @@ class DirectoryStateMachineTest {
     }
 
     @Tag("long")
+    @Tag("virtual")
     @ParameterizedTest
     @ValueSource(ints = {0, 50, 100})
     void powerFailureAtAnyStepOfAnInstallLosesNothing(int survivalPercent) {
@@ -74,6 +75,7 @@ class DirectoryStateMachineTest {
     }
 
     @Tag("long")
+    @Tag("virtual")
     @Test
     void fullDiskAtAnyStepOfAnInstallLosesNothing() {
         for (int step = 0; step < 70; step++) {

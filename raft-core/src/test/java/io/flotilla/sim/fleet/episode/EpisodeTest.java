@@ -11,6 +11,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs each episode of the campaign with its first seeds. {@code -Depisode.seeds=N} runs more. */
 @Tag("long")
+@Tag("virtual")
 class EpisodeTest {
     private static final int SEEDS = Integer.getInteger("episode.seeds", 3);
 
