@@ -27,6 +27,16 @@ public final class ClientProtocol {
 
     private ClientProtocol() {}
 
+    /** The value that a client's request has in place of a group uid. */
+    public static long routingFlag(boolean leaderOnly) {
+        return leaderOnly ? LEADER_ONLY : FORWARD;
+    }
+
+    /** Whether a server must refuse this request of a client unless it leads the group. */
+    public static boolean isLeaderOnly(HostRequest request) {
+        return request.groupUid() != FORWARD;
+    }
+
     /**
      * The handshake of either end.
      *

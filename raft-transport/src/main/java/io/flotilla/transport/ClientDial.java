@@ -23,7 +23,7 @@ final class ClientDial {
     private final String address;
     private final DialListener listener;
     private final Consumer<ClientDial> onEnd;
-    private final ClientConnection connection;
+    private final NettyClientChannel connection;
     private @Nullable Attempt attempt;
     private Cause cause = Cause.NETWORK;
     private boolean ended;
@@ -42,11 +42,11 @@ final class ClientDial {
         this.address = address;
         this.listener = listener;
         this.onEnd = onEnd;
-        this.connection = new ClientConnection(loop, dialler.allocator(), context.memory.ofDialled(), this::close);
+        this.connection = new NettyClientChannel(loop, dialler.allocator(), context.memory.ofDialled(), this::close);
         connection.setListener(listener);
     }
 
-    ClientConnection connection() {
+    NettyClientChannel connection() {
         return connection;
     }
 

@@ -33,7 +33,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     private PeerCertificate.@Nullable Identity certified;
     private @Nullable Throwable tlsFailure;
     /** Null unless this is a client's connection. */
-    private @Nullable ClientConnection client;
+    private @Nullable NettyClientChannel client;
 
     private boolean secured;
     private boolean accepted;
@@ -177,7 +177,7 @@ abstract class ConnectionHandler extends ChannelInboundHandlerAdapter implements
     }
 
     /** Makes this a client's connection. Its frames, handshakes included, go to {@link #onDataFrame} from now on. */
-    final void carry(ClientConnection connection) {
+    final void carry(NettyClientChannel connection) {
         client = connection;
         accepted = true;
         if (assembler != null) {

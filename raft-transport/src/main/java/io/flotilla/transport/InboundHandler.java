@@ -29,7 +29,7 @@ final class InboundHandler extends ConnectionHandler {
     private boolean sendsKeepalives;
 
     private boolean hasRead;
-    private @Nullable ClientConnection client;
+    private @Nullable NettyClientChannel client;
 
     InboundHandler(TransportContext context, boolean tls, InboundConnections connections, InetAddress remote) {
         super(context, tls);
@@ -142,7 +142,7 @@ final class InboundHandler extends ConnectionHandler {
                     "the certificate of host " + certifiedHostId() + " cannot be used by a client: "
                             + TlsContexts.clientRemedy(context.deployment));
         }
-        ClientConnection connection = new ClientConnection(
+        NettyClientChannel connection = new NettyClientChannel(
                 channel().eventLoop(), channel().alloc(), context.memory.ofAccepted(), this::close);
         client = connection;
         connection.setListener(acceptor.accept(connection, certifiedClientName()));

@@ -8,7 +8,7 @@
  *   NettyTransport ──▶ OutboundLane(host) ── Outbox ──▶ OutboundHandler ══ TCP ══▶ InboundHandler ──▶ TransportListener
  *                       dial, back-off                   handshake                  limits, handshake, FrameAssembler
  *
- *   NettyClientTransport ──▶ ClientDial ── ClientConnection ◀══ TCP ══▶ InboundHandler ── ClientConnection
+ *   NettyClientTransport ──▶ ClientDial ── NettyClientChannel ◀══ TCP ══▶ InboundHandler ── NettyClientChannel
  * </pre>
  *
  * <p>All I/O of a transport runs on one event loop, which may also host engine agents. Listener calls never overlap.

@@ -107,7 +107,7 @@ class ClientTransportTest {
             fill.run();
             return sent[0] < count && !served.isClosed();
         });
-        assertThat(rig.memory.ofAccepted().heldBytes()).isLessThan(2L * ClientConnection.HIGH_WATER_BYTES);
+        assertThat(rig.memory.ofAccepted().heldBytes()).isLessThan(2L * NettyClientChannel.HIGH_WATER_BYTES);
 
         end.channel().setReading(true);
         Waiting.until("everything arrives", () -> {

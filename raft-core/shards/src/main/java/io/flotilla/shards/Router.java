@@ -42,7 +42,7 @@ final class Router {
     private final Map<Long, Integer> repairs = new ConcurrentHashMap<>();
 
     private final AtomicLong waitingBytes = new AtomicLong();
-    /** The group of each hash. It is negated while it is in doubt, and is then asked before it gets a request. */
+    /** The route of each hash: its group, or that group {@link #inDoubt}. */
     private volatile Ranges routes = Ranges.EMPTY;
 
     /** What a group or the map says about a hash. */
@@ -73,8 +73,17 @@ final class Router {
         return call.result;
     }
 
+    /** The route to a group that must be asked before it gets a request. */
+    private static long inDoubt(long group) {
+        return -group;
+    }
+
+    private static long groupOf(long route) {
+        return Math.abs(route);
+    }
+
     private long likelyOwner(long hash) {
-        long group = Math.abs(routes.at(hash));
+        long group = groupOf(routes.at(hash));
         return Shards.isShard(group) ? group : Shards.MAP_GROUP;
     }
 
@@ -107,7 +116,7 @@ final class Router {
         Ranges[] next = {map.routes};
         ShardMap.Move move = map.move;
         if (move != null) {
-            next[0] = next[0].with(move.range().from(), move.range().to(), -move.source());
+            next[0] = next[0].with(move.range().from(), move.range().to(), inDoubt(move.source()));
             routes.of(move.target())
                     .forEach(range -> next[0] = next[0].with(
                             Math.max(range.from(), move.range().from()),
@@ -134,7 +143,7 @@ final class Router {
         if (state.repairs >= 0) { // a host that is starting does not know it
             repairs.put(group, state.repairs);
         }
-        Ranges doubted = routes.with(routes.of(group), -group);
+        Ranges doubted = routes.with(routes.of(group), inDoubt(group));
         routes = state.isReconciled() ? doubted.with(state.owned.of(Ranges.IN), group) : doubted;
         boolean moving = (state.role == Role.SOURCE || state.role == Role.TARGET) && Shards.isShard(state.peer);
         return (hash, silent) -> state.serves(hash, state.repairs)
@@ -144,7 +153,7 @@ final class Router {
 
     private synchronized void doubt(long group) {
         repairs.remove(group);
-        routes = routes.with(routes.of(group), -group);
+        routes = routes.with(routes.of(group), inDoubt(group));
     }
 
     private static final class KeyLost extends RuntimeException {

@@ -129,7 +129,7 @@ final class RemoteCall {
     }
 
     private long routing() {
-        return leaderOnly ? ClientProtocol.LEADER_ONLY : ClientProtocol.FORWARD;
+        return ClientProtocol.routingFlag(leaderOnly);
     }
 
     private int timeoutMs(long nowNs) {

@@ -25,7 +25,7 @@ public final class ClientGateway {
     private static final long SWEEP_MS = 1_000;
 
     final TaskLoop loop;
-    final ClientMemory memory;
+    final GatewayMemory memory;
     /** These two are shared by all connections, on the loop. */
     final FrameWriter writer = new FrameWriter();
 
@@ -34,7 +34,7 @@ public final class ClientGateway {
     private final GatewayContext host;
     private final @Nullable ClientRequests requests;
     /** Guarded by itself, which also guards {@link #sweeping}. */
-    private final Set<ClientConnection> connections = new LinkedHashSet<>();
+    private final Set<GatewayConnection> connections = new LinkedHashSet<>();
 
     private boolean sweeping;
 
@@ -43,7 +43,7 @@ public final class ClientGateway {
         ClientAccess access = config.clients();
         this.host = host;
         this.loop = new TaskLoop("clients", host.engine().clock(), host.engine()::startAgent);
-        this.memory = new ClientMemory(config.engine().maxBytesInMemory(), config.maxMessageBytes());
+        this.memory = new GatewayMemory(config.engine().maxBytesInMemory(), config.maxMessageBytes());
         this.requests = access == null ? null : new ClientRequests(host, access, memory.windowBytes());
     }
 
@@ -75,7 +75,7 @@ public final class ClientGateway {
         return host.requests().nowNs();
     }
 
-    void onClosed(ClientConnection connection) {
+    void onClosed(GatewayConnection connection) {
         synchronized (connections) {
             connections.remove(connection);
         }
@@ -89,7 +89,7 @@ public final class ClientGateway {
                     Reason.ACCESS,
                     "host " + hostId + " accepts no clients; set NodeHostConfig.Builder.clients on the servers");
         }
-        ClientConnection connection = new ClientConnection(this, requests, channel, certifiedName);
+        GatewayConnection connection = new GatewayConnection(this, requests, channel, certifiedName);
         synchronized (connections) {
             if (connections.size() >= host.config().maxClients()) {
                 throw new HandshakeRefusedException(
@@ -108,7 +108,7 @@ public final class ClientGateway {
 
     /** Counts sweeps and not time, so that a pause of this process closes no connection. */
     private void sweep() {
-        List<ClientConnection> all;
+        List<GatewayConnection> all;
         synchronized (connections) {
             all = List.copyOf(connections);
             sweeping = !all.isEmpty();

@@ -319,7 +319,7 @@ final class ClientRequests {
 
     /** A server does not wait for a leader, because the client can ask another server meanwhile. */
     private static Routing routing(HostRequest request) {
-        return request.groupUid() == ClientProtocol.FORWARD ? Routing.FORWARD_OR_FAIL : Routing.LOCAL_ONLY;
+        return ClientProtocol.isLeaderOnly(request) ? Routing.LOCAL_ONLY : Routing.FORWARD_OR_FAIL;
     }
 
     private static Duration timeout(HostRequest request) {

@@ -20,7 +20,7 @@ final class ClientResponses {
 
     private static final int OVERHEAD_BYTES = 96;
 
-    private final ClientMemory.Account memory;
+    private final GatewayMemory.Account memory;
     private final Runnable onOverflow;
     // All of these are guarded by this.
     private final Queue<HostResponse> small = new ArrayDeque<>(2);
@@ -32,7 +32,7 @@ final class ClientResponses {
     private boolean closed;
 
     /** @param onOverflow closes the connection, because a response that cannot be refused does not fit */
-    ClientResponses(ClientMemory.Account memory, Runnable onOverflow) {
+    ClientResponses(GatewayMemory.Account memory, Runnable onOverflow) {
         this.memory = memory;
         this.onOverflow = onOverflow;
     }

@@ -3,8 +3,8 @@
  * client leaves no record, address or health line.
  *
  * <pre>
- * transport ──▶ ClientConnection ──▶ ClientRequests ──▶ RequestIntake
- *               frames, responses    allowed requests, ClientAccess
+ * transport ──▶ GatewayConnection ──▶ ClientRequests ──▶ RequestIntake
+ *               frames, responses     allowed requests, ClientAccess
  * </pre>
  */
 @NullMarked

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * {@link ClientChannel} are thread safe. They only queue tasks, even on the event loop, so they never call the
  * listener. All other methods run on the event loop.
  */
-final class ClientConnection implements ClientChannel {
+final class NettyClientChannel implements ClientChannel {
     static final int HIGH_WATER_BYTES = 128 << 10;
     private static final int LOW_WATER_BYTES = HIGH_WATER_BYTES / 2;
     /** The cost of a queued frame beyond its bytes, so that a queue of tiny frames is bounded too. */
@@ -51,7 +51,7 @@ final class ClientConnection implements ClientChannel {
     private int partialBytes;
 
     /** @param closer closes the socket or abandons the dial, which must lead to {@link #onClosed} */
-    ClientConnection(
+    NettyClientChannel(
             EventLoop loop, ByteBufAllocator allocator, ClientMemory budget, BiConsumer<CloseReason, String> closer) {
         this.loop = loop;
         this.allocator = allocator;

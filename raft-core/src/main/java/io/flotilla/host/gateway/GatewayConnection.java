@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
  * each turn, so connections share it evenly. It serves none while responses wait for the client to read, and the
  * transport stops reading while frames wait.
  */
-final class ClientConnection implements ClientChannel.Listener {
-    private static final Logger LOG = LoggerFactory.getLogger(ClientConnection.class);
+final class GatewayConnection implements ClientChannel.Listener {
+    private static final Logger LOG = LoggerFactory.getLogger(GatewayConnection.class);
     private static final int MAX_QUEUED_BYTES = 2 * ClientProtocol.PIECE_BYTES;
     private static final int FRAME_OVERHEAD_BYTES = 64;
     /** Received bytes are answered with a keepalive if nothing was sent for this long. */
@@ -41,7 +41,7 @@ final class ClientConnection implements ClientChannel.Listener {
     private final ClientRequests requests;
     private final ClientChannel channel;
     private final @Nullable String certifiedName;
-    private final ClientMemory.Account memory;
+    private final GatewayMemory.Account memory;
     private final ClientResponses responses;
     private final Queue<byte[]> frames = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean scheduled = new AtomicBoolean();
@@ -132,7 +132,7 @@ final class ClientConnection implements ClientChannel.Listener {
         }
     }
 
-    ClientConnection(
+    GatewayConnection(
             ClientGateway gateway, ClientRequests requests, ClientChannel channel, @Nullable String certifiedName) {
         this.gateway = gateway;
         this.requests = requests;

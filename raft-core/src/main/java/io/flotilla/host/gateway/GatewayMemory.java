@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * <p>One name may use all of the memory, because the processes of an application share a name. But the bytes above its
  * share count only against names that also exceed theirs. So one name cannot make this host refuse another.
  */
-final class ClientMemory {
+final class GatewayMemory {
     /** A connection that holds at most this much may use the reserve, so that heavy clients cannot starve it. */
     private static final long LIGHT_BYTES = 16 << 10;
 
@@ -26,7 +26,7 @@ final class ClientMemory {
     /** The names that have a connection or hold bytes. Guarded by itself. */
     private final Map<String, Name> names = new TreeMap<>();
 
-    ClientMemory(long maxBytesInMemory, int maxMessageBytes) {
+    GatewayMemory(long maxBytesInMemory, int maxMessageBytes) {
         this.sharedBytes = maxBytesInMemory / 2;
         this.withReserveBytes = sharedBytes + sharedBytes / 4 + maxMessageBytes;
         this.nameShareBytes = sharedBytes / 4 * 3;
@@ -49,7 +49,7 @@ final class ClientMemory {
     private static final class Name {
         final String text;
         final AtomicLong bytes = new AtomicLong();
-        /** The accounts that are open or hold bytes. Guarded by {@link ClientMemory#names}. */
+        /** The accounts that are open or hold bytes. Guarded by {@link GatewayMemory#names}. */
         int accounts;
 
         Name(String text) {
