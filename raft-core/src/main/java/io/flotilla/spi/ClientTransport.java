@@ -17,6 +17,15 @@ public interface ClientTransport extends AutoCloseable {
          * @param certifiedHostId the host id in the server's certificate; null without TLS
          */
         void onConnected(@Nullable String certifiedHostId);
+
+        /**
+         * A name was resolved. The dial stays with an address that accepts it and then hangs, so the client also dials the
+         * others.
+         *
+         * @param others all addresses but the first, in a form that {@link ClientTransport#dial} accepts
+         * @since 0.8
+         */
+        default void onOtherAddresses(List<String> others) {}
     }
 
     /**

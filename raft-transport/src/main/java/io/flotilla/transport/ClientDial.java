@@ -12,6 +12,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -50,12 +51,18 @@ final class ClientDial {
         return connection;
     }
 
-    /** @param refusal why the address must not be dialled; null if it may */
-    void start(@Nullable String refusal) {
+    /** @param refusals says why an address must not be dialled; null if it may */
+    void start(Function<String, @Nullable String> refusals) {
+        DialRound.Target resolved = DialRound.Target.parse(address);
+        String refusal =
+                refusals.apply(resolved == null ? address : resolved.dialled().toString());
         if (refusal != null) {
             end(Cause.REFUSED, refusal);
         } else {
-            dialNext(new DialRound(List.of(HostAddress.parse(address)), null));
+            dialNext(
+                    resolved == null
+                            ? new DialRound(List.of(HostAddress.parse(address)), null)
+                            : DialRound.of(resolved));
         }
     }
 
@@ -82,6 +89,10 @@ final class ClientDial {
 
     private void dialNext(DialRound round) {
         round.next(dialler, loop, target -> {
+            if (target != null && attempt == null) {
+                listener.onOtherAddresses(
+                        round.untried().stream().map(DialRound.Target::text).toList());
+            }
             if (connection.isClosing()) {
                 return;
             }

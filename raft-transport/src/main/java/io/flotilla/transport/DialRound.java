@@ -15,7 +15,29 @@ import org.jspecify.annotations.Nullable;
  */
 final class DialRound {
     /** A configured address, and one IP address that it resolves to. */
-    record Target(HostAddress dialled, InetAddress resolved) {}
+    record Target(HostAddress dialled, InetAddress resolved) {
+        /** Parses the result of {@link #text}; null for any other address. */
+        static @Nullable Target parse(String text) {
+            int slash = text.indexOf('/');
+            if (slash < 1) {
+                return null;
+            }
+            try {
+                HostAddress ip = HostAddress.parse(text.substring(slash + 1));
+                InetAddress literal = ip.literal();
+                return literal == null
+                        ? null
+                        : new Target(new HostAddress(text.substring(0, slash), ip.port()), literal);
+            } catch (IllegalArgumentException e) {
+                return null;
+            }
+        }
+
+        /** {@code name/ip:port}. The name stays, because a load balancer may route by the server name of TLS. */
+        String text() {
+            return dialled.host() + "/" + new HostAddress(resolved.getHostAddress(), dialled.port());
+        }
+    }
 
     /** The most IP addresses that are tried per name. */
     private static final int MAX_OF_NAME = 32;
@@ -39,6 +61,18 @@ final class DialRound {
         if (reachedLast != null && names.remove(reachedLast.dialled())) {
             names.addFirst(reachedLast.dialled());
         }
+    }
+
+    /** A round that needs no lookup. */
+    static DialRound of(Target only) {
+        DialRound round = new DialRound(List.of(), null);
+        round.add(only);
+        return round;
+    }
+
+    /** The targets that are resolved, and have not been tried. */
+    List<Target> untried() {
+        return List.copyOf(targets);
     }
 
     /** Whether this round tries exactly the given addresses. */

@@ -13,12 +13,16 @@ import io.netty.resolver.NoopAddressResolverGroup;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import org.jspecify.annotations.Nullable;
 
-/** Opens connections to other hosts. DNS lookups may block, so they run on a separate thread, which exits when idle. */
+/** Opens connections to other hosts. DNS lookups may block, so each name gets a thread, which exits when idle. */
 final class Dialler implements AutoCloseable {
     /** Finds the addresses of a name; may block. */
     @FunctionalInterface
@@ -33,6 +37,7 @@ final class Dialler implements AutoCloseable {
     }
 
     private static final int MAX_LOOKUPS = 256;
+    private static final String TOO_MANY = "too many pending DNS lookups";
 
     private final SocketOptions options;
     private final EventLoops loops;
@@ -40,18 +45,16 @@ final class Dialler implements AutoCloseable {
     private final Resolver resolver;
     private final ThreadPoolExecutor lookups;
 
-    /** @param lookups a {@link HelperThread}, which {@link #close} ends */
-    Dialler(
-            SocketOptions options,
-            EventLoops loops,
-            @Nullable TlsContexts tls,
-            Resolver resolver,
-            ThreadPoolExecutor lookups) {
+    /** The dials that wait for each name that is being looked up. Guarded by itself. */
+    private final Map<String, List<Resolved>> waiting = new HashMap<>();
+
+    /** @param owner names the threads */
+    Dialler(SocketOptions options, EventLoops loops, @Nullable TlsContexts tls, Resolver resolver, String owner) {
         this.resolver = resolver;
         this.options = options;
         this.loops = loops;
         this.tls = tls;
-        this.lookups = lookups;
+        this.lookups = HelperThread.perTask("flotilla-dns-" + owner, MAX_LOOKUPS);
     }
 
     boolean isTls() {
@@ -74,24 +77,39 @@ final class Dialler implements AutoCloseable {
             whenDone.done(List.of(literal), "");
             return;
         }
-        if (lookups.getQueue().size() >= MAX_LOOKUPS) {
-            whenDone.done(List.of(), "too many pending DNS lookups");
-            return;
+        String name = address.host();
+        synchronized (waiting) {
+            List<Resolved> dials = waiting.computeIfAbsent(name, unused -> new ArrayList<>());
+            if (dials.size() == MAX_LOOKUPS) {
+                deliver(loop, whenDone, List.of(), TOO_MANY);
+                return;
+            }
+            dials.add((found, problem) -> deliver(loop, whenDone, found, problem));
+            if (dials.size() > 1) {
+                return;
+            }
         }
         try {
-            lookups.execute(() -> {
-                List<InetAddress> found = List.of();
-                String problem = "";
-                try {
-                    found = List.of(resolver.lookUp(address.host()));
-                } catch (UnknownHostException | SecurityException e) {
-                    problem = ConnectionHandler.messageOf(e);
-                }
-                deliver(loop, whenDone, found, problem);
-            });
+            lookups.execute(() -> runLookup(name));
         } catch (RejectedExecutionException e) {
-            whenDone.done(List.of(), "the transport is closed");
+            endLookup(name, List.of(), lookups.isShutdown() ? "the transport is closed" : TOO_MANY);
         }
+    }
+
+    private void runLookup(String name) {
+        try {
+            endLookup(name, List.of(resolver.lookUp(name)), "");
+        } catch (UnknownHostException | RuntimeException e) {
+            endLookup(name, List.of(), ConnectionHandler.messageOf(e));
+        }
+    }
+
+    private void endLookup(String name, List<InetAddress> found, String problem) {
+        List<Resolved> dials;
+        synchronized (waiting) {
+            dials = Objects.requireNonNull(waiting.remove(name));
+        }
+        dials.forEach(dial -> dial.done(found, problem));
     }
 
     /**

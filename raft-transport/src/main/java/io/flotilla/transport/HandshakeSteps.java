@@ -37,12 +37,7 @@ final class HandshakeSteps implements AutoCloseable {
     private @Nullable Thread runningThread;
 
     HandshakeSteps(String hostId) {
-        this(HelperThread.named("flotilla-tls-" + hostId));
-    }
-
-    /** @param thread a {@link HelperThread}, which {@link #close} ends */
-    HandshakeSteps(ExecutorService thread) {
-        this.thread = thread;
+        this.thread = HelperThread.named("flotilla-tls-" + hostId);
     }
 
     /** The executor for one connection's steps. {@code remote} is null for an outbound connection. */

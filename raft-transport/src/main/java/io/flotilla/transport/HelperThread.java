@@ -2,6 +2,7 @@ package io.flotilla.transport;
 
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
@@ -22,5 +23,11 @@ final class HelperThread {
                 new DefaultThreadFactory(name, true));
         thread.allowCoreThreadTimeOut(true);
         return thread;
+    }
+
+    /** As {@link #named}, with a thread for each task. It rejects a task while {@code max} others run. */
+    static ThreadPoolExecutor perTask(String name, int max) {
+        return new ThreadPoolExecutor(
+                0, max, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), new DefaultThreadFactory(name, true));
     }
 }

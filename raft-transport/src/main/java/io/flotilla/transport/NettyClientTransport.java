@@ -11,13 +11,11 @@ import io.netty.util.concurrent.GlobalEventExecutor;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transport of a client. It has one event loop, and one {@link HelperThread} for both DNS lookups and TLS. Thread
- * safe.
+ * The transport of a client. It has one event loop, and helper threads for TLS and DNS lookups. Thread safe.
  */
 final class NettyClientTransport implements ClientTransport {
     /** Stands for the host id in thread names and log messages. */
@@ -36,8 +34,7 @@ final class NettyClientTransport implements ClientTransport {
     NettyClientTransport(NettyTransportConfig config, Dialler.Resolver resolver, TransportContext context)
             throws TransportException {
         context.memory.requireEnough();
-        ThreadPoolExecutor helper = HelperThread.named("flotilla-dial-" + NAME);
-        TlsContexts contexts = TlsContexts.ofClient(config, context, helper);
+        TlsContexts contexts = TlsContexts.ofClient(config, context);
         this.context = context;
         this.config = config;
         this.tls = contexts;
@@ -45,7 +42,7 @@ final class NettyClientTransport implements ClientTransport {
         this.loop = loops.network();
         this.agents = new LoopAgentRunner(loops.all(), context.clock);
         // No TCP user timeout: it would also end a connection that a server has paused.
-        this.dialler = new Dialler(SocketOptions.of(context.limits, false), loops, contexts, resolver, helper);
+        this.dialler = new Dialler(SocketOptions.of(context.limits, false), loops, contexts, resolver, NAME);
         if (contexts != null) {
             long sweepNs = context.sweepIntervalNs;
             unwatched(loop.scheduleWithFixedDelay(
@@ -61,7 +58,7 @@ final class NettyClientTransport implements ClientTransport {
                     () -> dial.end(ClientChannel.Cause.NETWORK, "the client's transport is closed"));
         } else {
             open.add(dial);
-            loop.execute(() -> dial.start(refusal(address)));
+            loop.execute(() -> dial.start(this::refusal));
         }
         return dial.connection();
     }

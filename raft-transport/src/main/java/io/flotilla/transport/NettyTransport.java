@@ -76,7 +76,7 @@ public final class NettyTransport implements Transport {
         this.loop = loops.network();
         this.agents = new LoopAgentRunner(loops.all(), context.clock);
         this.options = SocketOptions.of(context.limits, loops.isNative());
-        this.dialler = new Dialler(options, loops, tls, resolver, HelperThread.named("flotilla-dns-" + context.hostId));
+        this.dialler = new Dialler(options, loops, tls, resolver, context.hostId);
         this.inbound = new InboundConnections(context.limits, this::onInboundHandshake);
     }
 

@@ -10,7 +10,6 @@ import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
@@ -105,10 +104,10 @@ final class TlsContexts implements AutoCloseable {
         return create(config, context, context.hostId, new HandshakeSteps(context.hostId));
     }
 
-    /** The contexts of a client, whose handshake steps run on {@code helper}; null if the configuration has no TLS. */
-    static @Nullable TlsContexts ofClient(NettyTransportConfig config, TransportContext context, ExecutorService helper)
+    /** The contexts of a client; null if the configuration has no TLS. */
+    static @Nullable TlsContexts ofClient(NettyTransportConfig config, TransportContext context)
             throws TransportException {
-        return create(config, context, null, new HandshakeSteps(helper));
+        return create(config, context, null, new HandshakeSteps(NettyClientTransport.NAME));
     }
 
     private static @Nullable TlsContexts create(

@@ -17,9 +17,12 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import javax.net.ssl.KeyManager;
@@ -61,6 +64,32 @@ class ClientTlsTest {
         assertThat(end.awaitFrames(2).frames.get(1)).isEqualTo(large);
         assertThat(end.certified).isEqualTo("b");
         assertThat(rig.accepted.get(0).certified).isEqualTo("web");
+    }
+
+    @Test
+    void slowLookupDelaysNeitherAHandshakeNorAnotherName() throws Exception {
+        int port = HostAddress.parse(server().localAddress()).port();
+        CompletableFuture<Boolean> answered = new CompletableFuture<>();
+        AtomicInteger slowLookups = new AtomicInteger();
+        ClientTransport client = rig.client(certificates.config("web", web()), name -> {
+            if (name.equals("slow.invalid")) {
+                slowLookups.incrementAndGet();
+                answered.join();
+            }
+            return new InetAddress[] {InetAddress.getLoopbackAddress()};
+        });
+        List<ClientEnd> waiting = List.of(new ClientEnd(), new ClientEnd());
+        waiting.forEach(end -> client.dial("slow.invalid:" + port, end));
+
+        try {
+            assertThat(ClientEnd.dial(client, "quick.invalid:" + port).connected)
+                    .isTrue();
+        } finally {
+            answered.complete(true);
+        }
+
+        Waiting.until("both dials get the one answer", () -> waiting.stream().allMatch(end -> end.connected));
+        assertThat(slowLookups).hasValue(1);
     }
 
     @Test
