@@ -26,6 +26,16 @@ public interface ReplicaResolver {
         return GroupConfig.DEFAULT_ELECTION_TIMEOUT_MS;
     }
 
+    /**
+     * Whether the application may be about to create this group, as during a cluster's first start. The calls of
+     * clients then wait for it, and do not fail with {@link FlotillaException.UnknownGroup}. Must not block.
+     *
+     * @since 0.8
+     */
+    default boolean expects(long groupId) {
+        return false;
+    }
+
     /** Returns the settings of a new replica. Only its timeouts and limits may differ from {@code defaults}. */
     default GroupConfig settings(GroupConfig defaults) {
         return defaults;

@@ -27,6 +27,18 @@ public interface ManagedSessions {
     CompletableFuture<ProposalResult> propose(long groupId, byte[] payload, Duration timeout);
 
     /**
+     * As {@link #propose(long, byte[], Duration)}, for a caller that could send the command elsewhere. After {@code
+     * leaderTimeout}, it retries only a command that may have been applied. Any other fails with the outcome {@code
+     * NOT_APPLIED} when its current attempt ends. The default implementation ignores {@code leaderTimeout}.
+     *
+     * @since 0.8
+     */
+    default CompletableFuture<ProposalResult> propose(
+            long groupId, byte[] payload, Duration timeout, Duration leaderTimeout) {
+        return propose(groupId, payload, timeout);
+    }
+
+    /**
      * Returns a command for {@link io.flotilla.NodeHost#propose(SessionCommand, Duration)}, without proposing it. The
      * command can be repeated on any host, even after this host has died. It stays valid until this host has prepared
      * {@value io.flotilla.config.Limits#SESSION_WINDOW} later commands for the group, or the group evicts the session.

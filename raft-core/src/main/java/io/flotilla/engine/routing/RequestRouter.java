@@ -62,7 +62,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   dispatch ─┬─ the local replica is active ─────▶ replica ── it follows ──▶ FORWARDED
  *             ├─ the local replica is starting ───▶ WAITING_FOR_LEADER ── poll ──▶ dispatch
- *             └─ there is no local replica ───────▶ LOOKING_UP_LEADER ── found ──▶ FORWARDED
+ *             └─ there is none, or a quarantine ──▶ LOOKING_UP_LEADER ── found ──▶ FORWARDED
  *
  *   fail ─────┬─ no effect, for lack of a leader ─▶ WAITING_FOR_LEADER or LOOKING_UP_LEADER
  *             └─ any other failure ───────────────▶ the caller
@@ -287,37 +287,49 @@ public final class RequestRouter {
     /** @param disabled the local replica if it has failed or was removed; null if there is none */
     private void dispatchWithoutReplica(Request request, @Nullable Replica disabled) {
         long groupId = request.groupId();
-        Control.Start start = starting.find(groupId);
-        String failure = disabled != null ? disabled.failure() : start == null ? null : start.quarantine();
+        String failure = localFailure(groupId);
         if (needsLookup(request)) {
             lookUpLeader((RoutedRequest<?>) request);
         } else if (disabled != null && disabled.handle().isDestroyed()) {
             userCode.fail(request, new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, groupId));
         } else if (failure != null) {
-            userCode.fail(
-                    request,
-                    new FlotillaException.Unavailable(
-                            Outcome.NOT_APPLIED, "the replica of group " + groupId + " is disabled: " + failure, null));
-        } else if (start == null && !starting.isExpected(groupId)) {
+            userCode.fail(request, RoutingErrors.disabled(groupId, failure, null));
+        } else if (starting.find(groupId) == null && !starting.isExpected(groupId)) {
             userCode.fail(request, new FlotillaException.UnknownGroup(groupId));
         } else {
             waitForLeader(request);
         }
     }
 
-    /** Whether this is a routed request for a group that has no member on this host. */
+    /** Why the local replica is disabled; null if it is not, or there is none. */
+    private @Nullable String localFailure(long groupId) {
+        Replica replica = groups.find(groupId);
+        Control.Start start = starting.find(groupId);
+        return replica != null ? replica.failure() : start == null ? null : start.quarantine();
+    }
+
+    /** Whether this is a routed request for a group that has no member on this host, or a quarantined one. */
     private boolean needsLookup(Request request) {
-        if (!(request instanceof RoutedRequest)) {
+        if (!(request instanceof RoutedRequest<?> routed)) {
             return false;
         }
         ReplicaHandle handle = localHandle(request.groupId());
         if (handle != null && handle.status().isQuarantined()) {
-            return isMembershipCall(request);
+            return routed.routing() != Routing.LOCAL_ONLY;
         }
         return !starting.isInstalling(request.groupId()) && (handle == null || handle.isRemoved());
     }
 
-    /** These calls bypass a quarantined replica, so that its host can replace it. */
+    /** Fails a request that has found no leader. A local quarantine is the likely reason, so the error names it. */
+    private void failLookup(Request request, FlotillaException cause) {
+        ReplicaHandle handle = localHandle(request.groupId());
+        String failure = handle != null && handle.status().isQuarantined() && !isMembershipCall(request)
+                ? localFailure(request.groupId())
+                : null;
+        userCode.fail(request, failure == null ? cause : RoutingErrors.disabled(request.groupId(), failure, cause));
+    }
+
+    /** These calls replace a quarantined replica, so their callers need to know about the other replicas. */
     private static boolean isMembershipCall(Request request) {
         return request instanceof GroupCallRequest<?> call
                 && (call.call() instanceof GroupCall.ReadMembership || call.call() instanceof GroupCall.Change);
@@ -458,7 +470,7 @@ public final class RequestRouter {
             if (late.contains(entry.request())) {
                 table.add(LOOKING_UP_LEADER, groupId, entry);
             } else {
-                userCode.fail(entry.request(), RoutingErrors.unknownGroup(groupId, silentPeers));
+                failLookup(entry.request(), RoutingErrors.unknownGroup(groupId, silentPeers));
             }
         }
         if (table.first(LOOKING_UP_LEADER, groupId) != null) {
@@ -481,7 +493,7 @@ public final class RequestRouter {
         for (long groupId : lookup.groupsBeingLookedUp()) {
             endLookupIfUnused(groupId);
             Replica replica = groups.find(groupId);
-            // A failed replica refuses the requests that wait here, except for membership calls.
+            // A replica that has started meanwhile takes the requests, unless it is quarantined.
             Entry first = table.first(LOOKING_UP_LEADER, groupId);
             if (replica != null && !replica.handle().isRemoved() && (first == null || !needsLookup(first.request()))) {
                 endLookup(groupId).forEach(entry -> dispatch(entry.request()));
@@ -702,9 +714,9 @@ public final class RequestRouter {
             userCode.fail(request, RoutingErrors.transferTimeout(request.groupId(), transfers.limit()));
         } else if (state == LOOKING_UP_LEADER && !lookup.groupExists(request.groupId())) {
             long groupId = request.groupId();
-            userCode.fail(request, RoutingErrors.lookupTimeout(groupId, lookup.describeSilentPeers(groupId)));
+            failLookup(request, RoutingErrors.lookupTimeout(groupId, lookup.describeSilentPeers(groupId)));
         } else {
-            userCode.fail(request, RoutingErrors.leaderTimeout(request));
+            failLookup(request, RoutingErrors.leaderTimeout(request));
         }
     }
 

@@ -6,6 +6,7 @@ import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReadyRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
+import org.jspecify.annotations.Nullable;
 
 /** The errors of requests that do not reach the replica or host that would serve them. */
 public final class RoutingErrors {
@@ -15,7 +16,7 @@ public final class RoutingErrors {
      * Whether a request had no effect, and failed only because it found no reachable leader. For a transfer, {@code
      * LeadershipLost} instead means that a leader attempted the transfer.
      */
-    static boolean lacksLeader(Request request, FlotillaException cause) {
+    public static boolean lacksLeader(Request request, FlotillaException cause) {
         return cause instanceof FlotillaException.NoLeader
                 || (!(request instanceof TransferRequest)
                         && cause instanceof FlotillaException.LeadershipLost
@@ -30,6 +31,21 @@ public final class RoutingErrors {
     public static FlotillaException stalled(long groupId) {
         return new FlotillaException.Busy("group " + groupId
                 + " makes no progress, and such groups hold half of this host's memory for requests; check its quorum");
+    }
+
+    /** @param lookup why no other replica has served the request; null if none was asked */
+    static FlotillaException disabled(long groupId, String failure, @Nullable FlotillaException lookup) {
+        return new FlotillaException.Unavailable(
+                Outcome.NOT_APPLIED,
+                "the replica of group " + groupId + " is disabled: " + failure
+                        + (lookup == null ? "" : "; no other host has reported a leader"),
+                lookup);
+    }
+
+    /** Whether the local replica is quarantined, and no peer runs another. Waiting is unlikely to cure that. */
+    public static boolean isLastReplicaDisabled(FlotillaException failure) {
+        return failure instanceof FlotillaException.Unavailable
+                && failure.getCause() instanceof FlotillaException.UnknownGroup;
     }
 
     static FlotillaException stateMachineTimeout(Request request) {

@@ -23,6 +23,7 @@ import io.flotilla.host.bootstrap.BootstrapService;
 import io.flotilla.host.bootstrap.GroupCreator;
 import io.flotilla.host.bootstrap.GroupRegistry;
 import io.flotilla.host.bootstrap.InactiveMembers;
+import io.flotilla.host.bootstrap.MissingGroups;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.HostSessions;
@@ -161,7 +162,7 @@ public final class HostAssembly {
                     this::agentProblems);
             connect(events, resolver);
             this.placement = config.placement() ? new HostPlacement(placementContext(creator), store.records()) : null;
-            this.clients = startGateway();
+            this.clients = startGateway(creator);
             store.releaseRecovered();
             startAgents(clock);
         } catch (LogDbException | TransportException | RuntimeException | Error e) {
@@ -202,9 +203,10 @@ public final class HostAssembly {
         events.connect(engine, catalog, lifecycle, joins, new GroupCallServer(requests, config.placement()), hostCalls);
     }
 
-    private ClientGateway startGateway() {
+    private ClientGateway startGateway(GroupCreator creator) {
+        MissingGroups missing = new MissingGroups(engine, requests, creator, groupRegistry(), config.resolver());
         ClientGateway gateway = new ClientGateway(
-                new GatewayContext(config, engine, replicas, requests, calls, hostCalls, subscriptions));
+                new GatewayContext(config, engine, replicas, requests, calls, hostCalls, subscriptions, missing));
         gateway.start(transport);
         return gateway;
     }

@@ -92,18 +92,12 @@ public final class Deadline {
             if (reason == null || remainingNs() > MAX_PAUSE_NS) {
                 reason = failure.getMessage();
             }
-            return !isPermanent(failure) && requests.refusal(1) == null;
-        }
-
-        private static boolean isPermanent(FlotillaException failure) {
-            return failure instanceof FlotillaException.InvalidRequest
-                    || failure instanceof FlotillaException.GroupDestroyed
-                    || failure instanceof FlotillaException.Unsupported;
+            return !RetryRules.isPermanent(failure) && requests.refusal(1) == null;
         }
 
         @Override
         protected FlotillaException finalError(FlotillaException last) {
-            if (isPermanent(last)) {
+            if (RetryRules.isPermanent(last)) {
                 return last;
             }
             FlotillaException refusal = last.equals(lastAttempt) ? requests.refusal(1) : last;

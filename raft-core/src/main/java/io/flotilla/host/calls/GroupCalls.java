@@ -182,10 +182,10 @@ public final class GroupCalls implements SessionOpener {
                 : useFeature(groupId, GroupFeatures.APPLICATION_VERSIONS, version, timeout);
     }
 
-    /** The local replica, unless it waits for an upgrade of the application and so serves no calls. */
+    /** The local replica, unless it is quarantined or waits for an upgrade of the application. */
     private @Nullable ReplicaHandle servingReplica(long groupId) {
         ReplicaHandle handle = replicas.member(groupId);
-        return handle == null || handle.awaitsUpgrade() ? null : handle;
+        return handle == null || handle.awaitsUpgrade() || handle.status().isQuarantined() ? null : handle;
     }
 
     private boolean usesFeature(long groupId, long feature) {

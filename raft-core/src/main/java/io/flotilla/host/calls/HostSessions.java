@@ -31,11 +31,19 @@ public final class HostSessions implements ManagedSessions {
 
     @Override
     public CompletableFuture<ProposalResult> propose(long groupId, byte[] payload, Duration timeout) {
+        return propose(groupId, payload, timeout, timeout);
+    }
+
+    @Override
+    public CompletableFuture<ProposalResult> propose(
+            long groupId, byte[] payload, Duration timeout, Duration leaderTimeout) {
         if (payload.length > requests.limits().maxSessionBytes()) {
             return requests.metrics().countRefusal(HostMetrics.Operation.PROPOSAL, tooBig(payload));
         }
         long nowNs = requests.nowNs();
-        ManagedProposal proposal = new ManagedProposal(groupId, nowNs + Request.timeoutNs(timeout));
+        long timeoutNs = Request.timeoutNs(timeout);
+        long reservedNs = Math.max(0, timeoutNs - Request.timeoutNs(leaderTimeout));
+        ManagedProposal proposal = new ManagedProposal(groupId, nowNs + timeoutNs, reservedNs);
         requests.metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
         proposal.submit(payload, nowNs);
         return proposal;
@@ -106,11 +114,15 @@ public final class HostSessions implements ManagedSessions {
     private final class ManagedProposal extends CallerFuture<ProposalResult> {
         private final long groupId;
         private final long deadlineNs;
+        /** The last part of the timeout, which only serves to learn an unknown outcome. */
+        private final long reservedNs;
+
         private volatile @Nullable SessionProposal current;
 
-        ManagedProposal(long groupId, long deadlineNs) {
+        ManagedProposal(long groupId, long deadlineNs, long reservedNs) {
             this.groupId = groupId;
             this.deadlineNs = deadlineNs;
+            this.reservedNs = reservedNs;
         }
 
         /** Proposes the command in the group's shared session. Does not retain {@code payload}. */
@@ -127,13 +139,15 @@ public final class HostSessions implements ManagedSessions {
                 completeExceptionally(e);
                 return;
             }
-            var unused = forProposals.get(groupId, copy.length, deadlineNs).whenComplete((session, failure) -> {
-                if (failure == null) {
-                    send(session, copy, requests.nowNs());
-                } else {
-                    completeExceptionally(Futures.toFlotillaException(failure));
-                }
-            });
+            var unused = forProposals
+                    .getInOrder(groupId, copy.length, deadlineNs - reservedNs)
+                    .whenComplete((session, failure) -> {
+                        if (failure == null) {
+                            send(session, copy, requests.nowNs());
+                        } else {
+                            completeExceptionally(Futures.toFlotillaException(failure));
+                        }
+                    });
         }
 
         private void send(ClientSession session, byte[] payload, long nowNs) {
@@ -150,6 +164,7 @@ public final class HostSessions implements ManagedSessions {
                 completeExceptionally(e);
                 return;
             }
+            proposal.reserveForUnknownOutcome(reservedNs);
             current = proposal;
             proposal.observe((result, failure) -> {
                 current = null;

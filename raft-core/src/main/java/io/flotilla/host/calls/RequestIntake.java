@@ -186,24 +186,24 @@ public final class RequestIntake implements RequestPort {
     @Override
     public boolean canRoute(long groupId) {
         ReplicaHandle handle = replicas.member(groupId);
-        return isOperating() && (handle == null || !handle.status().hasFailed());
-    }
-
-    /** Like {@link #canRoute}, for a membership call, which bypasses a quarantined replica. */
-    public boolean canRouteMembershipCall(long groupId) {
-        ReplicaHandle handle = replicas.member(groupId);
-        boolean quarantined = handle != null && handle.status().isQuarantined();
-        return quarantined ? isOperating() : canRoute(groupId);
+        return isOperating()
+                && (handle == null
+                        || !handle.status().hasFailed()
+                        || handle.status().isQuarantined());
     }
 
     private boolean isOperating() {
         return !lifecycle.isClosed() && engine.failure() == null;
     }
 
-    /** Whether this host has a full replica of the group that its build can apply, or waits to join it. */
+    /** Whether this host has a full replica of the group that can apply commands, or waits to join it. */
     public boolean hasData(long groupId) {
         ReplicaHandle handle = replicas.member(groupId);
-        return handle == null ? lifecycle.slots.isLocal(groupId) : !handle.isWitness() && !handle.awaitsUpgrade();
+        return handle == null
+                ? lifecycle.slots.isLocal(groupId)
+                : !handle.isWitness()
+                        && !handle.awaitsUpgrade()
+                        && !handle.status().isQuarantined();
     }
 
     /** Whether the group has an active voter on this host. */

@@ -2,6 +2,7 @@ package io.flotilla.host.calls;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.engine.routing.RoutingErrors;
 import io.flotilla.request.RoutedRequest;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,7 @@ public abstract class RetriedRequest<T extends @Nullable Object> extends RetryLo
 
     private Effect effect;
     private boolean mayHaveRunEarlier;
+    private long reservedNs;
 
     protected RetriedRequest(RequestPort requests, long groupId, Effect effect) {
         super(requests, groupId);
@@ -28,6 +30,11 @@ public abstract class RetriedRequest<T extends @Nullable Object> extends RetryLo
     }
 
     protected abstract RoutedRequest<T> newAttempt(long timeoutNs);
+
+    /** Uses the last part of the timeout only if an attempt may have been applied. Call it before the start. */
+    final void reserveForUnknownOutcome(long ns) {
+        reservedNs = ns;
+    }
 
     /** Whether an attempt before the latest one may have been applied. */
     final boolean mayHaveRunEarlier() {
@@ -48,19 +55,17 @@ public abstract class RetriedRequest<T extends @Nullable Object> extends RetryLo
         if (effect == Effect.NONE_YET && failure.outcome() != Outcome.NOT_APPLIED) {
             effect = Effect.POSSIBLE;
         }
-        return isTransient(failure);
+        return isTransient(failure) && (effect == Effect.POSSIBLE || remainingNs() > reservedNs);
     }
 
     private boolean isTransient(FlotillaException failure) {
-        if (failure instanceof FlotillaException.Busy || failure instanceof FlotillaException.UnknownGroup) {
-            return effect == Effect.POSSIBLE; // if no attempt can have had an effect, the caller can safely retry
+        if (RetryRules.isHostFailure(failure)
+                && (!requests.canRoute(groupId) || RoutingErrors.isLastReplicaDisabled(failure))) {
+            return false;
         }
-        if (failure instanceof FlotillaException.Stopped || failure instanceof FlotillaException.Unavailable) {
-            return requests.canRoute(groupId);
-        }
-        return failure instanceof FlotillaException.NoLeader
-                || failure instanceof FlotillaException.LeadershipLost
-                || failure instanceof FlotillaException.DeadlineExceeded;
+        return effect == Effect.POSSIBLE
+                ? RetryRules.isTransientAfterUnknown(failure)
+                : RetryRules.isTransient(failure);
     }
 
     /** Has an outcome that covers all attempts, not only the last. */

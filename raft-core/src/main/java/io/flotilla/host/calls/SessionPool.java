@@ -2,6 +2,7 @@ package io.flotilla.host.calls;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.config.Limits;
 import io.flotilla.engine.routing.RoutingErrors;
 import io.flotilla.request.CallerFuture;
 import io.flotilla.request.Futures;
@@ -42,8 +43,10 @@ final class SessionPool {
     private static final class Waiter extends CallerFuture<ClientSession> {
         final long deadlineNs;
         final MemoryLimit limit;
+        final boolean inOrder;
 
-        Waiter(long deadlineNs, MemoryLimit limit) {
+        Waiter(long deadlineNs, MemoryLimit limit, boolean inOrder) {
+            this.inOrder = inOrder;
             this.limit = limit;
             this.deadlineNs = deadlineNs;
         }
@@ -88,6 +91,15 @@ final class SessionPool {
      * @param payloadBytes the memory that the caller holds meanwhile, which counts against the limit for proposals
      */
     CompletableFuture<ClientSession> get(long groupId, int payloadBytes, long deadlineNs) {
+        return await(groupId, payloadBytes, deadlineNs, false);
+    }
+
+    /** As {@link #get}, and no later caller gets the session before this one's callback has returned. */
+    CompletableFuture<ClientSession> getInOrder(long groupId, int payloadBytes, long deadlineNs) {
+        return await(groupId, payloadBytes, deadlineNs, true);
+    }
+
+    private CompletableFuture<ClientSession> await(long groupId, int payloadBytes, long deadlineNs, boolean inOrder) {
         FlotillaException refusal = requests.refusal(deadlineNs - requests.nowNs());
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
@@ -104,7 +116,7 @@ final class SessionPool {
                             + " have reached the memory limit; back off"));
         }
         limit.release(OPENING_BYTES);
-        Waiter waiter = new Waiter(deadlineNs, limit);
+        Waiter waiter = new Waiter(deadlineNs, limit, inOrder);
         CompletableFuture<ClientSession> result = waiter.whenComplete((opened, failure) -> limit.release(weight));
         enqueue(groupId, waiter);
         watchDeadline(groupId, waiter);
@@ -133,8 +145,7 @@ final class SessionPool {
         long timeoutNs = Math.max(MIN_OPEN_NS, wantedDeadlineNs - nowNs);
         var unused = calls.openSession(groupId, Duration.ofNanos(timeoutNs)).whenComplete((opened, cause) -> {
             if (cause == null) {
-                ClientSession session = (ClientSession) opened;
-                takeWaiters(groupId, session).forEach(waiter -> waiter.complete(session));
+                onOpened(groupId, (ClientSession) opened);
             } else if (nowNs + timeoutNs - requests.nowNs() <= EARLY_NS) {
                 reopenIfAwaited(groupId);
             } else {
@@ -142,6 +153,29 @@ final class SessionPool {
                 takeWaiters(groupId, null).forEach(waiter -> waiter.completeExceptionally(failure));
             }
         });
+    }
+
+    /**
+     * Serves the waiting proposals before {@link #find} returns the session, so that none is overtaken. That ends after a
+     * full window, because callers could keep this thread here for ever.
+     */
+    private void onOpened(long groupId, ClientSession session) {
+        int served = 0;
+        for (boolean last = false; !last; ) {
+            List<Waiter> next;
+            synchronized (this) {
+                Set<Waiter> waiters = Objects.requireNonNull(opening.get(groupId));
+                next = waiters.stream().filter(waiter -> waiter.inOrder).toList();
+                last = next.isEmpty() || served > Limits.SESSION_WINDOW;
+                if (last) {
+                    next = List.copyOf(takeWaiters(groupId, session));
+                } else {
+                    next.forEach(waiters::remove);
+                }
+            }
+            served += next.size();
+            next.forEach(waiter -> waiter.complete(session));
+        }
     }
 
     /** Ends the opening of a group's session, and stores the session unless it is null. */

@@ -90,6 +90,7 @@ final class CallTable {
             call.connection.remove(call);
             if (route != null) {
                 route.sentBytes -= call.weight();
+                route.lastCommand = call.equals(route.lastCommand) ? null : route.lastCommand;
             }
         } else if (route != null) {
             route.waiting.remove(call.id);

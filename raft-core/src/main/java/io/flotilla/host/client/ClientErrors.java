@@ -7,23 +7,6 @@ import io.flotilla.Outcome;
 final class ClientErrors {
     private ClientErrors() {}
 
-    /** Whether the error is about one server and not about the group, so that the leader must be looked up again. */
-    static boolean isAboutServer(FlotillaException cause) {
-        return cause instanceof FlotillaException.NoLeader
-                || cause instanceof FlotillaException.LeadershipLost
-                || cause instanceof FlotillaException.UnknownGroup
-                || cause instanceof FlotillaException.Stopped
-                || cause instanceof FlotillaException.Unavailable;
-    }
-
-    /** Whether every server would answer a lookup with this error. */
-    static boolean endsLookup(FlotillaException cause) {
-        return cause instanceof FlotillaException.GroupDestroyed
-                || cause instanceof FlotillaException.PermissionDenied
-                || cause instanceof FlotillaException.InvalidRequest
-                || cause instanceof FlotillaException.Unsupported;
-    }
-
     /** The final error of a lookup, for the calls that have waited for it. */
     static FlotillaException notApplied(Route route, FlotillaException cause) {
         return cause instanceof FlotillaException.GroupDestroyed

@@ -10,6 +10,7 @@ import io.flotilla.engine.routing.RoutingErrors;
 import io.flotilla.engine.runtime.TaskLoop;
 import io.flotilla.host.calls.ClientServices;
 import io.flotilla.host.calls.ClientServices.Server;
+import io.flotilla.host.calls.RetryRules;
 import io.flotilla.request.HostCallRequest;
 import io.flotilla.request.MemoryLimit;
 import io.flotilla.request.RequestMemory;
@@ -33,12 +34,13 @@ final class ClientRouter implements ServerConnection.Events {
 
     final ServerPool pool;
     final CallTable calls;
+    final LeaderRoutes routes;
     /** Completes once a server has accepted the client, or every seed has failed. */
     final CompletableFuture<Boolean> firstContact = new CompletableFuture<>();
 
     private final ClientContext client;
     private final RequestMemory memory;
-    private final LeaderRoutes routes;
+
     private final Set<RemoteCall> waitingForHost = new LinkedHashSet<>();
     private TaskLoop.@Nullable Timer tick;
     private long tickMs;
@@ -110,13 +112,14 @@ final class ClientRouter implements ServerConnection.Events {
             return;
         } else if (response instanceof HostResponse.Failed failed) {
             failure = ForwardedFailure.toException(failed, call.groupId);
-            if (route != null && ClientErrors.isAboutServer(failure)) {
+            if (route != null && RetryRules.isAboutServer(failure)) {
                 if (failure.outcome() == Outcome.NOT_APPLIED || call.isReadOnly()) {
                     routes.retry(route, call, failure);
                     return;
                 }
                 routes.forgetLeader(route, call);
-            } else if (route != null && failure instanceof FlotillaException.DeadlineExceeded) {
+            } else if (route != null && RetryRules.isTransientAfterUnknown(failure)) {
+                // The leader may only be overloaded, but a server that no longer leads can give the same answer.
                 routes.refresh(route);
             }
             calls.fail(call, ClientErrors.forCaller(call, failure));
@@ -127,6 +130,16 @@ final class ClientRouter implements ServerConnection.Events {
         if (route != null) {
             routes.onAnswered(route, failure);
         }
+    }
+
+    @Override
+    public void onOtherAddresses(ServerConnection connection, List<String> others) {
+        pool.onOtherAddresses(connection.address, others);
+    }
+
+    @Override
+    public void onSent(Route route) {
+        routes.sendWaiting(route);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.flotilla.host.client;
 import io.flotilla.FlotillaException;
 import io.flotilla.host.calls.ClientServices;
 import io.flotilla.host.calls.ClientServices.Server;
+import io.flotilla.host.calls.RetryRules;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -23,6 +24,8 @@ final class LeaderRoutes {
     private static final int UNKNOWN_ANSWERS = 3;
 
     private static final long MAX_PAUSE_MS = 250;
+    /** A search for a leader outlasts the call that has caused it by this many response timeouts. */
+    private static final int SEARCH_TIMEOUTS = 3;
     /** After this many lookups without a served call, a load balancer is asked for another server. */
     private static final int LOOKUPS_BEFORE_BALANCER = 3;
 
@@ -59,7 +62,7 @@ final class LeaderRoutes {
         Route route = routeOf(new Key(call.groupId, call.kind == RemoteCall.Kind.LONG_POLL));
         call.route = route;
         ServerConnection server = route.waiting.isEmpty() ? serverFor(route, nowNs) : null;
-        if (server != null && hasWindow(route, server)) {
+        if (server != null && maySend(route, call, server, nowNs)) {
             send(route, call, server, nowNs);
         } else {
             hold(route, call);
@@ -95,10 +98,22 @@ final class LeaderRoutes {
         }
     }
 
-    /** Looks up the leader while calls still go to the known one. */
+    /** Looks up the leader. Meanwhile, calls still go to the known one. */
     void refresh(Route route) {
+        long nowNs = client.nowNs();
+        route.searchUntilNs = nowNs + SEARCH_TIMEOUTS * client.responseTimeoutNs();
         if (route.nextLookup == null) {
-            scheduleLookup(route, pauseMs(route), true);
+            // An overloaded leader refuses many calls, and must not get a lookup for each.
+            boolean justFound = route.leader != null && nowNs - route.foundNs < MAX_PAUSE_MS * 1_000_000;
+            scheduleLookup(route, justFound ? MAX_PAUSE_MS : pauseMs(route));
+        }
+    }
+
+    /** Called with the leader that the answer to a long poll names; empty for none. */
+    void onLeaderNamed(RemoteCall poll, String leader) {
+        Route route = poll.route;
+        if (route != null && !leader.equals(route.leader)) {
+            forgetLeader(route, poll);
         }
     }
 
@@ -117,7 +132,7 @@ final class LeaderRoutes {
     void onFirstServer() {
         for (Route route : blocked) {
             if (route.leader == null) {
-                scheduleLookup(route, 0, false);
+                scheduleLookup(route, 0);
             }
         }
     }
@@ -129,7 +144,7 @@ final class LeaderRoutes {
                 routes.values().removeIf(Route::isIdle);
                 sweepAt = MAX_ROUTES + routes.size();
             }
-            route = new Route(key.groupId, cursor++);
+            route = new Route(key.groupId, cursor++, client.nowNs());
             routes.put(key, route);
         }
         return route;
@@ -141,10 +156,12 @@ final class LeaderRoutes {
         sendWaiting(route);
     }
 
-    private void sendWaiting(Route route) {
+    void sendWaiting(Route route) {
         long nowNs = client.nowNs();
         ServerConnection server = route.waiting.isEmpty() ? null : serverFor(route, nowNs);
-        while (server != null && !route.waiting.isEmpty() && hasWindow(route, server)) {
+        while (server != null
+                && !route.waiting.isEmpty()
+                && maySend(route, route.waiting.firstEntry().getValue(), server, nowNs)) {
             RemoteCall next = route.waiting.remove(route.waiting.firstKey());
             if (next != null && next.request.isDone()) {
                 calls.fail(next, ClientErrors.cancelled());
@@ -154,9 +171,27 @@ final class LeaderRoutes {
         }
         if (route.waiting.isEmpty()) {
             blocked.remove(route);
-        } else if (route.leader == null && route.nextLookup == null) {
-            scheduleLookup(route, pauseMs(route), false);
+        } else if (route.leader == null) {
+            refresh(route);
         }
+    }
+
+    private boolean maySend(Route route, RemoteCall call, ServerConnection server, long nowNs) {
+        return hasWindow(route, server) && (call.isReadOnly() || !couldOvertake(route, call, server, nowNs));
+    }
+
+    /**
+     * Whether a command could reach the leader before its predecessor. Small and large requests have separate queues, and
+     * the path through a relay is longer. A server that is late with its answer delays no later command.
+     */
+    private boolean couldOvertake(Route route, RemoteCall call, ServerConnection server, long nowNs) {
+        RemoteCall last = route.lastCommand;
+        if (last == null || last.connection == null) {
+            return false;
+        }
+        return last.connection.equals(server)
+                ? !last.sent && last.needsPieces() != call.needsPieces()
+                : last.connection.isUsable() && nowNs - route.lastCommandNs < client.responseTimeoutNs();
     }
 
     /**
@@ -190,6 +225,10 @@ final class LeaderRoutes {
         call.generation = route.generation;
         call.leaderOnly = route.relay == null;
         route.sentBytes += call.weight();
+        if (!call.isReadOnly()) {
+            route.lastCommand = call;
+            route.lastCommandNs = nowNs;
+        }
         server.add(call);
         // A lookup wakes the group, which a subscription must not do.
         if (!call.leaderOnly && nowNs - route.foundNs > RELAY_NS && call.kind != RemoteCall.Kind.LONG_POLL) {
@@ -201,11 +240,11 @@ final class LeaderRoutes {
         return route.lookups == 0 ? 0 : Math.min(MAX_PAUSE_MS, 2L << Math.min(route.lookups, 8));
     }
 
-    private void scheduleLookup(Route route, long delayMs, boolean evenIfKnown) {
+    private void scheduleLookup(Route route, long delayMs) {
         client.loop.cancel(route.nextLookup);
         route.nextLookup = client.loop.schedule(delayMs, () -> {
             route.nextLookup = null;
-            if (evenIfKnown || (route.leader == null && !route.waiting.isEmpty())) {
+            if (route.needsLookup(client.nowNs())) {
                 lookUp(route);
             }
         });
@@ -213,7 +252,7 @@ final class LeaderRoutes {
 
     /** Asks one server. If its answer is late, the next server is asked too, and the first answer counts. */
     private void lookUp(Route route) {
-        scheduleLookup(route, client.responseTimeoutNs() / 2_000_000, false);
+        scheduleLookup(route, client.responseTimeoutNs() / 2_000_000);
         ServerConnection server = pool.anyUsable(route.cursor++);
         if (server == null || (route.lookupsInFlight > 0 && extraLookups >= MAX_EXTRA_LOOKUPS)) {
             return;
@@ -248,8 +287,7 @@ final class LeaderRoutes {
     }
 
     private void onLeader(Route route, Server leader, ServerConnection namedBy) {
-        client.loop.cancel(route.nextLookup);
-        route.nextLookup = null;
+        endSearch(route);
         route.generation++;
         route.unknownAnswers = 0;
         route.leader = leader.hostId();
@@ -259,18 +297,23 @@ final class LeaderRoutes {
         sendWaiting(route);
     }
 
+    private void endSearch(Route route) {
+        client.loop.cancel(route.nextLookup);
+        route.nextLookup = null;
+        route.searchUntilNs = client.nowNs();
+    }
+
     private void onLookupFailure(Route route, FlotillaException cause) {
         if (route.leader != null) {
             return;
         }
         route.problem = cause;
         route.unknownAnswers = cause instanceof FlotillaException.UnknownGroup ? route.unknownAnswers + 1 : 0;
-        if (route.unknownAnswers < UNKNOWN_ANSWERS && !ClientErrors.endsLookup(cause)) {
-            scheduleLookup(route, pauseMs(route), false);
+        if (route.unknownAnswers < UNKNOWN_ANSWERS && !RetryRules.isPermanent(cause)) {
+            scheduleLookup(route, pauseMs(route));
             return;
         }
-        client.loop.cancel(route.nextLookup);
-        route.nextLookup = null;
+        endSearch(route);
         route.generation++; // the answers to earlier lookups may predate the group of a later call
         route.unknownAnswers = 0;
         route.lookups = 0;

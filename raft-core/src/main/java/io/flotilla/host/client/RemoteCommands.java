@@ -7,6 +7,7 @@ import io.flotilla.codec.LogFetch;
 import io.flotilla.engine.flow.Timings;
 import io.flotilla.engine.runtime.TaskLoop;
 import io.flotilla.host.calls.ClientServices;
+import io.flotilla.host.calls.RetryRules;
 import io.flotilla.host.subscription.CommandSource;
 import io.flotilla.request.HostCallRequest;
 import java.util.List;
@@ -57,8 +58,9 @@ final class RemoteCommands implements CommandSource {
         long timeoutNs = waitMs * 1_000_000L + requests.attemptTimeoutNs();
         HostCallRequest request = new HostCallRequest("", ClientServices.FETCH.name(), fetch.encode(), timeoutNs);
         request.setSpareNs(Timings.transferAllowanceNs(LogFetch.LARGE_BYTES) * 10);
-        loop.whenComplete(request.thenApply(fetch::decodeBatch), this::onBatch, this::onFailure);
-        requests.offer(new RemoteCall(request, RemoteCall.Kind.LONG_POLL, groupId));
+        RemoteCall poll = new RemoteCall(request, RemoteCall.Kind.LONG_POLL, groupId);
+        loop.whenComplete(request.thenApply(fetch::decodeBatch), batch -> onBatch(poll, batch), this::onFailure);
+        requests.offer(poll);
     }
 
     @Override
@@ -66,8 +68,12 @@ final class RemoteCommands implements CommandSource {
         cancelled = true;
     }
 
-    private void onBatch(LogFetch.Batch batch) {
+    private void onBatch(RemoteCall poll, LogFetch.Batch batch) {
         failures = 0;
+        // A server that knows no leader is of use only while it has commands.
+        if (batch.commands().isEmpty() || !batch.leaderHost().isEmpty()) {
+            requests.router.routes.onLeaderNamed(poll, batch.leaderHost());
+        }
         if (batch.compacted()) {
             onError.accept(new FlotillaException.LogCompacted(groupId, nextIndex, batch.nextIndex()));
         } else if (groupUid != 0 && batch.groupUid() != 0 && batch.groupUid() != groupUid) {
@@ -86,8 +92,7 @@ final class RemoteCommands implements CommandSource {
     }
 
     private void onFailure(FlotillaException cause) {
-        if (ClientErrors.endsLookup(cause)
-                || cause instanceof FlotillaException.PayloadTooBig
+        if (RetryRules.isPermanent(cause)
                 || (cause instanceof FlotillaException.UnknownGroup && groupUid == 0)
                 || !requests.canRoute(groupId)) {
             onError.accept(cause);

@@ -24,6 +24,13 @@ final class Route {
 
     /** The weight of the calls that have a connection. */
     long sentBytes;
+    /** The newest command that has a connection, and when it got that; null once it has left the connection. */
+    @Nullable
+    RemoteCall lastCommand;
+
+    long lastCommandNs;
+    /** Until when lookups are repeated although no call waits. Callers may have shorter timeouts than a lookup. */
+    long searchUntilNs;
 
     /** The timer of the next lookup; null unless the leader is being looked up. */
     TaskLoop.@Nullable Timer nextLookup;
@@ -39,9 +46,14 @@ final class Route {
     @Nullable
     FlotillaException problem;
 
-    Route(long groupId, int cursor) {
+    Route(long groupId, int cursor, long nowNs) {
+        this.searchUntilNs = nowNs;
         this.groupId = groupId;
         this.cursor = cursor;
+    }
+
+    boolean needsLookup(long nowNs) {
+        return (leader == null && !waiting.isEmpty()) || searchUntilNs - nowNs > 0;
     }
 
     boolean isIdle() {

@@ -41,6 +41,12 @@ final class ServerConnection {
 
         void onResponse(ServerConnection connection, RemoteCall call, HostResponse response);
 
+        /** A command has left, for which the later calls of its route may wait. */
+        void onSent(Route route);
+
+        /** The name that was dialled also has these addresses. */
+        void onOtherAddresses(ServerConnection connection, List<String> others);
+
         /** @param refusal set if dialling again will not help before someone has changed a setting */
         void onClosed(ServerConnection connection, String problem, @Nullable FlotillaException refusal);
     }
@@ -180,15 +186,24 @@ final class ServerConnection {
                 }
                 small.remove();
                 frame.add(next.takeMessage(nowNs));
+                afterSending(next);
             }
             if (!unsentLarge.isEmpty() && frame.remaining() > 2 * ClientProtocol.PIECE_BYTES) {
                 RemoteCall large = unsentLarge.iterator().next();
                 frame.add(large.takePiece(nowNs));
                 if (large.sent) {
                     unsentLarge.remove(large);
+                    afterSending(large);
                 }
             }
             send();
+        }
+    }
+
+    private void afterSending(RemoteCall call) {
+        Route route = call.route;
+        if (route != null && call.equals(route.lastCommand) && !route.waiting.isEmpty()) {
+            client.loop.execute(() -> events.onSent(route));
         }
     }
 
@@ -258,6 +273,11 @@ final class ServerConnection {
         @Override
         public void onConnected(@Nullable String certified) {
             client.loop.execute(() -> sendHandshake(certified));
+        }
+
+        @Override
+        public void onOtherAddresses(List<String> others) {
+            client.loop.execute(() -> events.onOtherAddresses(ServerConnection.this, others));
         }
 
         @Override

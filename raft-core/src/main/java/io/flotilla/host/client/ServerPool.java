@@ -28,6 +28,8 @@ final class ServerPool {
     private static final class Address {
         final String text;
         final boolean isSeed;
+        /** The seed whose name has resolved to this address; empty for none. */
+        String resolvedFrom = "";
         /** The host that it has last reached, or that advertises it; empty if unknown. */
         String hostId = "";
 
@@ -47,6 +49,11 @@ final class ServerPool {
         Address(String text, boolean isSeed) {
             this.text = text;
             this.isSeed = isSeed;
+        }
+
+        /** A name often has addresses on which no server listens, such as those of IPv6. */
+        boolean isFutile() {
+            return refusal != null || (!resolvedFrom.isEmpty() && failures > 0);
         }
 
         boolean isDue(long nowNs, long maxPauseNs) {
@@ -157,6 +164,19 @@ final class ServerPool {
         dialAnother(URGENT_PAUSE_NS, balancersToo);
     }
 
+    /** Makes each further address of a seed's name a seed, until that name is next resolved. */
+    void onOtherAddresses(String dialled, List<String> others) {
+        if (client.config.seeds().contains(dialled)) {
+            addresses
+                    .values()
+                    .removeIf(each ->
+                            each.resolvedFrom.equals(dialled) && each.dialling == null && !others.contains(each.text));
+            for (String other : others) {
+                addresses.computeIfAbsent(other, text -> new Address(text, true)).resolvedFrom = dialled;
+            }
+        }
+    }
+
     /** Registers a connection after its handshake. Returns false, and closes it, if the host already has one. */
     boolean onReady(ServerConnection connection) {
         ServerConnection former = byHost.get(connection.hostId());
@@ -231,7 +251,7 @@ final class ServerPool {
     /** A refusal if every address has refused this client, so that waiting is pointless; otherwise null. */
     @Nullable
     FlotillaException refusalByAll() {
-        boolean all = byHost.isEmpty() && addresses.values().stream().allMatch(address -> address.refusal != null);
+        boolean all = byHost.isEmpty() && addresses.values().stream().allMatch(Address::isFutile);
         return all ? anyRefusal() : null;
     }
 

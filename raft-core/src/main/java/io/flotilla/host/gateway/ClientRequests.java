@@ -141,6 +141,11 @@ final class ClientRequests {
         return size > limit ? MessageLimits.tooBig(size, limit) : null;
     }
 
+    /** The error for a request that finds no memory. */
+    FlotillaException memoryRefusal(HostRequest request) {
+        return isMisdirected(request) ? new FlotillaException.NoLeader(request.groupId()) : ClientResponses.busy();
+    }
+
     /** Starts a request that {@link #payloadBytes} has accepted. */
     void serve(String client, HostRequest request, Reply reply) {
         try {
@@ -176,6 +181,7 @@ final class ClientRequests {
         } else {
             throw new FlotillaException.InvalidRequest("malformed session entry of " + payload.length + " bytes");
         }
+        requireRightServer(request);
         Proposal proposal = new Proposal(groupId, request.kind(), payload, timeoutNs(request), routing(request), 0);
         proposal.markForRemoteCaller();
         host.requests().metrics().countWhenDone(HostMetrics.Operation.PROPOSAL, proposal);
@@ -211,6 +217,7 @@ final class ClientRequests {
         GroupCall.Query query = (GroupCall.Query) request.call();
         requireSize(Content.QUERY, query.query().length);
         checkForGroup(client, Operation.READ, request.groupId(), ByteBuffer.wrap(query.query()));
+        requireRightServer(request);
         var read = new GroupCallRequest<>(request.groupId(), query, timeoutNs(request), routing(request));
         read.markForRemoteCaller();
         long requestId = request.requestId();
@@ -280,6 +287,17 @@ final class ClientRequests {
             }
             reply.succeed(response);
         });
+    }
+
+    /** Precedes the limits of this host, because a client stays with a leader that is only busy. */
+    private void requireRightServer(HostRequest request) {
+        if (isMisdirected(request)) {
+            throw new FlotillaException.NoLeader(request.groupId());
+        }
+    }
+
+    private boolean isMisdirected(HostRequest request) {
+        return ClientProtocol.isLeaderOnly(request) && !directory.leads(request.groupId());
     }
 
     private void requireSize(Content content, int bytes) {

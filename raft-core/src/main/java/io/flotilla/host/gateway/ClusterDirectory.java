@@ -7,6 +7,7 @@ import io.flotilla.host.calls.ClientServices.Cluster;
 import io.flotilla.host.calls.ClientServices.Server;
 import io.flotilla.model.AdvertisedAddress;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.request.Futures;
 import io.flotilla.request.GroupCallRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,14 +39,23 @@ record ClusterDirectory(GatewayContext host, long windowBytes) {
         if (refusal != null) {
             throw refusal;
         }
-        String self = host.config().hostId();
-        ReplicaHandle local = host.replicas().member(groupId);
-        if (local != null && local.status().isReady() && local.leader().hostId().equals(self)) {
-            return CompletableFuture.completedFuture(server(self));
+        if (leads(groupId)) {
+            return CompletableFuture.completedFuture(server(host.config().hostId()));
         }
         var lookup = new GroupCallRequest<>(groupId, new GroupCall.FindLeader(), timeoutNs, Routing.FORWARD);
         host.requests().offer(lookup);
-        return lookup.thenApply(leader -> server(leader.hostId()));
+        return lookup.thenApply(leader -> server(leader.hostId()))
+                .exceptionallyCompose(
+                        cause -> Futures.toFlotillaException(cause) instanceof FlotillaException.UnknownGroup
+                                ? host.missingGroups().explain(groupId).thenCompose(CompletableFuture::failedFuture)
+                                : CompletableFuture.failedFuture(cause));
+    }
+
+    boolean leads(long groupId) {
+        ReplicaHandle local = host.replicas().member(groupId);
+        return local != null
+                && local.status().isReady()
+                && local.leader().hostId().equals(host.config().hostId());
     }
 
     private Server server(String hostId) {

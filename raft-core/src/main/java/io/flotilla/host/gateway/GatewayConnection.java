@@ -273,7 +273,7 @@ final class GatewayConnection implements ClientChannel.Listener {
         if (memory.tryAcquire(bytes)) {
             start(name, request, bytes);
         } else {
-            responses.refuse(request.requestId(), ClientResponses.busy());
+            responses.refuse(request.requestId(), requests.memoryRefusal(request));
         }
     }
 
@@ -290,14 +290,14 @@ final class GatewayConnection implements ClientChannel.Listener {
             dropLarge();
             FlotillaException refusal = requests.sizeRefusal(next.content(), totalBytes);
             if (refusal != null || !memory.tryAcquire(bytes)) {
-                responses.refuse(next.requestId(), refusal != null ? refusal : ClientResponses.busy());
+                responses.refuse(next.requestId(), refusal != null ? refusal : requests.memoryRefusal(next));
                 return;
             }
             try {
                 large = new LargeRequest(next.requestId(), totalBytes);
             } catch (OutOfMemoryError e) {
                 memory.release(bytes);
-                responses.refuse(next.requestId(), ClientResponses.busy());
+                responses.refuse(next.requestId(), requests.memoryRefusal(next));
             }
         }
         LargeRequest current = large;

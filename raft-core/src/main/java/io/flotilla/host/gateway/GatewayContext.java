@@ -2,6 +2,7 @@ package io.flotilla.host.gateway;
 
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.engine.Engine;
+import io.flotilla.host.bootstrap.MissingGroups;
 import io.flotilla.host.calls.GroupCalls;
 import io.flotilla.host.calls.HostCallRouter;
 import io.flotilla.host.calls.RequestIntake;
@@ -16,4 +17,5 @@ public record GatewayContext(
         RequestIntake requests,
         GroupCalls calls,
         HostCallRouter hostCalls,
-        HostSubscriptions subscriptions) {}
+        HostSubscriptions subscriptions,
+        MissingGroups missingGroups) {}

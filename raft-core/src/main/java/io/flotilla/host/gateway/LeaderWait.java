@@ -3,6 +3,7 @@ package io.flotilla.host.gateway;
 import io.flotilla.FlotillaException;
 import io.flotilla.host.calls.RequestPort;
 import io.flotilla.host.calls.RetryLoop;
+import io.flotilla.host.calls.RetryRules;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -35,8 +36,6 @@ final class LeaderWait<T extends @Nullable Object> extends RetryLoop<T> {
 
     @Override
     protected boolean shouldRetry(FlotillaException failure) {
-        return reply.isAwaited()
-                && (failure instanceof FlotillaException.NoLeader
-                        || failure instanceof FlotillaException.DeadlineExceeded);
+        return reply.isAwaited() && RetryRules.isLeaderless(failure);
     }
 }

@@ -29,7 +29,7 @@ final class ClientFetch {
             host.loop().cancel(timeout);
             fetcher.cancel();
         });
-        fetcher.suggest(request.maxBytes());
+        fetcher.continueForClient(request.maxBytes());
         fetcher.fetch();
         return result;
     }
@@ -44,6 +44,8 @@ final class ClientFetch {
         FlotillaException.LogCompacted compacted = fetcher.compactedSoFar();
         if (compacted != null) {
             onError(compacted);
+        } else if (fetcher.position(List.of()).leaderHost().isEmpty()) {
+            onError(new FlotillaException.NoLeader(request.groupId()));
         } else {
             endEmpty();
         }

@@ -72,7 +72,7 @@ public final class HostSubscriptions implements HostReads.Subscriptions {
 
     /**
      * Serves one fetch of a client from any replica of the group. The batch is empty if no command was found within
-     * {@code waitMs}; its {@code groupUid} is then 0 if no replica has answered.
+     * {@code waitMs}. Fails with {@code NoLeader} instead if this host may be cut off from the group.
      *
      * @param onStart gets an action that ends the fetch early, and that any thread may run
      */

@@ -37,6 +37,7 @@ final class LogFetcher implements CommandSource {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogFetcher.class);
     private static final int LONG_POLL_MS = 5_000;
+    private static final int CLIENT_WAIT_MS = 2_000;
 
     private static final long FIRST_PAUSE_MS = 100;
     /** The pause doubles this many times. After that, an unreachable member no longer postpones LogCompacted. */
@@ -65,6 +66,10 @@ final class LogFetcher implements CommandSource {
     private int nextBytes;
 
     private int failedRounds;
+    /** Whether the subscriber is a client, which can use another host. */
+    private boolean forClient;
+    /** The leader that the last batch has named; empty for none, and after a failure of its source. */
+    private String leaderHost = "";
 
     /** Set if, in the last round, some member had compacted the next entry and none could serve it. */
     private FlotillaException.@Nullable LogCompacted compactedSoFar;
@@ -87,14 +92,15 @@ final class LogFetcher implements CommandSource {
         this.onError = onError;
     }
 
-    /** Continues where an earlier fetcher has ended, with the size that it was told to fetch next. */
-    void suggest(int bytes) {
+    /** Continues where a client's last fetch has ended, with the size that it was told to fetch next. */
+    void continueForClient(int bytes) {
+        forClient = true;
         nextBytes = bytes;
     }
 
     /** The position after the commands so far, as a batch with {@code commands}. */
     LogFetch.Batch position(List<LogEntry> commands) {
-        return new LogFetch.Batch(groupUid, nextIndex, nextBytes, false, "", commands);
+        return new LogFetch.Batch(groupUid, nextIndex, nextBytes, false, leaderHost, commands);
     }
 
     /** The error to report unless a member that has not answered has the next entry; null if there is none. */
@@ -114,7 +120,7 @@ final class LogFetcher implements CommandSource {
         boolean caughtUp =
                 local != null && !local.isWitness() && local.machine().appliedIndex() >= nextIndex - 1;
         if (!failures.containsKey(host.hostId()) && (remoteHost == null || caughtUp)) {
-            fetchFrom(host.hostId(), LogFetch.NO_TIMEOUT);
+            fetchFrom(host.hostId(), localWaitMs(caughtUp));
         } else if (remoteHost != null) {
             fetchFrom(remoteHost, LONG_POLL_MS);
         } else {
@@ -129,6 +135,14 @@ final class LogFetcher implements CommandSource {
         if (localFetch != null) {
             localFetch.cancel(false);
         }
+    }
+
+    /** A host follows its own replica. A client's wait ends, so that a follower is compared with its leader. */
+    private int localWaitMs(boolean caughtUp) {
+        if (!forClient) {
+            return LogFetch.NO_TIMEOUT;
+        }
+        return caughtUp || !lastSource.isEmpty() ? CLIENT_WAIT_MS : 0;
     }
 
     private Optional<String> untriedMember() {
@@ -204,6 +218,7 @@ final class LogFetcher implements CommandSource {
         boolean advanced = batch.nextIndex() > nextIndex;
         compactedSoFar = atEnd ? compactedSoFar : null;
         lastSource = source;
+        leaderHost = batch.leaderHost();
         nextBytes = batch.nextBytes();
         groupUid = batch.groupUid();
         nextIndex = batch.nextIndex();
@@ -231,11 +246,13 @@ final class LogFetcher implements CommandSource {
     }
 
     private void onFailure(String source, FlotillaException cause) {
-        if (cause instanceof FlotillaException.GroupDestroyed) {
+        boolean mayBeCutOff = source.equals(host.hostId()) && cause instanceof FlotillaException.NoLeader;
+        if (cause instanceof FlotillaException.GroupDestroyed || (forClient && mayBeCutOff)) {
             onError.accept(cause);
             return;
         }
         failures.put(source, cause);
+        leaderHost = source.equals(lastSource) ? "" : leaderHost;
         remoteHost = source.equals(remoteHost) ? null : remoteHost;
         fetch();
     }
@@ -269,7 +286,7 @@ final class LogFetcher implements CommandSource {
                 || cause instanceof FlotillaException.Unsupported
                 || (cause instanceof FlotillaException.UnknownGroup && members.isEmpty())
                 || (cause instanceof FlotillaException.Unavailable
-                        && !host.requests().canRouteMembershipCall(groupId)
+                        && !host.requests().canRoute(groupId)
                         && !anyMemberAnswered());
         if (permanent) {
             onError.accept(cause);

@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.codec.Handshake;
 import io.flotilla.host.calls.HostService;
 import io.flotilla.host.calls.RetryLoop;
+import io.flotilla.host.calls.RetryRules;
 import io.flotilla.host.calls.ServiceCodec;
 import io.flotilla.request.Futures;
 import java.time.Duration;
@@ -50,9 +51,6 @@ final class RemoteNextIndex extends RetryLoop<Long> {
 
     @Override
     protected boolean shouldRetry(FlotillaException failure) {
-        return failure instanceof FlotillaException.DeadlineExceeded
-                || failure instanceof FlotillaException.NoLeader
-                || failure instanceof FlotillaException.Stopped
-                || failure instanceof FlotillaException.Unavailable;
+        return RetryRules.isTransient(failure);
     }
 }

@@ -95,6 +95,7 @@ class ClientCallsTest {
 
     @Test
     void unknownAndDestroyedGroupsFailAtOnce() {
+        service.startLastHost();
         fleet.create(2, 3);
         fleet.await(client.propose(2, COMMAND, TIMEOUT));
         fleet.await(fleet.host(1).groups().destroy(2, TIMEOUT));

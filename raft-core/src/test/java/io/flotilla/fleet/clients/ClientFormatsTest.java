@@ -40,6 +40,7 @@ class ClientFormatsTest {
 
     @Test
     void errorsOfClientsHaveTheirOwnCodes() {
+        service.startLastHost();
         raw.send(new HostRequest.CallHost(1, 5_000, "flotilla.client.leader", HEX.parseHex("0000000000000009")));
         service.fleet.until(() -> !raw.responses.isEmpty());
         assertThat(((HostResponse.Failed) raw.responses.get(0)).code()).isEqualTo(16);

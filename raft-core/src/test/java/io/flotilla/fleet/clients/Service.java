@@ -24,7 +24,10 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 
 /**
  * Hosts h1 to h4 that accept clients, with group 1 on the first three, led by h1. Clients run on the machine of h5. A
@@ -37,6 +40,8 @@ final class Service {
 
     final Fleet fleet;
     final Stage stage;
+    /** The hosts on which a command throws. */
+    final Set<String> throwing = new TreeSet<>();
 
     Service() {
         this((host, config) -> {});
@@ -44,9 +49,16 @@ final class Service {
 
     Service(BiConsumer<String, NodeHostConfig.Builder> settings) {
         fleet = new Fleet(StateMachineKind.IN_MEMORY, (host, config) -> settings.accept(host, config.clients(OPEN)));
-        fleet.machines = (host, group) -> StateMachineFactory.inMemory((groupId, replicaId) -> new Echo());
+        fleet.machines = (host, group) ->
+                StateMachineFactory.inMemory((groupId, replicaId) -> new Echo(() -> throwing.contains(host)));
         stage = fleet.stage;
         fleet.create(1, 3);
+    }
+
+    /** The others have the address of h5, so it could hold any group while it is down. */
+    void startLastHost() {
+        fleet.start(5);
+        stage.runFor(2_000);
     }
 
     ClientProcess start(String... seeds) {
@@ -77,10 +89,18 @@ final class Service {
     }
 
     private static final class Echo implements StateMachine {
+        private final BooleanSupplier fails;
         private long count;
+
+        Echo(BooleanSupplier fails) {
+            this.fails = fails;
+        }
 
         @Override
         public Result update(Command command) {
+            if (fails.getAsBoolean()) {
+                throw new IllegalStateException("planted");
+            }
             return new Result(++count, command.copyBytes());
         }
 

@@ -224,7 +224,7 @@ public class FaultTest {
         assertThat(sim.await(sim.propose(2, 1, "poison")).index()).isPositive();
         sim.stage.runFor(3_000);
         assertThat(sim.host(1).status()).contains("[1:1] quarantined").contains("poison at");
-        assertThat(sim.failure(sim.propose(1, 1, "x"))).isInstanceOf(FlotillaException.Unavailable.class);
+        assertThat(sim.await(sim.propose(1, 1, "forwarded")).index()).isPositive();
         assertThat(sim.await(sim.propose(2, 1, "the others go on")).index()).isPositive();
         assertThat(sim.await(sim.propose(1, 2, "another group here")).index()).isPositive();
     }
@@ -286,14 +286,15 @@ public class FaultTest {
         sim.stage.runFor(3_000);
         assertThat(sim.host(1).status()).contains("[1:1] quarantined").contains("poison at");
         assertThat(sim.host(1).info(2).status()).isEqualTo("ok");
-        assertThat(sim.failure(sim.propose(1, 1, "x")))
-                .isInstanceOf(FlotillaException.Unavailable.class)
-                .hasMessageContaining("poison at");
+        assertThat(sim.await(sim.propose(1, 1, "forwarded")).index()).isPositive();
         assertThatThrownBy(() -> sim.localCount(1, 1)).isInstanceOf(FlotillaException.Unavailable.class);
         sim.stage.crash("h3");
         sim.stage.runFor(5_000);
         assertThat(sim.leaderOf(1, 2)).isZero();
         assertThat(sim.leaderOf(2, 2)).isNotZero();
+        assertThat(sim.failure(sim.propose(1, 1, "x")))
+                .isInstanceOf(FlotillaException.Unavailable.class)
+                .hasMessageContaining("poison at");
     }
 
     @Test
