@@ -70,6 +70,7 @@ final class ServerAgent {
     }
 
     void start() {
+        server.resolver().expectGroupsUntil(() -> record.joined());
         thread.start();
     }
 

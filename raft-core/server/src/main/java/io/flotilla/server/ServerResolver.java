@@ -4,12 +4,15 @@ import io.flotilla.ReplicaResolver;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Adds the server's own group, and those of the extensions, to the application's resolver. */
 class ServerResolver implements ReplicaResolver {
     private final ReplicaResolver application;
     private final List<ServerExtension> extensions;
+    /** Whether the first groups are known to exist. */
+    private volatile BooleanSupplier started = () -> false;
 
     private ServerResolver(ReplicaResolver application, List<ServerExtension> extensions) {
         this.application = application;
@@ -49,6 +52,15 @@ class ServerResolver implements ReplicaResolver {
         return defaults.groupId() == ClusterServer.SERVER_GROUP
                 ? defaults.withElectionTimeoutMs(Math.max(defaults.electionTimeoutMs(), placementElectionTimeoutMs()))
                 : application.settings(defaults);
+    }
+
+    @Override
+    public boolean expects(long groupId) {
+        return !started.getAsBoolean() || application.expects(groupId);
+    }
+
+    final void expectGroupsUntil(BooleanSupplier firstGroupsExist) {
+        started = firstGroupsExist;
     }
 
     final @Nullable StateMachineFactory ownFactory(long groupId) {
