@@ -4,6 +4,7 @@ import io.flotilla.shards.ShardStatus.Range;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongBinaryOperator;
 
 /** A number for each hash, such as its group. Immutable. Neighbouring ranges have different numbers. */
 final class Ranges {
@@ -79,6 +80,15 @@ final class Ranges {
             next = next.with(range.from(), range.to(), value);
         }
         return next;
+    }
+
+    /** Combines the two numbers of each hash. */
+    Ranges merge(Ranges other, LongBinaryOperator combine) {
+        Builder next = new Builder(count() + other.count());
+        for (long from = 0; from < END; from = Math.min(endOf(from), other.endOf(from))) {
+            next.add(from, combine.applyAsLong(at(from), other.at(from)));
+        }
+        return next.build();
     }
 
     /** The ranges that have this number, in order. */

@@ -3,16 +3,17 @@ package io.flotilla.shards;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupCaller;
 import io.flotilla.Outcome;
-import io.flotilla.shards.ShardState.Role;
 import io.flotilla.statemachine.Result;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,9 +22,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A repair rolls back a group's sessions, but not the rows that have moved away. So a command runs, and its answer
  * counts, only under the repair count that the group had before the command was sent.
+ *
+ * <p>Requests without a usable route wait in the {@link Search} of their hash, and later ones queue behind them. This
+ * object guards the searches and the reads in flight, and its lock is never held during a call or a callback.
  */
 final class Router {
-    private static final long LOCATE_MS = 3_000;
+    private static final long SWEEP_MS = 250;
+    /** A command that has reached no leader by then is routed again. That is just less than one attempt of a session. */
+    private static final long FIRST_LEADER_TIMEOUT_MS = 1_800;
+
     private static final long MAX_PAUSE_MS = 50;
     /** Every so many questions go to the map, whatever the groups suggest. */
     private static final int HOPS_PER_MAP = 8;
@@ -34,146 +41,234 @@ final class Router {
 
     private final GroupCaller caller;
     private final ShardScheduler scheduler;
-    private final ShardCalls calls;
-    /** The reads of states in flight, by group, which all waiting requests share. Guarded by {@code this}. */
-    private final Map<Long, CompletableFuture<Hint>> reads = new HashMap<>();
-
-    /** The last known repair count of each group. */
-    private final Map<Long, Integer> repairs = new ConcurrentHashMap<>();
-
+    private final Routes routes;
     private final AtomicLong waitingBytes = new AtomicLong();
-    /** The route of each hash: its group, or that group {@link #inDoubt}. */
-    private volatile Ranges routes = Ranges.EMPTY;
+    private final AtomicLong lastCallNumber = new AtomicLong();
+    /** By hash. */
+    private final Map<Long, Search> searches = new LinkedHashMap<>();
+    /** The questions and reads that have no answer yet, oldest first. */
+    private final Set<Attempt> attempts = new LinkedHashSet<>();
 
-    /** What a group or the map says about a hash. */
-    private interface Hint {
-        /**
-         * The group to send to, which is the one that was asked, or else the next to ask.
-         *
-         * @param silent the last group that has not answered
-         */
-        long next(long hash, long silent);
-    }
+    private boolean sweeping;
 
     Router(GroupCaller caller, ShardScheduler scheduler) {
         this.caller = caller;
         this.scheduler = scheduler;
-        this.calls = new ShardCalls(caller, Duration.ofMillis(LOCATE_MS));
+        this.routes = new Routes(caller, scheduler);
     }
 
     /** Returns the value and the data of the owner's answer. */
     CompletableFuture<Result> send(long hash, byte[] request, boolean command, long timeoutMs) {
         Call call = new Call(hash, request, command, scheduler.nowMs() + timeoutMs);
-        long group = routes.at(hash);
-        if (Shards.isShard(group)) {
+        long group = routes.trustedOwner(hash);
+        if (Shards.isShard(group) && !isSearching(hash)) {
             call.send(group);
         } else {
-            call.locate(likelyOwner(hash));
+            call.await(routes.likelyOwner(hash), null);
         }
         return call.result;
     }
 
-    /** The route to a group that must be asked before it gets a request. */
-    private static long inDoubt(long group) {
-        return -group;
+    private synchronized boolean isSearching(long hash) {
+        return searches.containsKey(hash);
     }
 
-    private static long groupOf(long route) {
-        return Math.abs(route);
-    }
-
-    private long likelyOwner(long hash) {
-        long group = groupOf(routes.at(hash));
-        return Shards.isShard(group) ? group : Shards.MAP_GROUP;
-    }
-
-    private CompletableFuture<Hint> ask(long group) {
-        CompletableFuture<Hint> shared = new CompletableFuture<>();
+    /** Gives up the late attempts whose hash has another route by now. */
+    private void sweep() {
+        long lateBeforeMs = scheduler.nowMs() - Routes.LATE_MS;
+        List<Attempt> late;
         synchronized (this) {
-            CompletableFuture<Hint> running = reads.putIfAbsent(group, shared);
-            if (running != null) {
-                return running;
+            late = attempts.stream()
+                    .takeWhile(attempt -> attempt.startedMs <= lateBeforeMs)
+                    .toList();
+            sweeping = !attempts.isEmpty();
+            if (sweeping) {
+                scheduler.schedule(SWEEP_MS, this::sweep);
             }
         }
-        CompletableFuture<Hint> read = group == Shards.MAP_GROUP
-                ? calls.map().thenApply(this::learn)
-                : calls.state(group).thenApply(state -> learn(group, state));
-        var unused = read.whenComplete((hint, failure) -> {
-            synchronized (this) {
-                reads.remove(group);
+        if (!late.isEmpty()) {
+            routes.refresh();
+        }
+        for (Attempt attempt : late) {
+            long owner = routes.likelyOwner(attempt.hash);
+            if (owner != attempt.group && attempt.end()) {
+                attempt.redirect.accept(owner);
             }
-            if (failure == null) {
-                shared.complete(hint);
+        }
+    }
+
+    private synchronized Attempt begin(long hash, long group, LongConsumer redirect) {
+        Attempt attempt = new Attempt(hash, group, redirect);
+        attempts.add(attempt);
+        if (!sweeping) {
+            sweeping = true;
+            scheduler.schedule(SWEEP_MS, this::sweep);
+        }
+        return attempt;
+    }
+
+    /** The wait for the answer to a read, which may move to another group at any time. */
+    private final class Attempt {
+        final long startedMs = scheduler.nowMs();
+        final long hash;
+        final long group;
+        final LongConsumer redirect;
+
+        Attempt(long hash, long group, LongConsumer redirect) {
+            this.hash = hash;
+            this.group = group;
+            this.redirect = redirect;
+        }
+
+        /** Returns true to the first caller only, which takes the next step. */
+        boolean end() {
+            synchronized (Router.this) {
+                return attempts.remove(this);
+            }
+        }
+    }
+
+    /** Finds the owner of a hash by reads, so that waiting commands do not fill a log. Its steps run one after another. */
+    private final class Search {
+        /** By number, so that a refused call returns to its place. */
+        final TreeMap<Long, Call> waiting = new TreeMap<>();
+        /** The calls up to this number have been sent to the owner that was found last. */
+        private long releasedNumber;
+
+        volatile String obstacle = "no group serves it yet";
+        private final long hash;
+        private final long startedMs = scheduler.nowMs();
+        private int hops;
+
+        Search(long hash, int hops) {
+            this.hash = hash;
+            this.hops = hops;
+        }
+
+        void pauseAndAsk(long group) {
+            long pauseMs = Math.min(MAX_PAUSE_MS, hops - 1L);
+            if (pauseMs <= 0) {
+                ask(group);
             } else {
-                shared.completeExceptionally(failure);
+                scheduler.schedule(pauseMs, () -> ask(group));
             }
-        });
-        return shared;
-    }
-
-    /** The map does not know how far a move has come, so what the groups have said about its range stays. */
-    private synchronized Hint learn(ShardMap map) {
-        Ranges[] next = {map.routes};
-        ShardMap.Move move = map.move;
-        if (move != null) {
-            next[0] = next[0].with(move.range().from(), move.range().to(), inDoubt(move.source()));
-            routes.of(move.target())
-                    .forEach(range -> next[0] = next[0].with(
-                            Math.max(range.from(), move.range().from()),
-                            Math.min(range.to(), move.range().to()),
-                            move.target()));
         }
-        routes = next[0];
-        repairs.keySet().retainAll(Set.copyOf(map.groups));
-        return (hash, silent) -> {
-            long group = map.routes.at(hash);
-            if (group == ShardMap.LOST && !map.lost().isEmpty()) {
-                throw new KeyLost();
+
+        private void ask(long group) {
+            if (endIfEmpty()) {
+                return;
             }
-            boolean moving = move != null
-                    && hash >= move.range().from()
-                    && hash < move.range().to();
-            return move != null && moving && group == silent
-                    ? move.target()
-                    : Shards.isShard(group) ? group : Shards.MAP_GROUP;
-        };
-    }
-
-    private synchronized Hint learn(long group, ShardState state) {
-        if (state.repairs >= 0) { // a host that is starting does not know it
-            repairs.put(group, state.repairs);
+            if (scheduler.nowMs() - startedMs >= Routes.LATE_MS) {
+                routes.refresh();
+            }
+            hops++;
+            Attempt attempt = begin(hash, group, this::ask);
+            var unused = routes.ask(group).thenApply(hint -> hint.next(hash)).whenComplete((next, failure) -> {
+                if (!attempt.end()) {
+                    return;
+                }
+                if (failure == null) {
+                    onHint(group, next);
+                } else {
+                    onFailure(group, ShardCalls.cause(failure));
+                }
+            });
         }
-        Ranges doubted = routes.with(routes.of(group), inDoubt(group));
-        routes = state.isReconciled() ? doubted.with(state.owned.of(Ranges.IN), group) : doubted;
-        boolean moving = (state.role == Role.SOURCE || state.role == Role.TARGET) && Shards.isShard(state.peer);
-        return (hash, silent) -> state.serves(hash, state.repairs)
-                ? group
-                : moving && hash >= state.low && hash < state.high ? state.peer : Shards.MAP_GROUP;
-    }
 
-    private synchronized void doubt(long group) {
-        repairs.remove(group);
-        routes = routes.with(routes.of(group), inDoubt(group));
-    }
+        private void onHint(long asked, long next) {
+            if (asked == Shards.MAP_GROUP) {
+                pauseAndAsk(next);
+            } else if (next == asked) {
+                releasedNumber = 0;
+                release(asked);
+            } else {
+                pauseAndAsk(hops % HOPS_PER_MAP == 0 ? Shards.MAP_GROUP : next);
+            }
+        }
 
-    private static final class KeyLost extends RuntimeException {
-        private static final long serialVersionUID = 1;
+        private void onFailure(long asked, Throwable failure) {
+            boolean askedMap = asked == Shards.MAP_GROUP;
+            if (failure instanceof Routes.KeyLost) {
+                failAll(ShardCalls.waiting("the key's range was lost with its replicas; restore a"
+                        + " backup, or run flotilla shards --accept-loss to serve it empty"));
+            } else if (ShardCalls.isUnanswered(failure) || (askedMap && failure instanceof FlotillaException.Busy)) {
+                obstacle = ShardCalls.describe(failure);
 
-        KeyLost() {
-            super(null, null, false, false);
+                pauseAndAsk(askedMap ? routes.likelyOwner(hash) : Shards.MAP_GROUP);
+            } else {
+                failAll(failure);
+            }
+        }
+
+        /** The search stays registered while its calls leave, so that a new call cannot pass them. */
+        private void release(long owner) {
+            long lastNumber = lastCallNumber.get();
+            while (!endIfEmpty()) {
+                Call next = first();
+                if (next == null) {
+                    continue;
+                }
+                if (next.number <= releasedNumber) {
+                    pauseAndAsk(owner); // that call has come back
+                    return;
+                }
+                if (next.number > lastNumber) {
+                    scheduler.schedule(0, () -> release(owner)); // callers must not keep this thread for ever
+                    return;
+                }
+                if (remove(next)) {
+                    releasedNumber = next.number;
+                    next.hops = hops;
+                    next.send(owner);
+                }
+            }
+        }
+
+        private void failAll(Throwable failure) {
+            List<Call> calls;
+            synchronized (Router.this) {
+                calls = List.copyOf(waiting.values());
+                waiting.clear();
+                searches.remove(hash);
+            }
+            calls.forEach(call -> call.fail(failure));
+        }
+
+        private @Nullable Call first() {
+            synchronized (Router.this) {
+                return waiting.isEmpty() ? null : waiting.firstEntry().getValue();
+            }
+        }
+
+        /** Returns whether the call was waiting here. The caller then takes its next step. */
+        boolean remove(Call call) {
+            synchronized (Router.this) {
+                return waiting.remove(call.number) != null;
+            }
+        }
+
+        private boolean endIfEmpty() {
+            synchronized (Router.this) {
+                return waiting.isEmpty() && searches.remove(hash, this);
+            }
         }
     }
 
     /** One request. Its steps run one after another. */
     private final class Call {
         final CompletableFuture<Result> result = new CompletableFuture<>();
+        final long number = lastCallNumber.incrementAndGet();
+        /** The questions of its searches so far, which lengthen the pauses of the next. */
+        int hops;
+
         private final long hash;
         private final byte[] request;
         private final boolean command;
         private final long deadlineMs;
-        private int hops;
-        private long silent;
-        private String obstacle = "no group serves it yet";
+        /** Doubles after each failure, so that a slow group still gets the command. */
+        private long leaderTimeoutMs = FIRST_LEADER_TIMEOUT_MS;
+
+        private boolean hasWaited;
 
         Call(long hash, byte[] request, boolean command, long deadlineMs) {
             this.hash = hash;
@@ -183,65 +278,90 @@ final class Router {
         }
 
         void send(long group) {
+            if (result.isDone()) {
+                return;
+            }
             Duration left = Duration.ofMillis(Math.max(1, deadlineMs - scheduler.nowMs()));
-            if (!command) {
-                var unused = caller.query(group, request, left)
-                        .whenComplete((data, failure) -> onAnswer(group, 0, data, failure));
-                return;
+            if (command) {
+                propose(group, left);
+            } else {
+                read(group, left);
             }
-            Integer known = repairs.get(group);
-            if (known == null) {
-                locate(group);
-                return;
-            }
-            Envelope.setRepairs(request, known);
-            var unused = caller.sessions().propose(group, request, left).whenComplete((answer, failure) -> {
-                if (failure != null) {
-                    onFailure(group, ShardCalls.cause(failure));
-                } else if (Envelope.repairsOf(answer.term()) == known) {
-                    onAnswer(group, answer.value(), answer.data(), null);
-                } else {
-                    doubt(group);
-                    result.completeExceptionally(new FlotillaException.Unavailable(
-                            Outcome.UNKNOWN,
-                            "group " + group
-                                    + " was repaired, and may have forgotten an earlier attempt; read the key before you repeat the command",
-                            null));
+        }
+
+        private void read(long group, Duration left) {
+            CompletableFuture<byte @Nullable []> answer = caller.query(group, request, left);
+            Attempt attempt = begin(hash, group, owner -> {
+                answer.cancel(false);
+                await(owner, null);
+            });
+            var unused = answer.whenComplete((data, failure) -> {
+                if (attempt.end()) {
+                    onAnswer(group, 0, data, failure);
                 }
             });
         }
 
-        /** Finds the owner by reads, so that waiting commands do not fill a log. */
-        void locate(long group) {
-            long leftMs = deadlineMs - scheduler.nowMs();
-            if (result.isDone() || leftMs <= 0) {
-                expire();
+        private void propose(long group, Duration left) {
+            Integer known = routes.repairsOf(group);
+            if (known == null) {
+                await(group, null);
                 return;
             }
-            if (hops++ == 0 && !reserve()) {
+            Envelope.setRepairs(request, known);
+            var unused = caller.sessions()
+                    .propose(group, request, left, Duration.ofMillis(leaderTimeoutMs))
+                    .whenComplete((answer, failure) -> {
+                        if (failure != null) {
+                            onFailure(group, ShardCalls.cause(failure));
+                        } else if (Envelope.repairsOf(answer.term()) == known) {
+                            onAnswer(group, answer.value(), answer.data(), null);
+                        } else {
+                            routes.doubt(group);
+                            result.completeExceptionally(new FlotillaException.Unavailable(
+                                    Outcome.UNKNOWN,
+                                    "group " + group
+                                            + " was repaired, and may have forgotten an earlier attempt; read the key before you repeat the command",
+                                    null));
+                        }
+                    });
+        }
+
+        /**
+         * Joins the search for the owner, or begins one.
+         *
+         * @param first the group that a new search asks first
+         * @param obstacle why the call has come back; null if it was not refused
+         */
+        void await(long first, @Nullable String obstacle) {
+            boolean isFirstWait = !hasWaited;
+            hasWaited = true;
+            if (isFirstWait && !reserve()) {
                 return;
             }
-            AtomicBoolean over = new AtomicBoolean();
-            if (leftMs < LOCATE_MS) {
-                scheduler.schedule(leftMs, () -> {
-                    if (over.compareAndSet(false, true)) {
-                        expire();
-                    }
-                });
-            }
-            var unused = ask(group).thenApply(hint -> hint.next(hash, silent)).whenComplete((next, failure) -> {
-                if (over.compareAndSet(false, true)) {
-                    onHint(group, next, failure);
+            Search search;
+            boolean isNew;
+            synchronized (Router.this) {
+                isNew = !searches.containsKey(hash);
+                search = searches.computeIfAbsent(hash, unused -> new Search(hash, hops));
+                search.waiting.put(number, this);
+                if (obstacle != null) {
+                    search.obstacle = obstacle;
                 }
-            });
+            }
+            if (isFirstWait || scheduler.nowMs() >= deadlineMs) {
+                watchDeadline();
+            }
+            if (isNew) {
+                search.pauseAndAsk(first);
+            }
         }
 
         private void onAnswer(long group, long value, byte @Nullable [] data, @Nullable Throwable failure) {
             if (failure != null) {
                 onFailure(group, ShardCalls.cause(failure));
             } else if (Envelope.isRefusal(data)) {
-                obstacle = "it is in transit, or its group waits for a reconciliation";
-                pauseAndLocate(group);
+                await(group, "it is in transit, or its group waits for a reconciliation");
             } else {
                 try {
                     result.complete(new Result(value, Envelope.open(data)));
@@ -256,8 +376,9 @@ final class Router {
                     command && failure instanceof FlotillaException known ? known.outcome() : Outcome.NOT_APPLIED;
             boolean unanswered = ShardCalls.isUnanswered(failure);
             if (unanswered) {
-                doubt(group);
-                silent = group;
+                routes.doubt(group);
+                routes.refresh();
+                leaderTimeoutMs = Math.min(Integer.MAX_VALUE, 2 * leaderTimeoutMs);
             }
             if (outcome == Outcome.APPLIED) {
                 result.completeExceptionally(new FlotillaException.Unavailable(
@@ -265,37 +386,18 @@ final class Router {
                         "the result is lost, and may have been a refusal: " + failure.getMessage(),
                         failure));
             } else if (outcome == Outcome.NOT_APPLIED && unanswered) {
-                obstacle = ShardCalls.describe(failure);
-                pauseAndLocate(Shards.MAP_GROUP);
+                await(Shards.MAP_GROUP, ShardCalls.describe(failure));
             } else {
-                result.completeExceptionally(failure);
+                fail(failure);
             }
         }
 
-        private void onHint(long asked, @Nullable Long next, @Nullable Throwable failure) {
-            if (next != null && next == asked && asked != Shards.MAP_GROUP) {
-                send(asked);
-            } else if (next != null) {
-                pauseAndLocate(hops % HOPS_PER_MAP == 0 && asked != Shards.MAP_GROUP ? Shards.MAP_GROUP : next);
-            } else if (failure != null && ShardCalls.cause(failure) instanceof KeyLost) {
-                result.completeExceptionally(ShardCalls.waiting("the key's range was lost with its replicas; restore a"
-                        + " backup, or run flotilla shards --accept-loss to serve it empty"));
-            } else if (failure != null && !ShardCalls.isUnanswered(failure)) {
-                result.completeExceptionally(ShardCalls.cause(failure));
-            } else {
-                obstacle = failure == null ? obstacle : ShardCalls.describe(failure);
-                silent = asked == Shards.MAP_GROUP ? silent : asked;
-                pauseAndLocate(asked == Shards.MAP_GROUP ? likelyOwner(hash) : Shards.MAP_GROUP);
+        /** A group that refuses everything cannot say that a key has left it. */
+        void fail(Throwable failure) {
+            if (failure instanceof FlotillaException.Busy) {
+                routes.refresh();
             }
-        }
-
-        private void pauseAndLocate(long group) {
-            long pauseMs = Math.min(Math.min(MAX_PAUSE_MS, hops - 1L), deadlineMs - scheduler.nowMs());
-            if (pauseMs <= 0) {
-                locate(group);
-            } else {
-                scheduler.schedule(pauseMs, () -> locate(group));
-            }
+            result.completeExceptionally(failure);
         }
 
         private boolean reserve() {
@@ -309,11 +411,24 @@ final class Router {
             return !result.isDone();
         }
 
-        private void expire() {
-            result.completeExceptionally(new FlotillaException.DeadlineExceeded(
-                    Outcome.NOT_APPLIED,
-                    "the key with the hash " + hash + " was not served in time: " + obstacle
-                            + "; see flotilla shards"));
+        /** Ends the call if it waits at its deadline. The timers are short, because each keeps the request in memory. */
+        private void watchDeadline() {
+            long leftMs = deadlineMs - scheduler.nowMs();
+            if (leftMs > 0 && !result.isDone()) {
+                scheduler.schedule(Math.min(leftMs, Routes.LATE_MS), this::watchDeadline);
+                return;
+            }
+            Search search;
+            synchronized (Router.this) {
+                search = searches.get(hash);
+            }
+            if (search != null && search.remove(this)) {
+                routes.refresh();
+                result.completeExceptionally(new FlotillaException.DeadlineExceeded(
+                        Outcome.NOT_APPLIED,
+                        "the key with the hash " + hash + " was not served in time: " + search.obstacle
+                                + "; see flotilla shards"));
+            }
         }
     }
 }

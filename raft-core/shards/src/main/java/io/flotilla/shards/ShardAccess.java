@@ -20,6 +20,10 @@ record ShardAccess(ClientAccess server, KeyAccess keys) implements ClientAccess 
 
     @Override
     public void check(Request request) {
+        if (request.service().equals(RouteSurvey.SERVICE)) {
+            server.check(new Request(request.client(), Operation.LOOKUP, Role.READER, Shards.MAP_GROUP, "", EMPTY));
+            return;
+        }
         boolean map = request.groupId() == Shards.MAP_GROUP;
         Operation operation = request.operation();
         if ((!map && !Shards.isShard(request.groupId()))
@@ -47,8 +51,9 @@ record ShardAccess(ClientAccess server, KeyAccess keys) implements ClientAccess 
             server.check(inner);
             keys.check(inner, key);
         } else if (read && kind == Envelope.LIST && !map) {
-            server.check(as(request, Operation.LOOKUP, EMPTY));
-            keys.check(as(request, Operation.READ, EMPTY), new byte[0]);
+            Request listing = as(request, Operation.READ, EMPTY);
+            server.check(listing);
+            keys.check(listing, new byte[0]);
         } else if (read && (kind == Envelope.STATE || kind == Envelope.REPORT)) {
             server.check(as(request, Operation.LOOKUP, EMPTY));
         } else if (command && map && ADMIN_SERVICES.containsKey(kind)) {

@@ -61,10 +61,11 @@ public final class ShardService implements AutoCloseable {
         this.scheduler = Objects.requireNonNull(scheduler, "scheduler");
         this.limits = limits;
         this.factory = stores.apply((group, replica) -> group == Shards.MAP_GROUP
-                ? new MapMachine(driving(group, mapRounds()), () -> repairsOf(group))
+                ? new MapMachine(new LeaderTask(scheduler, mapRounds()), () -> repairsOf(group))
                 : new ShardMachine(
                         Objects.requireNonNull(machines.get(), "the supplier returned null"),
-                        driving(group, () -> new SourceDriver(host(), calls(limits.step()), limits, group).round()),
+                        new LeaderTask(
+                                scheduler, () -> new SourceDriver(host(), calls(limits.step()), limits, group).round()),
                         new LeaderTask(scheduler, () -> new Registration(calls(limits.step()), group).round()),
                         () -> repairsOf(group)));
     }
@@ -76,8 +77,8 @@ public final class ShardService implements AutoCloseable {
 
     /**
      * Returns the check for clients' requests. {@code server} sees a user's command or query without its envelope, a
-     * question for routes or keys as a {@code LOOKUP}, and a resize as a {@code CALL} that needs an administrator. Then
-     * {@code keys} sees the routing key.
+     * listing of keys as a {@code READ} with an empty payload, a question for routes as a {@code LOOKUP}, and a resize
+     * as a {@code CALL} that needs an administrator. Then {@code keys} sees the routing key.
      */
     public ClientAccess access(ClientAccess server, KeyAccess keys) {
         return new ShardAccess(Objects.requireNonNull(server, "server"), Objects.requireNonNull(keys, "keys"));
@@ -163,6 +164,7 @@ public final class ShardService implements AutoCloseable {
 
     void attach(NodeHost openHost) {
         Tombstones.serve(Objects.requireNonNull(openHost, "host"));
+        RouteSurvey.serve(openHost, scheduler);
         host = openHost;
     }
 
@@ -190,11 +192,6 @@ public final class ShardService implements AutoCloseable {
                 next.cancelMove();
             });
         });
-    }
-
-    private LeaderTask driving(long group, Supplier<CompletableFuture<Long>> rounds) {
-        Handover handover = new Handover(group, scheduler, limits.step());
-        return new LeaderTask(scheduler, () -> handover.watch(host(), rounds.get()));
     }
 
     /** A replica can start before the host is attached, so its driver is made in the first round after that. */
