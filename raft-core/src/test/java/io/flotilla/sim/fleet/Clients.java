@@ -86,7 +86,7 @@ final class Clients {
         } else if (host instanceof FleetHost member) {
             read(group, member, timeoutMs);
         } else {
-            query(group, host, timeoutMs);
+            query(group, host, timeoutMs, () -> {});
         }
     }
 
@@ -215,7 +215,7 @@ final class Clients {
                 failure -> {});
     }
 
-    private void query(GroupModel group, Caller client, long timeoutMs) {
+    void query(GroupModel group, Caller client, long timeoutMs, Runnable onAnswer) {
         ChainState atLeast = group.history.latest();
         boolean lease = cluster.numbers.chance(50);
         calls.<byte @Nullable []>request(
@@ -228,6 +228,7 @@ final class Clients {
                 found -> {
                     group.history.onRead("query on " + client, atLeast, ChainState.decode(found));
                     cluster.reach("client's query");
+                    onAnswer.run();
                 },
                 failure -> {});
     }

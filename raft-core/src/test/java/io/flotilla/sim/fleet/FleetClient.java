@@ -7,6 +7,7 @@ import io.flotilla.sim.ClientProcess;
 import io.flotilla.sim.check.Invariant;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -32,13 +33,20 @@ final class FleetClient implements Caller {
         if (running != null) {
             return;
         }
-        machine = cluster.pick(cluster.hosts);
+        FleetHost drawn = cluster.pick(cluster.hosts);
         boolean balanced = cluster.numbers.chance(30);
         List<String> seeds = balanced
                 ? List.of(ClientNetwork.BALANCER)
                 : cluster.sample(cluster.hosts, cluster.numbers.pick(1, 3)).stream()
                         .map(host -> host + ":1")
                         .toList();
+        open(drawn, seeds);
+    }
+
+    /** Starts a process. There must be none. */
+    void open(FleetHost onMachine, List<String> seeds) {
+        machine = onMachine;
+        boolean balanced = seeds.contains(ClientNetwork.BALANCER);
         cluster.log("open " + name + " on the machine of " + machine + " with " + seeds);
         cluster.reach(balanced ? "client behind a load balancer" : "client with seeds");
         running = cluster.stage.startClient(
@@ -80,11 +88,16 @@ final class FleetClient implements Caller {
 
     /** Closes the process, kills it, or cuts its power. */
     void end() {
-        ClientProcess current = running;
-        if (current == null || closing) {
-            return;
+        if (running != null && !closing) {
+            end(running, cluster.numbers.below(3));
         }
-        long dice = cluster.numbers.below(3);
+    }
+
+    void close() {
+        end(Objects.requireNonNull(running), 0);
+    }
+
+    private void end(ClientProcess current, long dice) {
         cluster.log((dice == 0 ? "close " : dice == 1 ? "kill " : "crash ") + name);
         if (dice == 0) {
             closing = true;

@@ -15,6 +15,7 @@ public final class FleetCoverage {
             "checkConsistency succeeded",
             "client behind a load balancer",
             "client with seeds",
+            "running client compared",
             "client's query",
             "client's session applied",
             "command with a version",

@@ -117,7 +117,7 @@ public final class FleetSimulation {
 
     private void runLastingFault() {
         if (cluster.numbers.chance(cluster.settings.theme() == Theme.IDLE ? 70 : 15)) {
-            Outage.run(cluster);
+            Outage.run(cluster, clients);
         } else {
             new SingleFault(cluster, clients, placement).run();
         }

@@ -10,10 +10,13 @@ final class Outage {
     private Outage() {}
 
     /** Blocks. The hosts stay down until the next recovery phase. */
-    static void run(Cluster cluster) {
+    static void run(Cluster cluster, Clients clients) {
         List<FleetHost> down = cluster.sample(cluster.hosts, cluster.hosts.size() > 3 ? 2 : 1);
         cluster.log("outage of " + down);
         cluster.reach("outage");
+        // Its subscription asks for a leader, so it uses only one group.
+        RunningClient running = new RunningClient(
+                cluster, clients, cluster.pick(cluster.hosts), cluster.sample(cluster.liveGroups(), 1));
         cluster.stage.runFor(cluster.numbers.pick(0, 10_000)); // long enough to hibernate
         boolean restart = cluster.numbers.chance(60);
         for (FleetHost host : cluster.hosts) {
@@ -36,5 +39,6 @@ final class Outage {
                 cluster.stage.runFor(500);
             }
         }
+        running.compareWithNewClient();
     }
 }

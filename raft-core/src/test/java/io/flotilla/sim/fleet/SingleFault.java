@@ -20,6 +20,7 @@ final class SingleFault {
         ISOLATED,
         CUT_LINK,
         STALLED_DISK,
+        FULL_DISK,
         FULL_SNAPSHOT_DISK,
         DECLINES,
         FAILS_TO_OPEN,
@@ -104,9 +105,11 @@ final class SingleFault {
         long fewTimeoutsMs = (long) FEW_TIMEOUTS * cluster.settings.longestElectionMs() + leaseMs;
         long failoverMs = fewTimeoutsMs
                 + (kind == Kind.STALLED_DISK ? STALL_DETECTION_MS : kind == Kind.HUNG_APPLY ? LAG_DETECTION_MS : 0);
+        List<GroupModel> probed = cluster.sample(healthy, 6);
+        RunningClient running = new RunningClient(cluster, clients, gateway, probed);
         measureFromMs = cluster.nowMs() + failoverMs;
         inject();
-        cluster.sample(healthy, 6).forEach(group -> probes.add(new Probe(group)));
+        probed.forEach(group -> probes.add(new Probe(group)));
         probes.forEach(Probe::write);
         boolean isImpaired = kind == Kind.HUNG_APPLY || kind == Kind.DISTANT;
         boolean evacuates = cluster.settings.placement() && !isImpaired && cluster.numbers.chance(60);
@@ -126,6 +129,10 @@ final class SingleFault {
                             + " of " + victim);
         }
         requireVictimReported();
+        running.compareWithNewClient();
+        if (kind == Kind.HUNG_APPLY) {
+            cluster.stage.hang(victim.id);
+        }
         if (evacuates) {
             awaitEvacuation(healthy);
         }
@@ -145,7 +152,6 @@ final class SingleFault {
             cluster.stage.runFor(1000);
         }
         impaired.requireUnready();
-        cluster.stage.hang(victim.id);
     }
 
     private void inject() {
@@ -155,6 +161,7 @@ final class SingleFault {
             case ISOLATED -> cluster.hosts.forEach(this::cutFrom);
             case CUT_LINK -> cutFrom(peer);
             case STALLED_DISK -> victim.stallDisk(HOUR_MS);
+            case FULL_DISK -> victim.fillDisk(true, HOUR_MS);
             case FULL_SNAPSHOT_DISK -> victim.fillDisk(false, HOUR_MS);
             case HUNG_APPLY ->
                 cluster.stage.hang(

@@ -100,7 +100,9 @@ public enum Invariant {
     WHOLE_COMMANDS("a command that was cut into parts reaches state machines and subscribers whole, or not at all"),
     CLIENTS_LEAVE_NOTHING("a client that has closed or died leaves no connection, memory or peer on any server"),
     SNAPSHOTS_CONTAINED(
-            "groups that do not depend on a lasting snapshot fault keep serving, gain members and compact their logs");
+            "groups that do not depend on a lasting snapshot fault keep serving, gain members and compact their logs"),
+    /** @since 0.8 */
+    RUNNING_CLIENTS("during a lasting fault, a running client soon writes, reads and receives whatever a new one does");
 
     private final String sentence;
 
