@@ -66,6 +66,8 @@ final class LogFetcher implements CommandSource {
     private int nextBytes;
 
     private int failedRounds;
+/** The index that a member has last reported as compacted. A replica that has yet to apply it is behind. */
+private long compactedIndex;
     /** Whether the subscriber is a client, which can use another host. */
     private boolean forClient;
     /** The leader that the last batch has named; empty for none, and after a failure of its source. */
@@ -201,11 +203,13 @@ final class LogFetcher implements CommandSource {
                     "host " + source + " has another group with id " + groupId + "; subscribe again",
                     null));
         } else if (batch.compacted()) {
+compactedIndex = nextIndex;
             onFailure(source, new FlotillaException.LogCompacted(groupId, nextIndex, batch.nextIndex()));
         } else if (isAtEnd(batch) && batch.leaderHost().isEmpty()) {
             onFailure(source, new FlotillaException.NoLeader(groupId));
-        } else {
-            advance(source, batch, waitMs);
+        } else if (isAtEnd(batch) && compactedIndex == nextIndex) {
+onFailure(source, new FlotillaException.Busy("host " + source + " has not applied entry " + nextIndex));
+} else { advance(source, batch, waitMs);
         }
     }
 
@@ -216,7 +220,7 @@ final class LogFetcher implements CommandSource {
     private void advance(String source, LogFetch.Batch batch, int waitMs) {
         boolean atEnd = isAtEnd(batch);
         boolean advanced = batch.nextIndex() > nextIndex;
-        compactedSoFar = atEnd ? compactedSoFar : null;
+        compactedSoFar = null;
         lastSource = source;
         leaderHost = batch.leaderHost();
         nextBytes = batch.nextBytes();
@@ -225,7 +229,6 @@ final class LogFetcher implements CommandSource {
         remoteHost = source.equals(host.hostId()) ? null : source;
         if (advanced || (atEnd && waitMs > 0)) {
             failedRounds = 0;
-            compactedSoFar = null;
             resetRound();
         }
         String leader = batch.leaderHost();
