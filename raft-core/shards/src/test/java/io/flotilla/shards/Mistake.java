@@ -43,7 +43,9 @@ enum Mistake {
     /** A page of a listing has its keys twice. */
     LISTING_REPEATS_KEYS("a listing has a key twice", 1),
     /** A source keeps a row in the range that it has dropped. */
-    DROP_LEAVES_A_ROW("are its own", 1);
+    DROP_LEAVES_A_ROW("are its own", 1),
+/** A client never sees a newer map than its first. */
+KEEPS_FIRST_MAP(LastingFault.INVARIANT, 1);
 
     /** A part of the message of the check that must fail. */
     final String invariant;
@@ -135,7 +137,14 @@ enum Mistake {
         return right;
     }
 
-    GroupCaller wrap(GroupCaller caller) {
+    GroupCaller wrapRunningClient(GroupCaller caller) {
+if (this != KEEPS_FIRST_MAP) { return caller; }
+var first = caller.query(Shards.MAP_GROUP, new byte[] {Envelope.STATE}, ShardStage.TIMEOUT);
+return (GroupCaller) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {GroupCaller.class},
+(proxy, method, arguments) -> method.getName().equals("query") && arguments[0].equals(Shards.MAP_GROUP) ? first : method.invoke(caller, arguments));
+}
+
+GroupCaller wrap(GroupCaller caller) {
         if (this != REROUTES_UNKNOWN) {
             return caller;
         }
