@@ -48,7 +48,7 @@ public abstract sealed class FlotillaException extends RuntimeException {
     /**
      * This host runs no replica of the group. For a proposal that may be forwarded, this also means that no connected
      * host has reported a replica; the message names those that did not answer. The group may still exist;
-     * {@link Groups#state} tells.
+     * {@link Groups#state} tells. A {@link ClusterClient} gets this error only if the group is known not to exist.
      */
     public static final class UnknownGroup extends FlotillaException {
         public UnknownGroup(long groupId) {

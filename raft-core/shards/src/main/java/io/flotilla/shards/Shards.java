@@ -68,7 +68,8 @@ public final class Shards {
 
     /**
      * Applies a command to the partition of a key, at most once, and exactly once if the call succeeds. It waits while
-     * the key moves.
+     * the key moves. One thread's commands to one key run in the order of the calls, unless a move, a retry after a
+     * fault, or overload reorders them.
      *
      * @param key 1 to {@value #MAX_KEY_BYTES} bytes
      * @return the state machine's result. After the outcome {@code UNKNOWN}, another call could apply it twice. The
