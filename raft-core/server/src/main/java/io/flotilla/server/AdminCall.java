@@ -28,10 +28,10 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
     static final AdminCall<Done> PING = of("ping", READER, Done.class);
     static final AdminCall<ClusterStatus.Report> REPORT = of("report", READER, ClusterStatus.Report.class);
     static final AdminCall<ClusterStatus> STATUS = of("status", READER, ClusterStatus.class);
-    /** {@code number} is the first group id, and {@code limit} the most groups. */
+    /** Takes {@link Request#ofPage}. */
     static final AdminCall<Groups> GROUPS = of("groups", READER, Groups.class);
 
-    /** {@code number} is the group. */
+    /** Takes {@link Request#ofGroup}. */
     static final AdminCall<GroupState> GROUP_STATE = of("group-state", READER, GroupState.class);
 
     static final AdminCall<Reasons> CHECK_STOP = of("check-stop", READER, Reasons.class);
@@ -39,14 +39,14 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
     static final AdminCall<Done> UNDRAIN = of("undrain", ADMIN, Done.class);
     /** {@code text} is the server. Answers the risk if there is one and {@code force} is not set. */
     static final AdminCall<Risk> REMOVE = of("remove", ADMIN, Risk.class);
-    /** {@code number} is the group. */
+    /** Takes {@link Request#ofGroup}. */
     static final AdminCall<ConsistencyReport> CHECK = of("check", ADMIN, ConsistencyReport.class);
     /** {@code text} is a group id, or empty for all. */
     static final AdminCall<Rebuilds> REBUILD = of("rebuild", ADMIN, Rebuilds.class);
 
     static final AdminCall<Rebuilds> REBUILDS = of("rebuilds", ADMIN, Rebuilds.class);
     static final AdminCall<Resumed> RESUME = of("resume", ADMIN, Resumed.class);
-    /** {@code number} is the version. */
+    /** Takes {@link Request#ofVersion}. */
     static final AdminCall<Done> REQUIRE_VERSION = of("require-version", ADMIN, Done.class);
 
     static final AdminCall<BackupPlan> BEGIN_BACKUP = of("begin-backup", ADMIN, BackupPlan.class);
@@ -54,9 +54,9 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
     static final AdminCall<Done> CONTINUE_BACKUP = of("continue-backup", ADMIN, Done.class);
     /** {@code texts} are the tokens of the plan. */
     static final AdminCall<Finished> FINISH_BACKUP = of("finish-backup", ADMIN, Finished.class);
-    /** {@code text} names the export, and {@code number} is its group. Repeat it until the export is done. */
+    /** Takes {@link Request#ofExport}. Repeat it until the export is done. */
     static final AdminCall<Export> EXPORT = of("export", ADMIN, Export.class);
-    /** {@code text} names the export, and {@code number} is the offset. */
+    /** Takes {@link Request#ofChunk}. */
     static final AdminCall<byte[]> READ_EXPORT = of("read-export", ADMIN, byte[].class);
 
     static final AdminCall<Done> END_EXPORT = of("end-export", ADMIN, Done.class);
@@ -76,8 +76,47 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
             texts = List.copyOf(texts);
         }
 
-        static Request of(long number, String text) {
+        static Request ofGroup(long groupId) {
+            return of(groupId, "");
+        }
+
+        static Request ofPage(long firstGroupId, int limit) {
+            return new Request("", 1, firstGroupId, limit, "", List.of(), false);
+        }
+
+        static Request ofVersion(int version) {
+            return of(version, "");
+        }
+
+        static Request ofText(String text) {
+            return of(0, text);
+        }
+
+        static Request ofExport(String name, long groupId) {
+            return of(groupId, name);
+        }
+
+        static Request ofChunk(String export, long offset) {
+            return of(offset, export);
+        }
+
+        private static Request of(long number, String text) {
             return new Request("", 1, number, 0, text, List.of(), false);
+        }
+
+        /** Of {@link #ofGroup} and {@link #ofExport}, and the first of {@link #ofPage}. */
+        long groupId() {
+            return number;
+        }
+
+        /** Of {@link #ofVersion}. */
+        long version() {
+            return number;
+        }
+
+        /** Of {@link #ofChunk}. */
+        long offset() {
+            return number;
         }
 
         Request to(String target, Duration timeout) {

@@ -60,8 +60,8 @@ final class AdminServer {
         // A report does not queue behind the polls that wait for it.
         serveAsync(AdminCall.REPORT, request -> CompletableFuture.supplyAsync(report::get, administrators));
         serve(AdminCall.STATUS, request -> status.cluster());
-        serve(AdminCall.GROUPS, request -> status.groups(request.number(), request.limit()));
-        serveAsync(AdminCall.GROUP_STATE, request -> host.groups().state(request.number(), request.timeout()));
+        serve(AdminCall.GROUPS, request -> status.groups(request.groupId(), request.limit()));
+        serveAsync(AdminCall.GROUP_STATE, request -> host.groups().state(request.groupId(), request.timeout()));
         serveAsync(
                 AdminCall.CHECK_STOP,
                 request -> host.checkStop(request.timeout()).thenApply(AdminCall.Reasons::new));
@@ -75,19 +75,19 @@ final class AdminServer {
             return new Done();
         });
         serve(AdminCall.REMOVE, request -> remove(request.text(), request.force(), request.timeout()));
-        serveAsync(AdminCall.CHECK, request -> host.groups().checkConsistency(request.number(), request.timeout()));
+        serveAsync(AdminCall.CHECK, request -> host.groups().checkConsistency(request.groupId(), request.timeout()));
         serve(AdminCall.REBUILD, request -> repairs.rebuild(request.text()));
         serve(AdminCall.REBUILDS, request -> repairs.progress());
         serveAsync(
                 AdminCall.RESUME,
                 request -> CompletableFuture.completedFuture(request)
                         .thenComposeAsync(any -> repairs.resume(), administrators));
-        serve(AdminCall.REQUIRE_VERSION, request -> requireVersion(request.number(), request.timeout()));
+        serve(AdminCall.REQUIRE_VERSION, request -> requireVersion(request.version(), request.timeout()));
         serve(AdminCall.BEGIN_BACKUP, request -> beginBackup(request.timeout()));
         serve(AdminCall.CONTINUE_BACKUP, request -> continueBackup(request.texts(), request.timeout()));
         serve(AdminCall.FINISH_BACKUP, request -> finishBackup(request.texts(), request.timeout()));
-        serveAsync(AdminCall.EXPORT, request -> exports.export(request.text(), request.number(), request.timeout()));
-        serve(AdminCall.READ_EXPORT, request -> exports.read(request.text(), request.number()));
+        serveAsync(AdminCall.EXPORT, request -> exports.export(request.text(), request.groupId(), request.timeout()));
+        serve(AdminCall.READ_EXPORT, request -> exports.read(request.text(), request.offset()));
         serve(AdminCall.END_EXPORT, request -> exports.end(request.text()));
     }
 

@@ -74,7 +74,7 @@ public record Backup(
     public static Backup verify(Path directory, Consumer<String> progress) {
         try {
             Backup backup = readManifest(directory);
-            Progress lines = new Progress("verified", backup.groups.size(), progress);
+            ProgressLines lines = new ProgressLines("verified", backup.groups.size(), progress);
             for (Group group : backup.groups) {
                 Path file = directory.resolve(group.file);
                 if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {

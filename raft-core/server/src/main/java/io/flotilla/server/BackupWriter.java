@@ -81,7 +81,7 @@ final class BackupWriter {
             requireUnused();
             String startedAt = Instant.now().toString();
             BackupPlan plan = retry(soon(), () -> caller.onAny(AdminCall.BEGIN_BACKUP, Request.NONE, ATTEMPT));
-            DurableFiles.createDirectories(directory);
+            SyncedFiles.createDirectories(directory);
             try (LockFile lock = LockFile.tryLock(directory.resolve(MARKER))) {
                 if (lock == null) {
                     throw new FlotillaException.BadDirectory("another backup is writing to " + directory, null);
@@ -93,8 +93,8 @@ final class BackupWriter {
                 }
                 Backup backup = take(plan, startedAt);
                 byte[] manifest = Json.encodeForFile(backup);
-                DurableFiles.write(directory.resolve(Backup.CHECKSUM), Backup.checksumOf(manifest));
-                DurableFiles.write(directory.resolve(Backup.MANIFEST), manifest);
+                SyncedFiles.write(directory.resolve(Backup.CHECKSUM), Backup.checksumOf(manifest));
+                SyncedFiles.write(directory.resolve(Backup.MANIFEST), manifest);
                 Files.delete(directory.resolve(MARKER));
                 return backup;
             }
@@ -105,7 +105,7 @@ final class BackupWriter {
 
     /** Returns the files of an unfinished backup, if any. */
     private List<String> requireUnused() throws IOException {
-        List<String> names = DurableFiles.namesIn(directory);
+        List<String> names = SyncedFiles.namesIn(directory);
         if (!names.isEmpty() && !(names.contains(MARKER) && names.stream().allMatch(name -> name.matches(OWN_FILES)))) {
             throw new FlotillaException.BadDirectory(
                     directory + " is not empty, and a backup overwrites nothing; name a new directory", null);
@@ -114,7 +114,7 @@ final class BackupWriter {
     }
 
     private Backup take(BackupPlan plan, String startedAt) {
-        Progress progress = new Progress("copied", plan.groups().size(), lines);
+        ProgressLines progress = new ProgressLines("copied", plan.groups().size(), lines);
         refreshView();
         List<Backup.Group> copied = new ArrayList<>();
         List<Long> destroyed = new ArrayList<>(plan.destroyed());
@@ -171,7 +171,7 @@ final class BackupWriter {
     }
 
     /** Tries the group's servers in turn. Returns null if the group was destroyed meanwhile. */
-    private Backup.@Nullable Group copy(long groupId, Progress progress) {
+    private Backup.@Nullable Group copy(long groupId, ProgressLines progress) {
         Deadline giveUp = null;
         for (int round = 0; ; round++) {
             List<String> servers = serversOf(groupId);
@@ -201,7 +201,7 @@ final class BackupWriter {
         }
     }
 
-    private Backup.Group copyFrom(String server, long groupId, Progress progress) {
+    private Backup.Group copyFrom(String server, long groupId, ProgressLines progress) {
         String name = UUID.randomUUID().toString();
         try {
             AdminCall.Export export = awaitExport(server, groupId, name, progress);
@@ -213,17 +213,17 @@ final class BackupWriter {
             throw cannotWrite(e);
         } finally {
             // Waits for the answer, so that the server has room for the next export.
-            caller.on(server, AdminCall.END_EXPORT, Request.of(0, name), Duration.ofSeconds(2))
+            caller.on(server, AdminCall.END_EXPORT, Request.ofText(name), Duration.ofSeconds(2))
                     .exceptionally(failure -> new AdminCall.Done())
                     .join();
         }
     }
 
-    private AdminCall.Export awaitExport(String server, long groupId, String name, Progress progress) {
+    private AdminCall.Export awaitExport(String server, long groupId, String name, ProgressLines progress) {
         while (true) {
             requireTimeLeft();
             AdminCall.Export export =
-                    Await.get(caller.on(server, AdminCall.EXPORT, Request.of(groupId, name), ATTEMPT));
+                    Await.get(caller.on(server, AdminCall.EXPORT, Request.ofExport(name, groupId), ATTEMPT));
             if (export.done()) {
                 return export;
             }
@@ -238,7 +238,8 @@ final class BackupWriter {
         }
     }
 
-    private String download(String server, String name, long bytes, Path file, Progress progress) throws IOException {
+    private String download(String server, String name, long bytes, Path file, ProgressLines progress)
+            throws IOException {
         MessageDigest digest = Backup.newDigest();
         Queue<CompletableFuture<byte[]>> chunks = new ArrayDeque<>();
         try (FileChannel out = FileChannel.open(file, CREATE, WRITE, TRUNCATE_EXISTING)) {
@@ -251,7 +252,7 @@ final class BackupWriter {
                     throw new FlotillaException.Unavailable(Outcome.NOT_APPLIED, "the export changed its size", null);
                 }
                 digest.update(chunk);
-                DurableFiles.writeFully(out, chunk);
+                SyncedFiles.writeFully(out, chunk);
                 written += chunk.length;
                 progress.add(0, chunk.length);
                 requireTimeLeft();
@@ -271,7 +272,7 @@ final class BackupWriter {
     }
 
     private CompletableFuture<byte[]> read(String server, String name, long offset) {
-        return caller.on(server, AdminCall.READ_EXPORT, Request.of(offset, name), ATTEMPT.multipliedBy(2));
+        return caller.on(server, AdminCall.READ_EXPORT, Request.ofChunk(name, offset), ATTEMPT.multipliedBy(2));
     }
 
     /** The servers with a working replica. Followers come first, because the leader has most to do. */
@@ -296,7 +297,7 @@ final class BackupWriter {
     }
 
     private boolean isDestroyed(long groupId) {
-        return Await.get(caller.onAny(AdminCall.GROUP_STATE, Request.of(groupId, ""), ATTEMPT)
+        return Await.get(caller.onAny(AdminCall.GROUP_STATE, Request.ofGroup(groupId), ATTEMPT)
                 .handle((state, failure) -> state == GroupState.DESTROYED || state == GroupState.FAILED));
     }
 

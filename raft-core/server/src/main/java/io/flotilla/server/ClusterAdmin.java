@@ -184,7 +184,7 @@ public final class ClusterAdmin {
      */
     public ConsistencyReport check(long groupId, Duration timeout) {
         Deadline deadline = Deadline.after(timeout.compareTo(AdminCaller.ATTEMPT) < 0 ? timeout : AdminCaller.ATTEMPT);
-        return retry(deadline, () -> caller.onAny(AdminCall.CHECK, Request.of(groupId, ""), timeout));
+        return retry(deadline, () -> caller.onAny(AdminCall.CHECK, Request.ofGroup(groupId), timeout));
     }
 
     /**
@@ -200,7 +200,7 @@ public final class ClusterAdmin {
             String server, OptionalLong groupId, Duration timeout, Consumer<String> progress) {
         Deadline deadline = Deadline.after(timeout);
         requireKnown(server, deadline);
-        Request request = Request.of(0, groupId.isPresent() ? Long.toString(groupId.getAsLong()) : "");
+        Request request = Request.ofText(groupId.isPresent() ? Long.toString(groupId.getAsLong()) : "");
         AdminCall.Rebuilds state = Await.get(caller.on(server, AdminCall.REBUILD, request, deadline.attempt()));
         String job = state.job();
         Consumer<String> changes = distinct(progress);
@@ -240,7 +240,7 @@ public final class ClusterAdmin {
         Deadline deadline = Deadline.after(timeout);
         change(
                 deadline.atMost(ACCEPT),
-                () -> caller.onAny(AdminCall.REQUIRE_VERSION, Request.of(version, ""), deadline.attempt()));
+                () -> caller.onAny(AdminCall.REQUIRE_VERSION, Request.ofVersion(version), deadline.attempt()));
         await(deadline, progress, status -> {
             List<String> waiting = status.servers().stream()
                     .filter(server -> server.up()
@@ -271,7 +271,7 @@ public final class ClusterAdmin {
     }
 
     private List<GroupStatus> page(long firstId, int limit, Deadline deadline) {
-        Request request = new Request("", 1, firstId, limit, "", List.of(), false);
+        Request request = Request.ofPage(firstId, limit);
         return retry(deadline, () -> caller.onAny(AdminCall.GROUPS, request, deadline.attempt()))
                 .groups();
     }

@@ -49,7 +49,7 @@ final class Exports {
         threads.setKeepAliveTime(10, TimeUnit.SECONDS);
         threads.allowCoreThreadTimeOut(true);
         try {
-            for (String leftover : DurableFiles.namesIn(directory)) {
+            for (String leftover : SyncedFiles.namesIn(directory)) {
                 Files.deleteIfExists(directory.resolve(leftover));
             }
         } catch (IOException e) {

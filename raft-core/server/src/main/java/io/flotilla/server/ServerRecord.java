@@ -95,8 +95,8 @@ record ServerRecord(
     /** Stores the record durably, and returns it. */
     ServerRecord write(ServerSettings settings) {
         try {
-            DurableFiles.createDirectories(settings.directory());
-            DurableFiles.write(settings.directory().resolve(NAME), Json.encodeForFile(this));
+            SyncedFiles.createDirectories(settings.directory());
+            SyncedFiles.write(settings.directory().resolve(NAME), Json.encodeForFile(this));
             return this;
         } catch (IOException e) {
             throw new FlotillaException.BadDirectory(

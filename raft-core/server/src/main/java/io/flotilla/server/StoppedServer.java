@@ -91,7 +91,7 @@ public final class StoppedServer {
         }
         progress.accept("the backup is intact");
         try {
-            DurableFiles.createDirectories(settings.directory());
+            SyncedFiles.createDirectories(settings.directory());
             try (LockFile lock = LockFile.tryLock(settings.directory().resolve(RESTORE_LOCK))) {
                 if (lock == null) {
                     throw new FlotillaException.BadDirectory(
@@ -157,7 +157,7 @@ public final class StoppedServer {
                 }
             });
         }
-        Progress progress = new Progress("imported", own.size(), lines);
+        ProgressLines progress = new ProgressLines("imported", own.size(), lines);
         own.forEach((group, config) -> {
             host.importSnapshot(config, directory.resolve(group.file()));
             progress.add(1, group.bytes());
@@ -168,11 +168,11 @@ public final class StoppedServer {
         for (Path each : List.of(settings.directory(), settings.stateDirectory())) {
             List<String> names;
             try {
-                names = new ArrayList<>(DurableFiles.namesIn(each));
+                names = new ArrayList<>(SyncedFiles.namesIn(each));
             } catch (IOException e) {
                 throw new FlotillaException.BadDirectory("cannot read directory " + each + ": " + e, e);
             }
-            names.removeIf(name -> name.equals(ServerRecord.NAME + DurableFiles.TEMPORARY)
+            names.removeIf(name -> name.equals(ServerRecord.NAME + SyncedFiles.TEMPORARY)
                     || name.equals(RESTORE_LOCK)
                     || each.resolve(name).equals(settings.stateDirectory()));
             if (!names.isEmpty()) {

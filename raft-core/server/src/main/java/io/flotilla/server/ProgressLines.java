@@ -3,7 +3,7 @@ package io.flotilla.server;
 import java.util.function.Consumer;
 
 /** Counts groups and bytes, and reports them about once a second. Thread safe. */
-final class Progress {
+final class ProgressLines {
     private static final long INTERVAL_NS = 1_000_000_000L;
 
     private final String verb;
@@ -13,7 +13,7 @@ final class Progress {
     private long bytes;
     private long reportedNs = System.nanoTime();
 
-    Progress(String verb, int totalGroups, Consumer<String> lines) {
+    ProgressLines(String verb, int totalGroups, Consumer<String> lines) {
         this.verb = verb;
         this.totalGroups = totalGroups;
         this.lines = lines;

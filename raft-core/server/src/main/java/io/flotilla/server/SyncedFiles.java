@@ -16,10 +16,10 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /** File operations that survive a power failure. */
-final class DurableFiles {
+final class SyncedFiles {
     static final String TEMPORARY = ".tmp";
 
-    private DurableFiles() {}
+    private SyncedFiles() {}
 
     /** Replaces a file atomically. */
     static void write(Path file, byte[] bytes) throws IOException {
