@@ -10,6 +10,7 @@ import io.flotilla.request.EngineThreads;
 import io.flotilla.spi.TransportFactory;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
@@ -146,6 +147,16 @@ public final class ClusterClient implements GroupCaller, AutoCloseable {
      */
     public SortedMap<String, String> servers() {
         return client.servers();
+    }
+
+    /**
+     * Returns the id of the cluster that this client calls; empty until a server with an id has answered. The client
+     * keeps the first id that it learns, follows it through recoveries, and treats all other servers as unreachable.
+     *
+     * @since 0.8
+     */
+    public Optional<ClusterId> clusterId() {
+        return Optional.ofNullable(client.clusterId());
     }
 
     /** Returns warnings about future problems, such as an expiring certificate; empty if there are none. */

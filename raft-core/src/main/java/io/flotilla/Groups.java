@@ -110,6 +110,16 @@ public interface Groups {
     List<RecordedReplica> recorded();
 
     /**
+     * Returns the uid of the group to which the {@linkplain #recorded recorded} replica belongs; 0 if there is none.
+     * Replicas with different uids were bootstrapped separately, and never share a log. Does not block.
+     *
+     * @since 0.8
+     */
+    default long uid(long groupId) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
      * Starts every recorded replica that is stopped or was {@linkplain #resume resumed}, with its recorded settings,
      * and continues unfinished {@linkplain #rebuild rebuilds}. Blocks while the state machines open. A replica that
      * fails to start does not keep the others from starting.

@@ -1,6 +1,7 @@
 package io.flotilla;
 
 import io.flotilla.model.Membership;
+import io.flotilla.raft.Repair;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,16 @@ public record RepairPlan(
      */
     public boolean isNewerThan(long term, long index) {
         return lastTerm != term ? lastTerm > term : lastIndex > index;
+    }
+
+    /**
+     * Identifies the last repair or restore in this log; 0 for none. Replicas with different values cannot form a
+     * quorum together.
+     *
+     * @since 0.8
+     */
+    public long history() {
+        return Repair.historyOf(lastTerm);
     }
 
     /** Returns a one-line summary for operators. */

@@ -4,10 +4,12 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.host.offline.OfflineImport;
 import io.flotilla.host.offline.OfflineLogs;
+import io.flotilla.host.offline.OfflineRecords;
 import io.flotilla.host.offline.OfflineRepair;
 import io.flotilla.host.offline.StoredHost;
 import io.flotilla.spi.StoreInfo;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.List;
 
 /**
@@ -23,12 +25,14 @@ public final class StoppedHost implements AutoCloseable {
     private final OfflineRepair repairs;
     private final OfflineImport imports;
     private final OfflineLogs logs;
+    private final OfflineRecords records;
 
     private StoppedHost(StoredHost host) {
         this.host = host;
         this.repairs = new OfflineRepair(host);
         this.imports = new OfflineImport(host);
         this.logs = new OfflineLogs(host);
+        this.records = new OfflineRecords(host);
     }
 
     /**
@@ -165,6 +169,55 @@ public final class StoppedHost implements AutoCloseable {
      */
     public void truncateLog(long groupId, long appliedIndex) {
         logs.truncate(groupId, appliedIndex);
+    }
+
+    /**
+     * Replaces the timeouts and limits with which {@link Groups#startAll} starts these replicas. Their replica ids and
+     * initial members are ignored.
+     *
+     * @throws FlotillaException.UnknownGroup if this host has no replica of one of the groups
+     * @since 0.8
+     */
+    public void configure(Collection<GroupConfig> replicas) {
+        records.configure(replicas);
+    }
+
+    /**
+     * Records that these groups were destroyed, so that a restored cluster cannot use their ids again. Call it before
+     * the first start. Skips each group of which this host has or had a replica.
+     *
+     * @since 0.8
+     */
+    public void markDestroyed(Collection<Long> groupIds) {
+        records.markDestroyed(groupIds);
+    }
+
+    /**
+     * Returns the {@linkplain Groups#uid uid} of a group.
+     *
+     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
+     * @since 0.8
+     */
+    public long groupUid(long groupId) {
+        return records.groupUid(groupId);
+    }
+
+    /**
+     * Returns the random id of the log store, by which memberships name it.
+     *
+     * @since 0.8
+     */
+    public long storeIncarnation() {
+        return records.storeIncarnation();
+    }
+
+    /**
+     * Whether a peer has disabled this host; see {@link #reenable}.
+     *
+     * @since 0.8
+     */
+    public boolean isDisabled() {
+        return records.isDisabled();
     }
 
     /** Returns the size of the log store. */

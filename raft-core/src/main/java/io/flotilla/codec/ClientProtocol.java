@@ -1,6 +1,9 @@
 package io.flotilla.codec;
 
+import io.flotilla.ClusterId;
 import io.flotilla.config.Limits;
+import io.flotilla.model.StorePoint;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The constants of a connection on {@link Lane#CLIENT}. After the handshakes, the client sends REQUEST frames and the
@@ -43,6 +46,11 @@ public final class ClientProtocol {
      * @param name the name of the client, or the host id of the server
      */
     public static byte[] handshake(String deployment, String name) {
+        return handshake(deployment, name, 0, null);
+    }
+
+    /** As the other, with feature bits and a server's cluster id. */
+    public static byte[] handshake(String deployment, String name, long features, @Nullable ClusterId cluster) {
         return HandshakeCodec.encode(new Handshake(
                 Handshake.PROTOCOL_VERSION,
                 Handshake.PROTOCOL_VERSION,
@@ -52,7 +60,11 @@ public final class ClientProtocol {
                 0,
                 Lane.CLIENT,
                 Limits.MAX_FRAME_BYTES,
-                0,
-                name));
+                features,
+                name,
+                "",
+                StorePoint.NONE,
+                StorePoint.NONE,
+                cluster));
     }
 }

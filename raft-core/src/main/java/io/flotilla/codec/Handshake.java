@@ -1,7 +1,9 @@
 package io.flotilla.codec;
 
+import io.flotilla.ClusterId;
 import io.flotilla.model.GroupFeatures;
 import io.flotilla.model.StorePoint;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The first frame that each side of a connection sends.
@@ -20,6 +22,7 @@ import io.flotilla.model.StorePoint;
  * @param store the position of the sender's store; {@link StorePoint#NONE} if not given
  * @param seen the last position that the sender saw of the receiver's store, in any incarnation; {@link
  *     StorePoint#NONE} if none
+ * @param cluster the id of the sender's cluster; null if it has none
  */
 public record Handshake(
         int minVersion,
@@ -34,7 +37,8 @@ public record Handshake(
         String targetHostId,
         String address,
         StorePoint store,
-        StorePoint seen) {
+        StorePoint seen,
+        @Nullable ClusterId cluster) {
     /** Feature: supports membership changes and their log entries, and fetches snapshots. */
     public static final long MEMBERSHIP_CHANGES = 1;
 
@@ -90,6 +94,12 @@ public record Handshake(
     /** Feature: reports on each accepted connection that bytes arrive, and expects that on each dialled one. */
     public static final long PROGRESS_REPORTS = 1L << 28;
 
+    /** Feature of a client: accepts a further handshake when the server's cluster id changes. */
+    public static final long CLUSTER_UPDATES = 1L << 30;
+
+    /** Flag of a server, for its clients: it belongs to no cluster yet. */
+    public static final long UNASSIGNED = 1L << 31;
+
     /**
      * Bits 32 to 62 of the features hold the application version, so every release stores it and passes it on with
      * them.
@@ -98,6 +108,38 @@ public record Handshake(
 
     /** The only protocol version. */
     public static final int PROTOCOL_VERSION = 1;
+
+    /** Creates a handshake without a cluster id. */
+    public Handshake(
+            int minVersion,
+            int maxVersion,
+            String deployment,
+            String hostId,
+            long storeIncarnation,
+            long processIncarnation,
+            Lane lane,
+            int maxFrameBytes,
+            long features,
+            String targetHostId,
+            String address,
+            StorePoint store,
+            StorePoint seen) {
+        this(
+                minVersion,
+                maxVersion,
+                deployment,
+                hostId,
+                storeIncarnation,
+                processIncarnation,
+                lane,
+                maxFrameBytes,
+                features,
+                targetHostId,
+                address,
+                store,
+                seen,
+                null);
+    }
 
     /** Creates a handshake without an address or store positions. */
     public Handshake(
@@ -143,6 +185,6 @@ public record Handshake(
 
     /** Whether any of the optional trailing fields is set. */
     boolean hasOptionalFields() {
-        return !address.isEmpty() || !store.equals(StorePoint.NONE) || !seen.equals(StorePoint.NONE);
+        return !address.isEmpty() || !store.equals(StorePoint.NONE) || !seen.equals(StorePoint.NONE) || cluster != null;
     }
 }

@@ -1,5 +1,7 @@
 package io.flotilla.codec;
 
+import io.flotilla.ClusterId;
+import io.flotilla.FlotillaException;
 import io.flotilla.config.Limits;
 import io.flotilla.model.StorePoint;
 import io.flotilla.spi.BadFrameException;
@@ -24,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  *   48  name deployment, name hostId, name targetHostId     (u16 length, UTF-8)
  *       then, from senders that know them:
  *       string address, i64 × 4 store, i64 × 4 seen         (StorePoint)
+ *       string cluster                                      (ClusterId)
  * </pre>
  */
 public final class HandshakeCodec {
@@ -52,6 +55,9 @@ public final class HandshakeCodec {
             frame.appendString(handshake.address(), Limits.MAX_NAME_BYTES);
             frame.append(handshake.store());
             frame.append(handshake.seen());
+        }
+        if (handshake.cluster() != null) {
+            frame.appendString(handshake.cluster().toString(), Limits.MAX_NAME_BYTES);
         }
         return frame.toArray();
     }
@@ -91,7 +97,17 @@ public final class HandshakeCodec {
                 targetHostId,
                 address,
                 store,
-                seen);
+                seen,
+                body.remaining() > 0 ? readCluster(body) : null);
+    }
+
+    private static @Nullable ClusterId readCluster(PayloadReader body) throws BadFrameException {
+        String text = body.readString(Limits.MAX_NAME_BYTES);
+        try {
+            return text.isEmpty() ? null : ClusterId.parse(text);
+        } catch (FlotillaException.InvalidRequest e) {
+            throw new BadFrameException("the cluster id is malformed: " + Text.printable(text));
+        }
     }
 
     /** Encodes a whole HANDSHAKE_REFUSED frame. */

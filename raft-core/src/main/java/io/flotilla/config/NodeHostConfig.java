@@ -8,6 +8,7 @@ import io.flotilla.ReplicaResolver;
 import io.flotilla.model.AdvertisedAddress;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
+import io.flotilla.spi.ClusterGuard;
 import io.flotilla.spi.DirectoryGuard;
 import io.flotilla.spi.LogDbFactory;
 import io.flotilla.spi.RandomSource;
@@ -255,6 +256,15 @@ public final class NodeHostConfig {
         return values.maxClients;
     }
 
+    /**
+     * The value of {@link Builder#clusterGuard}; null if it is not set.
+     *
+     * @since 0.8
+     */
+    public @Nullable ClusterGuard clusterGuard() {
+        return values.clusterGuard;
+    }
+
     /** Collects the settings; {@link #build} checks them together. */
     public static final class Builder {
         private final String deployment;
@@ -284,6 +294,7 @@ public final class NodeHostConfig {
         private @Nullable Boolean joining;
         private @Nullable ClientAccess clients;
         private int maxClients = 4096;
+        private @Nullable ClusterGuard clusterGuard;
 
         private Builder(
                 String deployment, String hostId, Path directory, LogDbFactory logDb, TransportFactory transport) {
@@ -488,6 +499,17 @@ public final class NodeHostConfig {
             return this;
         }
 
+        /**
+         * Gives the host a cluster id, and a check of its peers' ids. Without a guard, which is the default, it accepts
+         * every peer of its deployment.
+         *
+         * @since 0.8
+         */
+        public Builder clusterGuard(ClusterGuard guard) {
+            clusterGuard = Objects.requireNonNull(guard, "guard");
+            return this;
+        }
+
         /** Sends measurements to {@code receiver}. Off by default. */
         public Builder metrics(@Nullable HostMetrics receiver) {
             metrics = receiver;
@@ -538,6 +560,7 @@ public final class NodeHostConfig {
             copy.joining = joining;
             copy.clients = clients;
             copy.maxClients = maxClients;
+            copy.clusterGuard = clusterGuard;
             return copy;
         }
 

@@ -39,6 +39,7 @@ import io.flotilla.snapshot.MeteredWork;
 import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
+import io.flotilla.spi.ClusterGuard;
 import io.flotilla.spi.EngineAgent;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;
@@ -112,6 +113,7 @@ public final class Engine {
 
     private final JoinRecord joinRecord;
     private final ThreadWatch watch;
+    private final @Nullable ClusterGuard clusterGuard;
     private volatile boolean hasHadReplica;
 
     /**
@@ -131,6 +133,7 @@ public final class Engine {
         this.store = store;
         this.transport = transport;
         this.clock = clock;
+        this.clusterGuard = config.clusterGuard();
         this.metrics = new Measurements(config.metrics(), clock);
         this.destroyed = new DestroyedGroups(store.records());
         this.hasHadReplica = store.records().keySet().stream()
@@ -179,6 +182,9 @@ public final class Engine {
         this.peerRecords = new PeerRecords(incarnations, addresses, rollbackDetector, workers, links);
         this.dispatcher = new InboundDispatcher(this, peerRecords, processIncarnation);
         rollbackDetector.persistOpening(store);
+        if (clusterGuard != null) {
+            clusterGuard.setListener(addresses::reconnect);
+        }
         transport.start(dispatcher);
         AgentRunner configured = config.agentRunner();
         this.threads = configured != null ? configured : new ThreadRunner(clock, "flotilla-" + config.hostId());
@@ -325,6 +331,10 @@ public final class Engine {
      */
     boolean mayReplacePinnedStore() {
         return joinRecord.isSet() || (joinsUntilBootstrap && !rollbackDetector.hasBootstrapped());
+    }
+
+    public @Nullable ClusterGuard clusterGuard() {
+        return clusterGuard;
     }
 
     public StepWorkers workers() {

@@ -16,6 +16,7 @@ import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.engine.worker.InboundBatch;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.spi.BadFrameException;
+import io.flotilla.spi.ClusterGuard;
 import io.flotilla.spi.HandshakeRefusedException;
 import io.flotilla.spi.HandshakeRefusedException.Reason;
 import io.flotilla.spi.TransportListener;
@@ -33,6 +34,7 @@ final class InboundDispatcher implements TransportListener {
     private final PeerRecords records;
     private final HostIdentity identity;
     private final long processIncarnation;
+    private final @Nullable ClusterFence fence;
     private final ThreadLocal<MessageDecoder> decoders = ThreadLocal.withInitial(MessageDecoder::new);
     private final AtomicLong framesDropped = new AtomicLong();
     private final AtomicLong framesUnknown = new AtomicLong();
@@ -43,6 +45,8 @@ final class InboundDispatcher implements TransportListener {
         this.records = records;
         this.identity = engine.identity();
         this.processIncarnation = processIncarnation;
+        ClusterGuard guard = engine.clusterGuard();
+        this.fence = guard == null ? null : new ClusterFence(guard, engine.incarnations(), engine::hasHadReplica);
     }
 
     /**
@@ -82,7 +86,8 @@ final class InboundDispatcher implements TransportListener {
                 hostId,
                 engine.addresses().ownAddress(),
                 engine.rollbackDetector().position(),
-                engine.rollbackDetector().lastSeenPosition(hostId)));
+                engine.rollbackDetector().lastSeenPosition(hostId),
+                fence == null ? null : fence.id()));
     }
 
     @Override
@@ -100,6 +105,9 @@ final class InboundDispatcher implements TransportListener {
             throw new HandshakeRefusedException(Reason.MALFORMED, String.valueOf(e.getMessage()));
         }
         validatePeer(remote, expectedHostId, certifiedHostId);
+        if (fence != null) {
+            fence.checkHandshake(remote);
+        }
         String hostId = remote.hostId();
         Long pinned = engine.incarnations().pinnedOrPendingStore(hostId);
         boolean joins = (remote.features() & Handshake.JOINS) != 0;
@@ -125,6 +133,9 @@ final class InboundDispatcher implements TransportListener {
         engine.links().silences(hostId).onProcess(remote.processIncarnation());
         engine.links().onHandshake(hostId, (remote.features() & engine.recentFeatures() & Handshake.FLOW_CONTROL) != 0);
         if (expectedHostId == null) {
+            if (fence != null) {
+                fence.onInbound(remote);
+            }
             workers.postToAll(new WorkerEvent.ResponsesLost(hostId));
         }
         // Every message compares this id with the members' host ids, which are interned too.
@@ -195,6 +206,9 @@ final class InboundDispatcher implements TransportListener {
 
     @Override
     public void onFrame(String fromHostId, DirectBuffer buffer, int offset, int length) throws BadFrameException {
+        if (fence != null) {
+            fence.checkFrame(fromHostId);
+        }
         FrameType type = FrameCodec.type(buffer, offset);
         if (type == null) {
             framesUnknown.incrementAndGet();

@@ -37,6 +37,7 @@ import io.flotilla.request.ReadyRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.SnapshotRequest;
 import io.flotilla.snapshot.SnapshotMeter;
+import io.flotilla.spi.ClusterGuard;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import java.nio.file.Path;
@@ -46,8 +47,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
@@ -146,6 +149,12 @@ public final class HostGroups implements Groups {
                 .toList();
     }
 
+    @Override
+    public long uid(long groupId) {
+        ReplicaCatalog.Entry entry = catalog.get(groupId);
+        return entry == null ? 0 : entry.group.groupUid();
+    }
+
     /** Whether this host has deleted that replica. */
     public boolean isDeleted(ReplicaKey key) {
         return catalog.highestRemovedReplicaId(key.groupId()) >= key.replicaId();
@@ -207,9 +216,14 @@ public final class HostGroups implements Groups {
     private SortedMap<Long, Consumer<SnapshotMeter>> startsOf(
             LongPredicate groups, LongFunction<@Nullable StateMachineFactory> factories) {
         SortedMap<Long, Consumer<SnapshotMeter>> starts = new TreeMap<>();
+        ClusterGuard guard = engine.clusterGuard();
+        Set<Long> held = new TreeSet<>();
         for (ReplicaCatalog.Entry entry : catalog.all()) {
             long groupId = entry.group.groupId();
             lifecycle.slots.setLeftStopped(groupId, false);
+            if (guard != null && !guard.mayStart(groupId, entry.group.replicaId())) {
+                held.add(groupId);
+            }
             starts.put(groupId, meter -> {
                 try {
                     lifecycle.restarts.startRecorded(entry, factories, meter);
@@ -229,7 +243,7 @@ public final class HostGroups implements Groups {
                 }
             });
         }
-        starts.keySet().removeIf(groupId -> !groups.test(groupId));
+        starts.keySet().removeIf(groupId -> !groups.test(groupId) || held.contains(groupId));
         return starts;
     }
 

@@ -5,12 +5,15 @@ import io.flotilla.config.Limits;
 import io.flotilla.model.AdvertisedAddress;
 import io.flotilla.model.HostIds;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * The desired placement of groups on hosts. Immutable. Constructors throw {@link FlotillaException.InvalidRequest} for
@@ -26,6 +29,8 @@ import java.util.TreeMap;
  * @param registry whether the metadata group records all groups, which {@link io.flotilla.Groups#create(long,
  *     Duration)} needs. Placement then manages every group, whatever {@code firstGroup} and {@code groups} say. Once
  *     stored, it stays on
+ * @param systemGroups the groups that the cluster itself depends on, which {@linkplain #replicasOf get more voters}
+ *     and are not load. Name them only when all hosts run release 0.8, because an older one undoes that
  */
 public record PlacementConfig(
         long version,
@@ -35,7 +40,8 @@ public record PlacementConfig(
         SortedMap<String, Host> hosts,
         SortedMap<Long, List<String>> pins,
         Balancing balancing,
-        boolean registry) {
+        boolean registry,
+        SortedSet<Long> systemGroups) {
     private static final int MAX_GROUPS = 1_000_000;
 
     /**
@@ -94,6 +100,7 @@ public record PlacementConfig(
     public PlacementConfig {
         Objects.requireNonNull(balancing, "balancing");
         hosts = Collections.unmodifiableSortedMap(new TreeMap<>(hosts));
+        systemGroups = Collections.unmodifiableSortedSet(new TreeSet<>(systemGroups));
         require(version >= 0, "version must be at least 0, not " + version);
         require(
                 groups >= 1 && groups <= MAX_GROUPS && firstGroup >= 0 && firstGroup < Long.MAX_VALUE - groups,
@@ -108,6 +115,19 @@ public record PlacementConfig(
             checked.put(group, checkPin(group, pin.getValue(), hosts));
         }
         pins = Collections.unmodifiableSortedMap(checked);
+    }
+
+    /** Creates a configuration without system groups. */
+    public PlacementConfig(
+            long version,
+            long firstGroup,
+            int groups,
+            int replicas,
+            SortedMap<String, Host> hosts,
+            SortedMap<Long, List<String>> pins,
+            Balancing balancing,
+            boolean registry) {
+        this(version, firstGroup, groups, replicas, hosts, pins, balancing, registry, new TreeSet<>());
     }
 
     /** Creates a configuration without the group registry. */
@@ -139,7 +159,8 @@ public record PlacementConfig(
     }
 
     /**
-     * Returns the number of voters that a managed group, or the metadata group, should have.
+     * Returns the number of voters that a managed group, or the metadata group, should have. A system group has at
+     * least {@code replicas}: three if there are that many hosts, and five if no zone then holds three of them.
      *
      * @since 0.7
      */
@@ -149,7 +170,41 @@ public record PlacementConfig(
             return pin.size();
         }
         int wanted = replicas == 0 ? stayingHosts() : replicas;
+        if (systemGroups.contains(groupId)) {
+            return Math.max(wanted, fitsFiveVoters() ? 5 : Math.min(stayingHosts(), 3));
+        }
         return groupId == Placement.METADATA_GROUP ? Math.min(stayingHosts(), wanted >= 5 ? 5 : 3) : wanted;
+    }
+
+    /**
+     * Returns whether the replicas and the leader of a group count when placement balances the hosts.
+     *
+     * @since 0.8
+     */
+    public boolean countsAsLoad(long groupId) {
+        return manages(groupId) && !systemGroups.contains(groupId);
+    }
+
+    /**
+     * Returns a copy with the given {@code systemGroups}.
+     *
+     * @since 0.8
+     */
+    public PlacementConfig withSystemGroups(Collection<Long> value) {
+        return new PlacementConfig(
+                version, firstGroup, groups, replicas, hosts, pins, balancing, registry, new TreeSet<>(value));
+    }
+
+    /** A zone with three of five voters would take the quorum with it. */
+    private boolean fitsFiveVoters() {
+        Map<String, Integer> byZone = new TreeMap<>();
+        int voters = 0;
+        for (Host host : hosts.values()) {
+            if (!host.leaving && (host.zone.isEmpty() || byZone.merge(host.zone, 1, Integer::sum) <= 2)) {
+                voters++;
+            }
+        }
+        return voters >= 5;
     }
 
     private int stayingHosts() {
@@ -158,23 +213,23 @@ public record PlacementConfig(
 
     /** Returns a copy with the group registry turned on. */
     public PlacementConfig withRegistry() {
-        return new PlacementConfig(version, firstGroup, groups, replicas, hosts, pins, balancing, true);
+        return new PlacementConfig(version, firstGroup, groups, replicas, hosts, pins, balancing, true, systemGroups);
     }
 
     /** Returns a copy with the given {@code version}. */
     public PlacementConfig withVersion(long value) {
-        return new PlacementConfig(value, firstGroup, groups, replicas, hosts, pins, balancing, registry);
+        return new PlacementConfig(value, firstGroup, groups, replicas, hosts, pins, balancing, registry, systemGroups);
     }
 
     /** Returns a copy with the given {@code replicas}. */
     public PlacementConfig withReplicas(int value) {
-        return new PlacementConfig(version, firstGroup, groups, value, hosts, pins, balancing, registry);
+        return new PlacementConfig(version, firstGroup, groups, value, hosts, pins, balancing, registry, systemGroups);
     }
 
     /** Returns a copy with the given {@code hosts}. */
     public PlacementConfig withHosts(Map<String, Host> value) {
         return new PlacementConfig(
-                version, firstGroup, groups, replicas, new TreeMap<>(value), pins, balancing, registry);
+                version, firstGroup, groups, replicas, new TreeMap<>(value), pins, balancing, registry, systemGroups);
     }
 
     /** Returns a copy in which one host is added or replaced. */
@@ -187,12 +242,12 @@ public record PlacementConfig(
     /** Returns a copy with the given {@code pins}. */
     public PlacementConfig withPins(Map<Long, List<String>> value) {
         return new PlacementConfig(
-                version, firstGroup, groups, replicas, hosts, new TreeMap<>(value), balancing, registry);
+                version, firstGroup, groups, replicas, hosts, new TreeMap<>(value), balancing, registry, systemGroups);
     }
 
     /** Returns a copy with the given {@code balancing}. */
     public PlacementConfig withBalancing(Balancing value) {
-        return new PlacementConfig(version, firstGroup, groups, replicas, hosts, pins, value, registry);
+        return new PlacementConfig(version, firstGroup, groups, replicas, hosts, pins, value, registry, systemGroups);
     }
 
     private static void checkHosts(Map<String, Host> hosts, int replicas) {

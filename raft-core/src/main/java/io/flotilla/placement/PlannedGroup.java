@@ -19,14 +19,17 @@ final class PlannedGroup {
 
     String leader;
 
-    PlannedGroup(ClusterView.Group observed) {
+    private final boolean counted;
+
+    PlannedGroup(ClusterView.Group observed, boolean counted) {
+        this.counted = counted;
         this.observed = observed;
         this.leader = observed.leader();
     }
 
     /** Whether the group's replicas count towards the load of hosts. */
     boolean isCounted() {
-        return observed.groupId() != Placement.METADATA_GROUP;
+        return counted;
     }
 
     void add(PlannedHost host) {

@@ -118,7 +118,7 @@ public final class Planner {
     }
 
     private void addObservedGroup(ClusterView.Group observed) {
-        PlannedGroup group = new PlannedGroup(observed);
+        PlannedGroup group = new PlannedGroup(observed, config.countsAsLoad(observed.groupId()));
         boolean stalled = observed.isMoving() && isStalled(observed);
         boolean changeable =
                 !observed.leader().isEmpty() && observed.leaderProblem().isEmpty() && (stalled || !observed.isMoving());
@@ -320,12 +320,12 @@ public final class Planner {
         }
         view.groups().stream()
                 .filter(group ->
-                        config.manages(group.groupId()) && !group.leader().isEmpty())
+                        config.countsAsLoad(group.groupId()) && !group.leader().isEmpty())
                 .forEach(group -> host(group.leader()).load++);
         Comparator<Move> order = byGain();
         Set<Long> misplaced = new TreeSet<>();
         for (PlannedGroup group : groups) {
-            if (group.isCounted() && !group.observed.isMoving()) {
+            if (config.manages(group.observed.groupId()) && !group.observed.isMoving()) {
                 group.hosts.clear();
                 group.observed.replicas().stream()
                         .filter(replica -> replica.state() == ReplicaRole.LEADER
@@ -336,7 +336,9 @@ public final class Planner {
                 if (restrictToCandidates(group)) {
                     misplaced.add(group.observed.groupId());
                 }
-                host(group.leader).movable.add(group);
+                if (group.isCounted()) {
+                    host(group.leader).movable.add(group);
+                }
             }
         }
         new LoadSpreader(
@@ -377,8 +379,10 @@ public final class Planner {
             return false;
         }
         PlannedHost next = Collections.min(group.hosts);
-        leader.load--;
-        next.load++;
+        if (group.isCounted()) {
+            leader.load--;
+            next.load++;
+        }
         group.leader = next.id;
         return true;
     }

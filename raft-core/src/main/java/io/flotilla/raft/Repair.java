@@ -38,7 +38,8 @@ public final class Repair {
         return (int) (term / TERMS_PER_REPAIR);
     }
 
-    private static long historyOf(long term) {
+    /** A number that is equal for two terms unless a repair separates them. */
+    public static long historyOf(long term) {
         return term < TERMS_PER_REPAIR ? 0 : term / TERMS_PER_REPLICA;
     }
 }

@@ -175,6 +175,12 @@ public final class AddressBook {
         }
     }
 
+    /** Closes the connections to all peers and dials them again, so that they get a new handshake. */
+    public synchronized void reconnect() {
+        transport.setAllAddresses(Map.of());
+        transport.setAllAddresses(published);
+    }
+
     /** Learns addresses from the committed membership of a local group. */
     public synchronized void onMembership(Membership membership) {
         if (membership.equals(lastMembership)) {

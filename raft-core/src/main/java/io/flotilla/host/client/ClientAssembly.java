@@ -1,5 +1,6 @@
 package io.flotilla.host.client;
 
+import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.LogEntry;
 import io.flotilla.Outcome;
@@ -182,6 +183,10 @@ public final class ClientAssembly {
 
     public SortedMap<String, String> servers() {
         return requests.router.pool.servers();
+    }
+
+    public @Nullable ClusterId clusterId() {
+        return requests.router.pool.clusterId();
     }
 
     public List<String> warnings() {

@@ -20,6 +20,7 @@ final class ClientContext {
     final RandomSource random;
     final FrameWriter writer = new FrameWriter();
     final FrameParts parts = new FrameParts();
+    final KnownCluster cluster = new KnownCluster();
 
     private final Clock clock;
     private volatile long responseTimeoutNs = LEAST_RESPONSE_NS;

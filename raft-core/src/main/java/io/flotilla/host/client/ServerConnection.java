@@ -73,6 +73,9 @@ final class ServerConnection {
     /** Empty until the handshake is complete. */
     private String hostId = "";
 
+    /** The server's latest handshake. It sends another when its cluster id changes. */
+    private @Nullable Handshake handshake;
+
     private long lastRequestId;
     private long sentBytes;
     private int longPolls;
@@ -93,7 +96,10 @@ final class ServerConnection {
     }
 
     boolean isUsable() {
-        return !closed && !hostId.isEmpty() && silentNs < client.responseTimeoutNs();
+        return !closed
+                && handshake != null
+                && client.cluster.includes(handshake)
+                && silentNs < client.responseTimeoutNs();
     }
 
     /** Whether it has been silent for so long that a new connection to the same server should replace it. */
@@ -147,7 +153,12 @@ final class ServerConnection {
         } else if (isAwaiting()) {
             silentNs += passedNs;
         }
-        if (silentNs >= CLOSE_AFTER_TIMEOUTS * client.responseTimeoutNs()) {
+        if (handshake != null
+                && !client.cluster.includes(handshake)
+                && (handshake.cluster() != null || calls.isEmpty())) {
+            // A server without an id may be about to get this one, so its calls may finish.
+            close(client.cluster.describeMismatch(handshake), null);
+        } else if (silentNs >= CLOSE_AFTER_TIMEOUTS * client.responseTimeoutNs()) {
             close(hostId.isEmpty() ? "no handshake within " + silentNs / 1_000_000_000 + " s" : "it fell silent", null);
         } else if (!hostId.isEmpty() && silentNs > probeAtNs && channel.isWritable()) {
             probeAtNs = silentNs + client.responseTimeoutNs() / 4;
@@ -214,7 +225,8 @@ final class ServerConnection {
 
     private void sendHandshake(@Nullable String certified) {
         certifiedHostId = certified;
-        byte[] hello = ClientProtocol.handshake(client.config.deployment(), client.config.name());
+        byte[] hello = ClientProtocol.handshake(
+                client.config.deployment(), client.config.name(), Handshake.CLUSTER_UPDATES, null);
         client.parts.reset(true);
         client.parts.add(hello, 0, hello.length);
         channel.send(client.parts);
@@ -224,7 +236,7 @@ final class ServerConnection {
         if (closed) {
             return;
         }
-        if (!hostId.isEmpty()
+        if ((handshake != null && !hostId.equals(server.hostId()))
                 || server.lane() != Lane.CLIENT
                 || HostIds.problem(server.hostId()) != null
                 || !server.deployment().equals(client.config.deployment())
@@ -232,9 +244,15 @@ final class ServerConnection {
             close("its handshake does not match the deployment or its certificate", null);
             return;
         }
-        hostId = server.hostId();
-        silentNs = 0;
-        events.onReady(this);
+        client.cluster.learn(server);
+        handshake = server;
+        if (!client.cluster.includes(server)) {
+            close(client.cluster.describeMismatch(server), null);
+        } else if (hostId.isEmpty()) {
+            hostId = server.hostId();
+            silentNs = 0;
+            events.onReady(this);
+        }
     }
 
     private void onRefused(HandshakeRefusal refused) {

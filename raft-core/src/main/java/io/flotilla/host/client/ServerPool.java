@@ -1,5 +1,6 @@
 package io.flotilla.host.client;
 
+import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.host.calls.ClientServices.Server;
 import java.util.ArrayList;
@@ -85,6 +86,12 @@ final class ServerPool {
     /** Thread safe. */
     SortedMap<String, String> servers() {
         return servers;
+    }
+
+    /** Thread safe. */
+    @Nullable
+    ClusterId clusterId() {
+        return client.cluster.id();
     }
 
     /** Whether any server has a connection. Thread safe. */

@@ -71,6 +71,10 @@ public final class ClientGateway {
         loop.stop(timeoutMs);
     }
 
+    AnnouncedCluster cluster() {
+        return AnnouncedCluster.of(host.config().clusterGuard());
+    }
+
     long nowNs() {
         return host.requests().nowNs();
     }

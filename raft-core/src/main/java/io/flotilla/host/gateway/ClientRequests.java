@@ -75,9 +75,12 @@ final class ClientRequests {
         this.loggedNs = host.requests().nowNs() - LOG_INTERVAL_NS;
     }
 
-    byte[] handshake() {
+    byte[] handshake(AnnouncedCluster state) {
         return ClientProtocol.handshake(
-                host.config().deployment(), host.config().hostId());
+                host.config().deployment(),
+                host.config().hostId(),
+                state.unassigned() ? Handshake.UNASSIGNED : 0,
+                state.id());
     }
 
     /** Checks a client's handshake, and returns its name. */

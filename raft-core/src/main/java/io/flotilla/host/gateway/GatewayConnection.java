@@ -4,6 +4,7 @@ import io.flotilla.FlotillaException;
 import io.flotilla.codec.ClientProtocol;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
+import io.flotilla.codec.Handshake;
 import io.flotilla.codec.HandshakeCodec;
 import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
@@ -59,6 +60,9 @@ final class GatewayConnection implements ClientChannel.Listener {
     // The loop owns the remaining fields.
     /** Null until the handshake is accepted. */
     private @Nullable String client;
+
+    /** What the last handshake has said; null unless the client accepts another. */
+    private @Nullable AnnouncedCluster announced;
 
     private @Nullable LargeRequest large;
     private long sentNs;
@@ -219,6 +223,11 @@ final class GatewayConnection implements ClientChannel.Listener {
         }
         gateway.writer.begin(FrameType.RESPONSE);
         responses.writeTo(gateway.writer);
+        // A client learns the id before any answer that was given under it.
+        if (announced != null && !announced.equals(gateway.cluster())) {
+            announced = gateway.cluster();
+            send(requests.handshake(announced));
+        }
         long nowNs = gateway.nowNs();
         if (!gateway.writer.isEmpty() || (heard && client != null && nowNs - sentNs >= KEEPALIVE_NS)) {
             gateway.writer.finish(gateway.parts);
@@ -237,9 +246,12 @@ final class GatewayConnection implements ClientChannel.Listener {
         UnsafeBuffer buffer = new UnsafeBuffer(frame);
         try {
             if (client == null) {
-                client = requests.accept(HandshakeCodec.decode(buffer, 0, frame.length), certifiedName);
+                Handshake hello = HandshakeCodec.decode(buffer, 0, frame.length);
+                client = requests.accept(hello, certifiedName);
                 memory.assignTo(client);
-                send(requests.handshake());
+                AnnouncedCluster cluster = gateway.cluster();
+                announced = (hello.features() & Handshake.CLUSTER_UPDATES) == 0 ? null : cluster;
+                send(requests.handshake(cluster));
                 return;
             }
             if (FrameCodec.type(buffer, 0) != FrameType.REQUEST) {

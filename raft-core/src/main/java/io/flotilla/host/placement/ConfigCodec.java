@@ -14,7 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * i32 count, then per host: id, address, zone, u8 leaving
  * i32 count, then per pin: i64 group, u8 count, host ids
  * i32 maxMoves, i32 maxMovesPerHost, i32 maxTransfers, i64 replaceAfter in milliseconds
+ * only if there are system groups: i32 count, i64 ids. Releases up to 0.7 ignore these
  * </pre>
  */
 final class ConfigCodec {
@@ -63,6 +66,12 @@ final class ConfigCodec {
             out.writeInt(limits.maxMovesPerHost());
             out.writeInt(limits.maxTransfers());
             out.writeLong(limits.replaceAfter().toMillis());
+            if (!config.systemGroups().isEmpty()) {
+                out.writeInt(config.systemGroups().size());
+                for (long group : config.systemGroups()) {
+                    out.writeLong(group);
+                }
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -103,10 +112,19 @@ final class ConfigCodec {
                     pins,
                     new PlacementConfig.Balancing(
                             in.readInt(), in.readInt(), in.readInt(), Duration.ofMillis(in.readLong())),
-                    format == REGISTRY_FORMAT);
+                    format == REGISTRY_FORMAT,
+                    readSystemGroups(in));
         } catch (IOException e) {
             throw new FlotillaException.InvalidRequest("the placement configuration cannot be read: " + e, e);
         }
+    }
+
+    private static SortedSet<Long> readSystemGroups(DataInputStream in) throws IOException {
+        SortedSet<Long> groups = new TreeSet<>();
+        for (int left = in.available() == 0 ? 0 : in.readInt(); left > 0; left--) {
+            groups.add(in.readLong());
+        }
+        return groups;
     }
 
     /** Checks the length first, because {@code readUTF} allocates six times that many bytes. */

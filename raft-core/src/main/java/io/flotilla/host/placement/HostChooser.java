@@ -36,7 +36,7 @@ final class HostChooser {
         states.values().forEach(host -> existing.addAll(host.stoppedGroups()));
         for (ClusterView.Group group : view.groups()) {
             existing.add(group.groupId());
-            if (config.manages(group.groupId())) {
+            if (config.countsAsLoad(group.groupId())) {
                 group.replicas().forEach(replica -> replicaCounts.merge(replica.hostId(), 1, Integer::sum));
                 leaderCounts.merge(group.leader(), 1, Integer::sum);
             }
@@ -61,7 +61,8 @@ final class HostChooser {
         List<String> candidates =
                 new ArrayList<>(pin != null ? pin : config.hosts().keySet());
         candidates.removeIf(id -> host(id).leaving());
-        int wanted = pin != null || config.replicas() == 0 ? candidates.size() : config.replicas();
+        int wanted = config.replicasOf(groupId);
+        int load = config.countsAsLoad(groupId) ? 1 : 0;
         candidates.retainAll(stores.keySet());
         List<String> usable = candidates.stream()
                 .filter(id -> state(id).acceptsReplicas() && isConnected.test(id, stores.getOrDefault(id, 0L)))
@@ -80,14 +81,14 @@ final class HostChooser {
                             .thenComparingInt(id -> replicaCounts.getOrDefault(id, 0)));
             candidates.remove(best);
             chosen.add(best);
-            replicaCounts.merge(best, 1, Integer::sum);
+            replicaCounts.merge(best, load, Integer::sum);
         }
         String leader = Collections.min(
                 chosen,
                 Comparator.<String, Boolean>comparing(
                                 id -> !usable.contains(id) || !state(id).acceptsLeaders())
                         .thenComparingInt(id -> leaderCounts.getOrDefault(id, 0)));
-        leaderCounts.merge(leader, 1, Integer::sum);
+        leaderCounts.merge(leader, load, Integer::sum);
         Collections.sort(chosen);
         // The member at this position starts the first election.
         Collections.swap(chosen, chosen.indexOf(leader), Math.floorMod(groupId, chosen.size()));

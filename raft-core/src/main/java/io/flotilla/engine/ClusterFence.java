@@ -1,0 +1,71 @@
+package io.flotilla.engine;
+
+import io.flotilla.ClusterId;
+import io.flotilla.codec.Handshake;
+import io.flotilla.engine.identity.PeerIncarnations;
+import io.flotilla.spi.BadFrameException;
+import io.flotilla.spi.ClusterGuard;
+import io.flotilla.spi.HandshakeRefusedException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the {@link ClusterGuard} to peers. A host whose id changes dials all its peers again, so the last handshake
+ * of a connected peer has its current id. That handshake is checked again before the next frame. Thread safe.
+ */
+final class ClusterFence {
+    /** @param under this host's id when the guard accepted the handshake */
+    private record Accepted(Handshake handshake, @Nullable ClusterId under) {}
+
+    private final ClusterGuard guard;
+    private final PeerIncarnations incarnations;
+    private final BooleanSupplier ownGroups;
+    /** By host id: the handshake of the connection on which its frames arrive. */
+    private final Map<String, Accepted> inbound = new ConcurrentSkipListMap<>();
+
+    ClusterFence(ClusterGuard guard, PeerIncarnations incarnations, BooleanSupplier ownGroups) {
+        this.guard = guard;
+        this.incarnations = incarnations;
+        this.ownGroups = ownGroups;
+    }
+
+    @Nullable
+    ClusterId id() {
+        return guard.id();
+    }
+
+    void checkHandshake(Handshake remote) throws HandshakeRefusedException {
+        String refusal = admit(remote);
+        if (refusal != null) {
+            throw new HandshakeRefusedException(HandshakeRefusedException.Reason.DEPLOYMENT, refusal);
+        }
+    }
+
+    /** Called when a connection from a peer has passed all checks. Its first frame is checked again under an id. */
+    void onInbound(Handshake remote) {
+        inbound.put(remote.hostId(), new Accepted(remote, null));
+    }
+
+    void checkFrame(String hostId) throws BadFrameException {
+        ClusterId own = guard.id();
+        Accepted accepted = inbound.get(hostId);
+        if (accepted == null || Objects.equals(own, accepted.under)) {
+            return;
+        }
+        String refusal = admit(accepted.handshake);
+        if (refusal != null) {
+            throw new BadFrameException(refusal);
+        }
+        inbound.replace(hostId, accepted, new Accepted(accepted.handshake, own));
+    }
+
+    private @Nullable String admit(Handshake remote) {
+        boolean known = incarnations.latestStoreOf(remote.hostId()) == remote.storeIncarnation();
+        return guard.admit(
+                new ClusterGuard.Peer(remote.hostId(), remote.cluster(), !remote.wasNeverAMember(), known),
+                ownGroups.getAsBoolean());
+    }
+}

@@ -1,0 +1,58 @@
+package io.flotilla.host.offline;
+
+import io.flotilla.codec.StoredRecord;
+import io.flotilla.config.GroupConfig;
+import io.flotilla.engine.identity.RecordKeys;
+import io.flotilla.spi.WriteBatch;
+import java.util.Collection;
+
+/** Reads and writes single metadata records for {@link io.flotilla.StoppedHost}. Not thread safe. */
+public record OfflineRecords(StoredHost host) {
+    /** Stands for the uid of a group that never had a replica here. A uid is never 0. */
+    private static final long UNKNOWN_UID = 1;
+
+    public long storeIncarnation() {
+        host.requireOpen();
+        return host.identity().storeIncarnation();
+    }
+
+    public boolean isDisabled() {
+        host.requireOpen();
+        return host.records.containsKey(RecordKeys.rollbackKey());
+    }
+
+    public long groupUid(long groupId) {
+        return host.groupRecord(groupId).groupUid();
+    }
+
+    public void configure(Collection<GroupConfig> replicas) {
+        WriteBatch batch = new WriteBatch();
+        for (GroupConfig each : replicas) {
+            GroupConfig settings = each.withoutFounders()
+                    .withReplicaId(host.groupRecord(each.groupId()).replicaId());
+            StoredHost.put(batch, RecordKeys.settingsKey(each.groupId()), new StoredRecord.SettingsRecord(settings));
+        }
+        save(batch);
+    }
+
+    public void markDestroyed(Collection<Long> groupIds) {
+        WriteBatch batch = new WriteBatch();
+        for (long groupId : groupIds) {
+            if (!host.records.containsKey(RecordKeys.groupKey(groupId))
+                    && !host.records.containsKey(RecordKeys.removedKey(groupId))) {
+                var tombstone = new StoredRecord.RemovedRecord(groupId, 1, UNKNOWN_UID);
+                StoredHost.put(batch, RecordKeys.removedKey(groupId), tombstone);
+                StoredHost.put(batch, RecordKeys.destroyedKey(groupId), tombstone);
+            }
+        }
+        save(batch);
+    }
+
+    private void save(WriteBatch batch) {
+        host.requireOpen();
+        if (!batch.records().isEmpty()) {
+            host.identity(); // a store with records needs one
+            host.save(batch);
+        }
+    }
+}

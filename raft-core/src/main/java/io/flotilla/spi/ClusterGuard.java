@@ -1,0 +1,44 @@
+package io.flotilla.spi;
+
+import io.flotilla.ClusterId;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a host apart from other clusters of the same deployment. {@code ClusterServer} supplies one. Its methods are
+ * called on the engine's threads, also concurrently, and must neither throw nor block.
+ *
+ * @since 0.8
+ */
+public interface ClusterGuard {
+    /**
+     * A host that has sent its handshake.
+     *
+     * @param cluster its cluster's id; null if it has none, or runs an older release
+     * @param hasGroups whether its log store has ever had a replica
+     * @param knownStore whether this host has accepted that log store before
+     */
+    record Peer(String hostId, @Nullable ClusterId cluster, boolean hasGroups, boolean knownStore) {}
+
+    /** Returns the id for this host's handshakes, which must be durable; null if there is none yet. */
+    @Nullable
+    ClusterId id();
+
+    /** Whether this host belongs to no cluster yet. A client that knows its cluster then sends it no calls. */
+    boolean isUnassigned();
+
+    /**
+     * Decides on a peer before the host records anything about it, and again when {@link #id} has changed.
+     *
+     * @param ownGroups whether this host's log store has ever had a replica. If not, no group can be delayed, and the
+     *     method may block to store the peer's id
+     * @return why the peer is refused, with the remedy; null to accept it
+     */
+    @Nullable
+    String admit(Peer peer, boolean ownGroups);
+
+    /** Whether {@code Groups.startAll} and placement may start a recorded replica. Otherwise it stays stopped. */
+    boolean mayStart(long groupId, long replicaId);
+
+    /** Sets the callback that the guard must run after each change of {@link #id}. Called once, as the host opens. */
+    void setListener(Runnable onChange);
+}
