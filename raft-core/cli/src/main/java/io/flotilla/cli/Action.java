@@ -4,13 +4,16 @@ import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import io.flotilla.placement.Placement;
 import io.flotilla.server.ClusterServer;
+import io.flotilla.shards.Shards;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -20,6 +23,8 @@ abstract class Action implements Callable<Integer> {
     private static final Gson GSON =
             new GsonBuilder().disableHtmlEscaping().setPrettyPrinting().create();
     private static final int NAMED_GROUPS = 20;
+    private static final Map<Long, String> SYSTEM_GROUPS = Map.of(
+            Placement.METADATA_GROUP, "metadata", ClusterServer.SERVER_GROUP, "servers", Shards.MAP_GROUP, "shard-map");
 
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -55,6 +60,11 @@ abstract class Action implements Callable<Integer> {
         spec.commandLine().getErr().flush();
     }
 
+    /** Whether an option is on the command line, and not from the environment. */
+    final boolean isGiven(String option) {
+        return spec.commandLine().getParseResult().hasMatchedOption(option);
+    }
+
     /** Says what is at risk, and returns the exit code. */
     final int refuse(Object plan, String risk) {
         print(Map.of("risk", risk, "plan", plan), "Nothing was changed: " + risk + ".", "Add --force to go ahead.");
@@ -76,7 +86,34 @@ abstract class Action implements Callable<Integer> {
     static String groupName(long id) {
         return id == Placement.METADATA_GROUP
                 ? "the metadata group"
-                : id == ClusterServer.SERVER_GROUP ? "the servers' group" : "group " + id;
+                : id == ClusterServer.SERVER_GROUP
+                        ? "the servers' group"
+                        : id == Shards.MAP_GROUP ? "the shard map" : "group " + id;
+    }
+
+    static boolean isSystem(long id) {
+        return SYSTEM_GROUPS.containsKey(id);
+    }
+
+    /** A group as the tables show it. */
+    static String label(long id) {
+        return SYSTEM_GROUPS.getOrDefault(id, Long.toString(id));
+    }
+
+    /** Reads an id or a {@link #label}. */
+    static final class GroupArgument implements CommandLine.ITypeConverter<Long> {
+        @Override
+        public Long convert(String text) {
+            try {
+                return SYSTEM_GROUPS.keySet().stream()
+                        .filter(id -> label(id).equals(text))
+                        .findFirst()
+                        .orElseGet(() -> Long.valueOf(text));
+            } catch (NumberFormatException e) {
+                throw new CommandLine.TypeConversionException(
+                        "write a group's number, or one of " + new TreeSet<>(SYSTEM_GROUPS.values()) + ", not " + text);
+            }
+        }
     }
 
     static String size(long bytes) {

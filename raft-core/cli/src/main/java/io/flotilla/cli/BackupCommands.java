@@ -15,8 +15,12 @@ final class BackupCommands {
     private BackupCommands() {}
 
     private static String describe(Backup backup) {
+        long system = backup.groups().stream()
+                .filter(group -> Action.isSystem(group.id()))
+                .count();
         return "backup " + backup.id() + " of " + backup.deployment() + " from " + backup.startedAt() + ": "
-                + backup.groups().size() + " groups, " + Action.size(backup.bytes()) + ", required version "
+                + (backup.groups().size() - system) + (system == 0 ? " groups, " : " groups and the shard map, ")
+                + Action.size(backup.bytes()) + ", required version "
                 + backup.requiredVersion();
     }
 
@@ -62,7 +66,7 @@ final class BackupCommands {
 
         @Override
         public Integer call() {
-            ServerSettings settings = options.load();
+            ServerSettings settings = options.loadStopped(this);
             Backup backup = StoppedServer.restore(settings, directory, this::progress);
             print(
                     backup,

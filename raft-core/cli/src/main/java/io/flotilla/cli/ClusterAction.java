@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** A command that calls a running cluster. A settings file supplies what the options leave out. */
+/** A command that calls a running cluster. Options count first, then a named settings file, then the environment. */
 abstract class ClusterAction extends Action {
     static final Duration SHORT = Duration.ofSeconds(10);
     private static final Duration LONG = Duration.ofDays(1);
@@ -68,6 +68,9 @@ abstract class ClusterAction extends Action {
     @Override
     public final Integer call() throws InterruptedException {
         ServerSettings server = settings.file == null ? null : settings.load();
+        if (server != null && isGiven("--settings")) {
+            dropVariables(server);
+        }
         ClientConfig config = ClientConfig.builder(
                         Objects.requireNonNullElse(deployment, server == null ? "flotilla" : server.deployment()),
                         Objects.requireNonNullElse(
@@ -76,8 +79,18 @@ abstract class ClusterAction extends Action {
                 .name(name)
                 .build();
         try (ClusterClient client = ClusterClient.connect(config)) {
+            if (changesCluster()) {
+                progress("Cluster " + config.deployment()
+                        + client.clusterId().map(id -> " (" + id + ")").orElse("") + " at "
+                        + String.join(", ", config.seeds()));
+            }
             return run(client);
         }
+    }
+
+    /** Whether the command first prints which cluster it has reached. */
+    boolean changesCluster() {
+        return false;
     }
 
     final Duration timeout() {
@@ -88,6 +101,19 @@ abstract class ClusterAction extends Action {
     final Duration longTimeout(ClusterAdmin admin) {
         admin.status(SHORT);
         return Objects.requireNonNullElse(timeout, LONG);
+    }
+
+    /** A settings file has no client's certificate, so that still comes from the environment if there is TLS. */
+    private void dropVariables(ServerSettings server) {
+        seeds = isGiven("--seeds") ? seeds : null;
+        deployment = isGiven("--deployment") ? deployment : null;
+        if (server.transport().tls() != null) {
+            ca = isGiven("--tls.ca") ? ca : null;
+        } else if (!isGiven("--tls.ca") && !isGiven("--tls.cert") && !isGiven("--tls.key")) {
+            ca = null;
+            certificate = null;
+            key = null;
+        }
     }
 
     private NettyTransportConfig transport(@Nullable NettyTransportConfig server) {

@@ -10,10 +10,8 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 
 /** The entry point of the tool. */
@@ -21,6 +19,7 @@ import picocli.CommandLine.Option;
         name = "flotilla",
         description = "Operates a service that runs on ClusterServer.",
         subcommands = {
+            ServerCommands.Init.class,
             StatusCommands.Status.class,
             StatusCommands.Groups.class,
             StatusCommands.Group.class,
@@ -28,6 +27,7 @@ import picocli.CommandLine.Option;
             ServerCommands.Drain.class,
             ServerCommands.Undrain.class,
             ServerCommands.Remove.class,
+            ServerCommands.Readmit.class,
             ReplicaCommands.Check.class,
             ReplicaCommands.Rebuild.class,
             ReplicaCommands.Resume.class,
@@ -39,6 +39,8 @@ import picocli.CommandLine.Option;
             BackupCommands.Restore.class,
             OfflineCommands.Bootstrap.class,
             OfflineCommands.Inspect.class,
+            RecoverCommand.class,
+            ReplicaCommands.Abandon.class,
             OfflineCommands.Repair.class,
             OfflineCommands.Discard.class,
             CertsCommand.class,
@@ -69,13 +71,6 @@ public final class Flotilla {
     static final int UNFINISHED = 6;
 
     private static final Pattern DURATION = Pattern.compile("([0-9]{1,6})(ms|s|m|h|)");
-    private static final Map<String, String> VARIABLES = Map.of(
-            "--seeds", "FLOTILLA_SEEDS",
-            "--deployment", "FLOTILLA_DEPLOYMENT",
-            "--settings", "FLOTILLA_SETTINGS",
-            "--tls.ca", "FLOTILLA_CLIENT_CA",
-            "--tls.cert", "FLOTILLA_CLIENT_CERT",
-            "--tls.key", "FLOTILLA_CLIENT_KEY");
 
     @Option(
             names = {"-h", "--help"},
@@ -103,7 +98,7 @@ public final class Flotilla {
                 .setExpandAtFiles(false)
                 .setOut(out)
                 .setErr(err)
-                .setDefaultValueProvider(argument -> fromEnvironment(argument, environment))
+                .setDefaultValueProvider(new Environment(environment))
                 .setExecutionExceptionHandler((failure, command, parsed) -> {
                     // Only these two have messages that are written for people.
                     boolean worded = failure instanceof FlotillaException
@@ -117,13 +112,6 @@ public final class Flotilla {
             out.flush();
             err.flush();
         }
-    }
-
-    private static @Nullable String fromEnvironment(
-            CommandLine.Model.ArgSpec argument, Map<String, String> environment) {
-        String variable = argument instanceof OptionSpec option ? VARIABLES.get(option.longestName()) : null;
-        String value = variable == null ? null : environment.get(variable);
-        return value == null || value.isEmpty() ? null : value;
     }
 
     private static int exitCode(Exception failure) {

@@ -3,6 +3,7 @@ package io.flotilla.cli;
 import io.flotilla.FlotillaException;
 import io.flotilla.RepairPlan;
 import io.flotilla.StoppedHost;
+import io.flotilla.server.Inspection;
 import io.flotilla.server.ServerSettings;
 import io.flotilla.server.StoppedServer;
 import java.util.ArrayList;
@@ -32,10 +33,13 @@ final class OfflineCommands {
     private static Table table(List<Replica> replicas) {
         Table table = new Table("GROUP", "LAST TERM", "LAST INDEX", "COMMIT", "MEMBERS", "NOTE");
         for (Replica each : replicas) {
-            String name = Action.groupName(each.group);
-            String note = each.problem.isEmpty() && !name.startsWith("group") ? name : each.problem;
             table.row(
-                    each.group, each.lastTerm, each.lastIndex, each.commitIndex, String.join(" ", each.members), note);
+                    Action.label(each.group),
+                    each.lastTerm,
+                    each.lastIndex,
+                    each.commitIndex,
+                    String.join(" ", each.members),
+                    each.problem);
         }
         return table;
     }
@@ -48,7 +52,7 @@ final class OfflineCommands {
 
         @Override
         public final Integer call() {
-            ServerSettings settings = options.load();
+            ServerSettings settings = options.loadStopped(this);
             try (StoppedHost host = StoppedServer.open(settings)) {
                 return run(host, settings);
             }
@@ -57,10 +61,10 @@ final class OfflineCommands {
 
     /** A command that can lose data, and so first shows what it would do. */
     abstract static class Risky extends OnDirectory {
-        @Parameters(paramLabel = "GROUP")
+        @Parameters(paramLabel = "GROUP", converter = GroupArgument.class)
         List<Long> ids = new ArrayList<>();
 
-        @Option(names = "--all", description = "All groups of this server, including the two reserved ones.")
+        @Option(names = "--all", description = "All groups of this server, including the system groups.")
         boolean all;
 
         @Option(names = "--force", description = "Go ahead. Without it, only the plan and the risk are shown.")
@@ -93,16 +97,14 @@ final class OfflineCommands {
         }
     }
 
-    @Command(
-            name = "bootstrap",
-            description = "Let a stopped, sole initial member begin a new cluster at its next start.")
+    @Command(name = "bootstrap", description = "Let a stopped initial member begin a new cluster at its next start.")
     static final class Bootstrap extends Action {
         @Mixin
         SettingsOptions options = new SettingsOptions();
 
         @Override
         public Integer call() {
-            ServerSettings settings = options.load();
+            ServerSettings settings = options.loadStopped(this);
             StoppedServer.bootstrap(settings);
             print(
                     Map.of("server", settings.id()),
@@ -114,22 +116,28 @@ final class OfflineCommands {
     @Command(
             name = "inspect",
             description = "List the replicas of a stopped server, and verify their logs and snapshots.")
-    static final class Inspect extends OnDirectory {
+    static final class Inspect extends Action {
+        @Mixin
+        SettingsOptions options = new SettingsOptions();
+
         @Override
-        int run(StoppedHost host, ServerSettings settings) {
-            List<Replica> replicas = new ArrayList<>();
-            for (RepairPlan plan : host.plans()) {
-                try {
-                    host.verify(plan.groupId());
-                    replicas.add(Replica.of(plan, ""));
-                } catch (FlotillaException.BadDirectory e) {
-                    replicas.add(Replica.of(plan, String.valueOf(e.getMessage())));
-                }
-            }
+        public Integer call() {
+            Inspection found = StoppedServer.inspect(options.loadStopped(this));
+            List<Replica> replicas = found.replicas().stream()
+                    .map(each -> new Replica(
+                            each.group(),
+                            each.lastTerm(),
+                            each.lastIndex(),
+                            each.commitIndex(),
+                            each.members(),
+                            each.problem()))
+                    .toList();
+            long system = replicas.stream().filter(each -> isSystem(each.group)).count();
             print(
-                    Map.of("server", settings.id(), "replicas", replicas),
-                    "Server " + settings.id() + " of " + settings.deployment() + " has " + replicas.size()
-                            + " replicas, in a log of " + size(host.storeInfo().fileBytes()) + ".",
+                    found,
+                    "Server " + found.server() + " of " + found.deployment()
+                            + (found.cluster().isEmpty() ? "" : " (" + found.cluster() + ")") + " has "
+                            + (replicas.size() - system) + " replicas, and " + system + " of system groups.",
                     table(replicas));
             return replicas.stream().allMatch(each -> each.problem.isEmpty()) ? 0 : Flotilla.PROBLEM;
         }
@@ -158,7 +166,8 @@ final class OfflineCommands {
                         replicas,
                         "these groups lose the writes that only other servers have. If another member still runs, or is"
                                 + " repaired too, the group splits in two. Stop all survivors, and repair each group only"
-                                + " where flotilla inspect shows the highest last term, and then the highest last index");
+                                + " where flotilla inspect shows the highest last term, and then the highest last index."
+                                + " flotilla recover makes that choice for you");
             }
             List<RepairPlan> possible =
                     plans.stream().filter(plan -> plan.obstacle() == null).toList();

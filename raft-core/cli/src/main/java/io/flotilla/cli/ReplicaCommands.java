@@ -11,11 +11,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The commands that compare, replace and upgrade replicas. */
@@ -28,7 +30,7 @@ final class ReplicaCommands {
     static final class Check extends ClusterAction {
         private static final long PROGRESS_NS = 1_000_000_000L;
 
-        @Parameters(paramLabel = "GROUP", description = "Default: all.")
+        @Parameters(paramLabel = "GROUP", converter = GroupArgument.class, description = "Default: all.")
         List<Long> ids = new ArrayList<>();
 
         @Override
@@ -94,9 +96,19 @@ final class ReplicaCommands {
             name = "rebuild",
             description = "Replace a server's replicas with fresh copies. It deletes none that a group needs.")
     static final class Rebuild extends ServerCommands.OnServer {
-        @Parameters(index = "1", arity = "0..1", paramLabel = "GROUP", description = "Default: all.")
+        @Parameters(
+                index = "1",
+                arity = "0..1",
+                paramLabel = "GROUP",
+                converter = GroupArgument.class,
+                description = "Default: all.")
         @Nullable
         Long group;
+
+        @Override
+        boolean changesCluster() {
+            return true;
+        }
 
         @Override
         int run(ClusterClient client) {
@@ -116,6 +128,11 @@ final class ReplicaCommands {
         @Parameters(arity = "0..1", paramLabel = "HOST", description = "Default: all servers that are up.")
         @Nullable
         String only;
+
+        @Override
+        boolean changesCluster() {
+            return true;
+        }
 
         @Override
         int run(ClusterClient client) {
@@ -163,10 +180,39 @@ final class ReplicaCommands {
         int version;
 
         @Override
+        boolean changesCluster() {
+            return true;
+        }
+
+        @Override
         int run(ClusterClient client) {
             ClusterAdmin admin = ClusterAdmin.of(client);
             admin.requireVersion(version, longTimeout(admin), this::progress);
             print(Map.of("requiredVersion", version), "All groups require at least version " + version + ".");
+            return 0;
+        }
+    }
+
+    @Command(name = "abandon", description = "Give up a plain group that has lost all its replicas.")
+    static final class Abandon extends ClusterAction {
+        @Parameters(paramLabel = "GROUP", converter = GroupArgument.class)
+        long group;
+
+        @Option(names = "--force", description = "Go ahead. Without it, only the risk is shown.")
+        boolean force;
+
+        @Override
+        boolean changesCluster() {
+            return true;
+        }
+
+        @Override
+        int run(ClusterClient client) {
+            Optional<String> risk = ClusterAdmin.of(client).abandon(group, force, timeout());
+            if (risk.isPresent()) {
+                return refuse(group, risk.get());
+            }
+            print(Map.of("destroyed", group), "Group " + group + " is destroyed.");
             return 0;
         }
     }

@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands that restart and retire servers. */
+/** The commands that bootstrap, restart and retire servers. */
 final class ServerCommands {
     private ServerCommands() {}
 
@@ -43,6 +43,11 @@ final class ServerCommands {
     @Command(name = "drain", description = "Move the leaders off a server, until undrain or its restart (waits 1m).")
     static final class Drain extends OnServer {
         @Override
+        boolean changesCluster() {
+            return true;
+        }
+
+        @Override
         int run(ClusterClient client) {
             ClusterAdmin admin = ClusterAdmin.of(client);
             List<Long> led = admin.drain(server, Objects.requireNonNullElse(timeout, Duration.ofMinutes(1)));
@@ -59,6 +64,11 @@ final class ServerCommands {
     @Command(name = "undrain", description = "Let a drained server lead again.")
     static final class Undrain extends OnServer {
         @Override
+        boolean changesCluster() {
+            return true;
+        }
+
+        @Override
         int run(ClusterClient client) {
             ClusterAdmin admin = ClusterAdmin.of(client);
             admin.undrain(server, timeout());
@@ -67,12 +77,15 @@ final class ServerCommands {
         }
     }
 
-    @Command(
-            name = "remove",
-            description = "Retire a live or dead server, and wait until its replicas have moved. Its id cannot return.")
+    @Command(name = "remove", description = "Retire a live or dead server, and wait until its replicas have moved.")
     static final class Remove extends OnServer {
         @Option(names = "--force", description = "Also if the groups then have fewer copies.")
         boolean force;
+
+        @Override
+        boolean changesCluster() {
+            return true;
+        }
 
         @Override
         int run(ClusterClient client) {
@@ -82,6 +95,51 @@ final class ServerCommands {
                 return refuse(server, risk.get());
             }
             print(Map.of("removed", server), server + " is removed. Stop it if it still runs.");
+            return 0;
+        }
+    }
+
+    @Command(name = "readmit", description = "Let the id of a removed server join again, with an empty directory.")
+    static final class Readmit extends OnServer {
+        @Override
+        boolean changesCluster() {
+            return true;
+        }
+
+        @Override
+        int run(ClusterClient client) {
+            boolean changed = ClusterAdmin.of(client).readmit(server, timeout());
+            print(
+                    Map.of("server", server, "readmitted", changed),
+                    changed
+                            ? server + " may join again. Start it with an empty directory."
+                            : "No removed server has the id " + server + ", so nothing keeps it from joining.");
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "init",
+            description = {
+                "Create a new, empty cluster from initial members that wait with bootstrap = manual (waits 1m).",
+                "Run it once, and never from a script that runs at each start."
+            })
+    static final class Init extends ClusterAction {
+        @Override
+        boolean changesCluster() {
+            return true;
+        }
+
+        @Override
+        int run(ClusterClient client) {
+            boolean created = ClusterAdmin.of(client).init(Objects.requireNonNullElse(timeout, Duration.ofMinutes(1)));
+            String id = client.clusterId().map(Object::toString).orElse("");
+            String cluster = id.isEmpty() ? "a cluster" : "cluster " + id;
+            print(
+                    Map.of("created", created, "clusterId", id),
+                    created
+                            ? "Created " + cluster + ". flotilla status --wait returns when it is ready."
+                            : "The servers already belong to " + cluster + ".");
             return 0;
         }
     }

@@ -3,6 +3,7 @@ package io.flotilla.cli;
 import io.flotilla.FlotillaException;
 import io.flotilla.server.ServerSettings;
 import java.nio.file.Path;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -23,5 +24,18 @@ final class SettingsOptions {
             throw new FlotillaException.InvalidRequest("name the stopped server's settings file with --settings");
         }
         return ServerSettings.load(file, prefix);
+    }
+
+    /** Loads the settings for a command on a server's directory, and says which directory that is. */
+    ServerSettings loadStopped(Action command) {
+        ServerSettings settings = load();
+        command.progress("Server " + settings.id() + " of " + settings.deployment() + ": directory "
+                + settings.directory() + ", state directory " + settings.stateDirectory());
+        List<String> overrides = Environment.of(command.spec).likelyOverrides();
+        if (!command.isGiven("--env-prefix") && !overrides.isEmpty()) {
+            command.progress("warning: the variables " + overrides + " look like overrides of " + file
+                    + ", and are ignored; if the server reads them, repeat this with --env-prefix");
+        }
+        return settings;
     }
 }

@@ -70,6 +70,11 @@ final class ShardCommands {
         boolean force;
 
         @Override
+        boolean changesCluster() {
+            return survivors != null || acceptLoss;
+        }
+
+        @Override
         int run(ClusterClient client) {
             Shards shards = shards(client);
             ShardStatus status = await(
@@ -111,6 +116,11 @@ final class ShardCommands {
     static final class Resize extends OnShards {
         @Parameters(paramLabel = "N")
         int groups;
+
+        @Override
+        boolean changesCluster() {
+            return true;
+        }
 
         @Override
         int run(ClusterClient client) throws InterruptedException {

@@ -3,13 +3,18 @@ package io.flotilla.cli;
 import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
 import io.flotilla.server.ClusterAdmin;
+import io.flotilla.server.ClusterServer;
 import io.flotilla.server.ClusterStatus;
 import io.flotilla.server.GroupStatus;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -52,7 +57,17 @@ final class StatusCommands {
                 status = admin.status(Duration.ofNanos(endNs - System.nanoTime()));
             }
             List<String> problems = problems(status);
-            print(status, summary(status), "", servers(status), "", problems.isEmpty() ? "No problems." : problems);
+            print(
+                    status,
+                    summary(status),
+                    identity(status),
+                    "",
+                    servers(status),
+                    "",
+                    status.warnings().stream()
+                            .map(warning -> "warning: " + warning)
+                            .toList(),
+                    problems.isEmpty() ? "No problems." : problems);
             return isGood(status) ? 0 : Flotilla.PROBLEM;
         }
 
@@ -66,10 +81,35 @@ final class StatusCommands {
         }
 
         private static String summary(ClusterStatus status) {
-            return status.deployment() + ", as seen by " + status.answeredBy() + ": " + status.groups() + " groups of "
-                    + status.replicas() + " replicas, " + status.leaderless() + " without a leader, " + status.moving()
+            return status.deployment() + ", as seen by " + status.answeredBy() + ": "
+                    + (status.groups() - countedSystemGroups(status, group -> true)) + " groups of "
+                    + status.replicas() + " replicas, "
+                    + (status.leaderless()
+                            - countedSystemGroups(
+                                    status, group -> group.leader().isEmpty())) + " without a leader, "
+                    + status.moving()
                     + " moving, " + status.plannedMoves() + " moves planned, required version "
                     + status.requiredVersion();
+        }
+
+        private static String identity(ClusterStatus status) {
+            String groups = status.systemGroups().stream()
+                    .map(each -> each.name() + " ("
+                            + (each.group().leader().isEmpty()
+                                    ? "no leader"
+                                    : each.group().replicas().size() + " replicas")
+                            + ")")
+                    .collect(Collectors.joining(", "));
+            return (status.clusterId().isEmpty() ? "no cluster id yet" : "cluster " + status.clusterId())
+                    + (groups.isEmpty() ? "" : "; system groups: " + groups);
+        }
+
+        /** The numbers of a status include the extensions' system groups, which the text shows separately. */
+        private static long countedSystemGroups(ClusterStatus status, Predicate<GroupStatus> condition) {
+            return status.systemGroups().stream()
+                    .map(ClusterStatus.SystemGroup::group)
+                    .filter(group -> !ClusterServer.isReserved(group.id()) && condition.test(group))
+                    .count();
         }
 
         private static Table servers(ClusterStatus status) {
@@ -96,8 +136,15 @@ final class StatusCommands {
                                 + (server.leaving() ? ", leaving" : ""),
                         server.up() ? report.release() : "-",
                         server.up() ? report.applicationVersion() : "-",
-                        server.replicas(),
-                        server.leaders(),
+                        server.replicas()
+                                - countedSystemGroups(
+                                        status,
+                                        group -> group.replicas().stream()
+                                                .anyMatch(replica ->
+                                                        replica.server().equals(server.id()))),
+                        server.leaders()
+                                - countedSystemGroups(
+                                        status, group -> group.leader().equals(server.id())),
                         server.up() ? server.maxLag() : "-",
                         size(report.logFreeBytes()),
                         size(report.stateFreeBytes()));
@@ -135,9 +182,19 @@ final class StatusCommands {
             ClusterAdmin admin = ClusterAdmin.of(client);
             List<GroupStatus> groups = admin.groups(timeout());
             Table table = new Table("GROUP", "LEADER", "TERM", "COMMIT", "LAG", "REPLICAS");
-            for (GroupStatus group : groups) {
+            Map<Long, GroupStatus> rows = new LinkedHashMap<>();
+            groups.forEach(group -> rows.put(group.id(), group));
+            Map<Long, String> names = new TreeMap<>();
+            for (ClusterStatus.SystemGroup each : json
+                    ? List.<ClusterStatus.SystemGroup>of()
+                    : admin.status(timeout()).systemGroups()) {
+                rows.remove(each.group().id()); // the system groups come last
+                rows.put(each.group().id(), each.group());
+                names.put(each.group().id(), each.name());
+            }
+            for (GroupStatus group : rows.values()) {
                 table.row(
-                        group.id(),
+                        names.getOrDefault(group.id(), Long.toString(group.id())),
                         group.leader().isEmpty() ? "-" : group.leader(),
                         group.term(),
                         group.commitIndex(),
@@ -159,13 +216,18 @@ final class StatusCommands {
 
     @Command(name = "group", description = "Show the replicas of one group. Exits with 1 if it has no leader.")
     static final class Group extends ClusterAction {
-        @Parameters(paramLabel = "ID")
+        @Parameters(paramLabel = "ID", converter = GroupArgument.class)
         long id;
 
         @Override
         int run(ClusterClient client) {
             ClusterAdmin admin = ClusterAdmin.of(client);
-            Optional<GroupStatus> found = admin.group(id, timeout());
+            Optional<GroupStatus> found = ClusterServer.isReserved(id)
+                    ? admin.status(timeout()).systemGroups().stream()
+                            .map(ClusterStatus.SystemGroup::group)
+                            .filter(each -> each.id() == id)
+                            .findFirst()
+                    : admin.group(id, timeout());
             if (found.isEmpty()) {
                 throw FlotillaException.UnknownGroup.remote(
                         "no server that answers knows group " + id + "; flotilla groups lists the groups");
@@ -177,7 +239,7 @@ final class StatusCommands {
             String leader = group.leader().isEmpty() ? "no leader" : "leader " + group.leader();
             print(
                     group,
-                    "group " + id + ": " + leader + ", term " + group.term() + ", commit " + group.commitIndex(),
+                    groupName(id) + ": " + leader + ", term " + group.term() + ", commit " + group.commitIndex(),
                     table);
             return group.leader().isEmpty() ? Flotilla.PROBLEM : 0;
         }

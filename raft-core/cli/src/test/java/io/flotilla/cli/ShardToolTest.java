@@ -18,8 +18,10 @@ import io.flotilla.shards.ShardServer;
 import io.flotilla.shards.ShardService;
 import io.flotilla.shards.Shards;
 import io.flotilla.statemachine.Result;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +45,7 @@ class ShardToolTest {
         @Override
         public Result update(PartitionCommand command, WriteView partition) {
             partition.put(new byte[0], command.payload());
-            return Result.NONE;
+            return Result.of(command.applicationVersion());
         }
 
         @Override
@@ -145,6 +147,42 @@ class ShardToolTest {
             run(tool, 0, "status", "--wait", "--timeout=1m");
 
             assertThat(shards.read(keyOf(1), new byte[0], TIMEOUT).join()).isEqualTo(valueOf(1));
+        }
+    }
+
+    @Test
+    void recoveredClusterNamesItsSurvivorsItself(@TempDir Path root) throws IOException {
+        try (TestCluster cluster = new TestCluster(root, "lost", "a", "b", "c")) {
+            cluster.bootstrap = ServerSettings.BootstrapMode.MANUAL;
+            StoppedServer.bootstrap(cluster.settings("b").build());
+            start(cluster, "a", "b", "c");
+            Shards shards = Shards.of(cluster.client());
+            assertThat(shards.propose(keyOf(1), valueOf(1), TIMEOUT).join().value())
+                    .as("application version")
+                    .isEqualTo(1);
+            Map<String, String> tool = Map.of(
+                    "FLOTILLA_SETTINGS",
+                    Files.writeString(
+                                    root.resolve("a.conf"),
+                                    "deployment = lost\nid = a\ndirectory = lost-a\nlisten = " + cluster.address("a"))
+                            .toString());
+            assertThat(run(tool, 0, "status", "--wait", "--timeout=1m"))
+                    .contains("1 groups of 3 replicas", "shard-map (3 replicas)");
+            run(tool, 0, "check");
+            cluster.stopAtOnce(List.of("a", "b", "c"));
+            cluster.wipe("b");
+            cluster.wipe("c");
+
+            String output = run(tool, 0, "inspect", "--json");
+            String file = Files.writeString(root.resolve("a.json"), output.substring(output.indexOf('{')))
+                    .toString();
+            assertThat(run(tool, 2, "recover", file, file, "--force")).contains("described twice");
+            assertThat(run(tool, 3, "recover", file)).contains("lost [b, c]", "4 are repaired", "shard-map");
+            assertThat(run(tool, 0, "inspect", "--json")).isEqualTo(output);
+            run(tool, 0, "recover", file, "--force");
+            start(cluster, "b", "c", "a");
+            assertThat(shards.read(keyOf(1), new byte[0], TIMEOUT).join()).isEqualTo(valueOf(1));
+            run(tool, 0, "status", "--wait", "--timeout=1m");
         }
     }
 

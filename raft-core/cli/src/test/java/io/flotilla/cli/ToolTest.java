@@ -211,6 +211,34 @@ class ToolTest {
         }
     }
 
+    @Test
+    @Tag("slow")
+    void namedSettingsBeatTheEnvironmentAndEachChangeNamesItsTarget() throws IOException {
+        try (TestCluster production = new TestCluster(root, "production").startReady("a");
+                TestCluster staging = new TestCluster(root, "staging").startReady("a")) {
+            environment.putAll(Map.of(
+                    "FLOTILLA_DEPLOYMENT",
+                    "production",
+                    "FLOTILLA_SEEDS",
+                    production.address("a"),
+                    "ORDERS_DIRECTORY",
+                    "other",
+                    "XDG_SESSION_ID",
+                    "1"));
+            String file = "--settings=" + settings(staging, "staging", "a", List.of(), "");
+            assertThat(run(2, "remove", "a", "--force", file))
+                    .contains("Cluster staging ("
+                            + staging.server("a").clusterId().orElseThrow());
+            assertThat(run(2, "remove", "a", "--force")).contains("Cluster production");
+            assertThat(run(0, "groups")).contains("metadata", "servers").doesNotContain("92233");
+            assertThat(run(0, "group", "metadata")).contains("the metadata group: leader a");
+            staging.stop("a");
+            assertThat(run(3, "discard", "servers", file))
+                    .contains("directory " + staging.directory("a"), "[ORDERS_DIRECTORY] look like overrides");
+            assertThat(run(3, "discard", "servers", file, "--env-prefix=")).doesNotContain("overrides");
+        }
+    }
+
     private void useCertificate(String pki, String name) {
         environment.put("FLOTILLA_CLIENT_CERT", pki + "/" + name + ".pem");
         environment.put("FLOTILLA_CLIENT_KEY", pki + "/" + name + ".key");

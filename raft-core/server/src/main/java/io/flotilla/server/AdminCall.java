@@ -36,6 +36,13 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
 
     static final AdminCall<Reasons> CHECK_STOP = of("check-stop", READER, Reasons.class);
     static final AdminCall<Ids> DRAIN = of("drain", ADMIN, Ids.class);
+    static final AdminCall<Init> INIT = of("init", ADMIN, Init.class);
+    /** {@code text} is the server. Answers whether it had been removed. */
+    static final AdminCall<Boolean> READMIT = of("readmit", ADMIN, Boolean.class);
+
+    /** Takes {@link Request#ofGroup}. Answers the risk unless {@code force} is set. */
+    static final AdminCall<Risk> ABANDON = of("abandon", ADMIN, Risk.class);
+
     static final AdminCall<Done> UNDRAIN = of("undrain", ADMIN, Done.class);
     /** {@code text} is the server. Answers the risk if there is one and {@code force} is not set. */
     static final AdminCall<Risk> REMOVE = of("remove", ADMIN, Risk.class);
@@ -119,6 +126,10 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
             return number;
         }
 
+        Request withForce(boolean value) {
+            return new Request(server, timeoutMs, number, limit, text, texts, value);
+        }
+
         Request to(String target, Duration timeout) {
             return new Request(target, timeout.toMillis(), number, limit, text, texts, force);
         }
@@ -131,6 +142,9 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
     }
 
     record Done() {}
+
+    /** @param ask the initial member that creates the cluster's id, if the caller must ask that one; otherwise empty */
+    record Init(boolean created, String ask) {}
 
     record Groups(List<GroupStatus> groups) {}
 

@@ -5,7 +5,6 @@ import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
-import io.flotilla.placement.PlacementConfig;
 import io.flotilla.server.AdminCall.Done;
 import io.flotilla.server.AdminCall.Request;
 import java.time.Duration;
@@ -38,6 +37,8 @@ final class AdminServer {
     private final StatusPoll status;
     private final LocalRepairs repairs;
     private final Exports exports;
+    private final Removals removals;
+    private final GroupConflicts conflicts;
 
     AdminServer(ServerParts server, ServerAgent agent) {
         this.server = server;
@@ -49,13 +50,15 @@ final class AdminServer {
         this.status = new StatusPoll(server, report);
         this.repairs = new LocalRepairs(server);
         this.exports = new Exports(server);
+        this.removals = new Removals(server);
+        this.conflicts = new GroupConflicts(host);
     }
 
     void register() {
         host.calls()
-                .register(
-                        Bootstrap.SERVICE,
-                        request -> CompletableFuture.completedFuture(Json.encode(agent.bootstrap.hello())));
+                .register(Hello.SERVICE, request -> CompletableFuture.completedFuture(Json.encode(Hello.of(server))));
+        conflicts.register();
+        serve(AdminCall.INIT, request -> agent.bootstrap.init());
         serveAsync(AdminCall.PING, request -> CompletableFuture.completedFuture(new Done()));
         // A report does not queue behind the polls that wait for it.
         serveAsync(AdminCall.REPORT, request -> CompletableFuture.supplyAsync(report::get, administrators));
@@ -74,9 +77,17 @@ final class AdminServer {
             report.setDraining(false);
             return new Done();
         });
-        serve(AdminCall.REMOVE, request -> remove(request.text(), request.force(), request.timeout()));
-        serveAsync(AdminCall.CHECK, request -> host.groups().checkConsistency(request.groupId(), request.timeout()));
+        serve(AdminCall.READMIT, request -> removals.readmit(request.text(), request.timeout()));
+        serve(AdminCall.REMOVE, request -> removals.remove(request.text(), request.force(), request.timeout()));
+        serveAsync(
+                AdminCall.CHECK,
+                request -> conflicts
+                        .requireNone(List.of(request.groupId()))
+                        .thenCompose(none -> host.groups().checkConsistency(request.groupId(), request.timeout())));
         serve(AdminCall.REBUILD, request -> repairs.rebuild(request.text()));
+        serve(
+                AdminCall.ABANDON,
+                request -> new LostGroups(server).abandon(request.groupId(), request.force(), request.timeout()));
         serve(AdminCall.REBUILDS, request -> repairs.progress());
         serveAsync(
                 AdminCall.RESUME,
@@ -135,35 +146,6 @@ final class AdminServer {
         return pool;
     }
 
-    /** The state is stored first, so that the server does not add itself again, and any server can finish the work. */
-    private AdminCall.Risk remove(String id, boolean force, Duration timeout) {
-        PlacementConfig config = readConfig(timeout);
-        List<String> removed =
-                new ArrayList<>(Await.get(ServiceState.read(host, timeout)).removed());
-        if (removed.contains(id)) {
-            return new AdminCall.Risk("");
-        }
-        if (!config.hosts().containsKey(id)) {
-            throw new FlotillaException.InvalidRequest("there is no server " + id + "; the servers are "
-                    + config.hosts().keySet());
-        }
-        removed.add(id);
-        PlacementConfig next = ServerAgent.withRemovals(config, removed);
-        if (!next.hosts().getOrDefault(id, ServerAgent.ownEntry(server)).leaving()) {
-            throw new FlotillaException.InvalidRequest("server " + id + " is the last one, and cannot be removed");
-        }
-        if (next.replicas() < config.replicas() && !force) {
-            return new AdminCall.Risk("without " + id + ", each group has " + next.replicas() + " copies in place of "
-                    + config.replicas() + ", and survives fewer failures; add a server first");
-        }
-        if (!Await.get(ServiceState.removing(removed).store(host, timeout))
-                .removed()
-                .contains(id)) {
-            throw new FlotillaException.Busy("another server was removed at the same time; repeat the command");
-        }
-        return new AdminCall.Risk("");
-    }
-
     private Done requireVersion(long version, Duration timeout) {
         if (version < 1 || version > Integer.MAX_VALUE) {
             throw new FlotillaException.InvalidRequest("the version must be at least 1, not " + version);
@@ -172,7 +154,7 @@ final class AdminServer {
             return new Done();
         }
         List<String> behind = new ArrayList<>();
-        status.reports(readConfig(timeout).hosts().keySet()).forEach((id, answer) -> {
+        status.reports(server.readConfig(timeout).hosts().keySet()).forEach((id, answer) -> {
             ClusterStatus.Report found = Await.get(answer);
             if (found == null || found.applicationVersion() < version) {
                 behind.add(id + (found == null ? " does not answer" : " has version " + found.applicationVersion()));
@@ -199,8 +181,9 @@ final class AdminServer {
         List<Long> destroyed = new ArrayList<>();
         groups.forEach((id, state) ->
                 (state == GroupState.DESTROYED || state == GroupState.FAILED ? destroyed : live).add(id));
-        int replicas =
-                Math.max(readConfig(timeout).replicas(), server.settings().replicas());
+        Await.get(conflicts.requireNone(live));
+        int replicas = Math.max(
+                server.readConfig(timeout).replicas(), server.settings().replicas());
         return new AdminCall.BackupPlan(server.settings().deployment(), replicas, live, destroyed, tokens);
     }
 
@@ -224,13 +207,5 @@ final class AdminServer {
         }
         return new AdminCall.Finished(
                 Await.get(ServiceState.read(host, timeout)).requiredVersion());
-    }
-
-    private PlacementConfig readConfig(Duration timeout) {
-        PlacementConfig config = Await.get(host.placement().read(timeout));
-        if (config == null) {
-            throw new FlotillaException.Busy("the cluster has no configuration yet");
-        }
-        return config;
     }
 }

@@ -67,6 +67,30 @@ public final class ClusterAdmin {
     }
 
     /**
+     * Asks the initial members to create a cluster, and returns when it has its id. All must be up with equal settings,
+     * and it waits for that. <b>Call it once for a cluster:</b> initial members that have lost their disks and reach no
+     * other member would begin a second, empty one.
+     *
+     * @return false if the servers already belong to a cluster, which is then unchanged
+     * @since 0.8
+     */
+    public boolean init(Duration timeout) {
+        Deadline deadline = Deadline.after(timeout);
+        retry(deadline, () -> caller.onAny(AdminCall.PING, Request.NONE, deadline.attempt()));
+        AdminCall.Init answer = change(deadline, () -> caller.onAny(AdminCall.INIT, Request.NONE, deadline.attempt()));
+        String first = answer.ask();
+        if (!first.isEmpty()) {
+            retry(deadline, () -> caller.on(first, AdminCall.PING, Request.NONE, deadline.attempt()));
+            answer = change(deadline, () -> caller.on(first, AdminCall.INIT, Request.NONE, deadline.attempt()));
+        }
+        if (!answer.ask().isEmpty()) {
+            throw new FlotillaException.InvalidRequest("initial.members begins with " + first
+                    + " on one server, and with " + answer.ask() + " on " + first + "; make them equal");
+        }
+        return answer.created();
+    }
+
+    /**
      * Returns what the servers that answer know. It needs no quorum, and wakes none of the application's groups. If the
      * first server reaches only a minority, the status of one that reaches more is returned.
      */
@@ -152,8 +176,8 @@ public final class ClusterAdmin {
     }
 
     /**
-     * Retires a live or dead server, and returns when its replicas have moved. Its id cannot be used again. Each new
-     * replica catches up before the old one is dropped.
+     * Retires a live or dead server, and returns when its replicas have moved. Its id stays closed until {@link
+     * #readmit}. Each new replica catches up before the old one is dropped.
      *
      * @param force also if that leaves fewer servers than a group has copies, and so lowers that number
      * @return empty once the server is removed; otherwise what {@code force} would put at risk, and nothing has changed
@@ -161,7 +185,7 @@ public final class ClusterAdmin {
      */
     public Optional<String> remove(String server, boolean force, Duration timeout, Consumer<String> progress) {
         Deadline deadline = Deadline.after(timeout);
-        Request request = new Request("", 1, 0, 0, server, List.of(), force);
+        Request request = Request.ofText(server).withForce(force);
         String risk = change(deadline.atMost(ACCEPT), () -> caller.onAny(AdminCall.REMOVE, request, deadline.attempt()))
                 .text();
         if (!risk.isEmpty()) {
@@ -178,9 +202,38 @@ public final class ClusterAdmin {
     }
 
     /**
+     * Lets a removed server's id join again. Start that server with an empty directory.
+     *
+     * @return false if no removed server has this id
+     * @throws FlotillaException.InvalidRequest if its removal has not finished
+     * @throws FlotillaException.Unsupported until every server runs release 0.8
+     * @since 0.8
+     */
+    public boolean readmit(String server, Duration timeout) {
+        Deadline deadline = Deadline.after(timeout).atMost(ACCEPT);
+        return change(deadline, () -> caller.onAny(AdminCall.READMIT, Request.ofText(server), deadline.attempt()));
+    }
+
+    /**
+     * Destroys a plain group that has lost all its replicas, so that backups and removals can finish.
+     *
+     * @return empty once it is destroyed; without {@code force}, the risk, and nothing has changed
+     * @throws FlotillaException.InvalidRequest if a server has a replica, or is down and not being removed
+     * @since 0.8
+     */
+    public Optional<String> abandon(long groupId, boolean force, Duration timeout) {
+        Deadline deadline = Deadline.after(timeout).atMost(ACCEPT);
+        Request request = Request.ofGroup(groupId).withForce(force);
+        return Optional.of(change(deadline, () -> caller.onAny(AdminCall.ABANDON, request, deadline.attempt()))
+                        .text())
+                .filter(risk -> !risk.isEmpty());
+    }
+
+    /**
      * Compares the replicas of one group; see {@link io.flotilla.Groups#checkConsistency}.
      *
      * @param timeout must cover the time to hash the group's state
+     * @throws FlotillaException.InvalidRequest if servers have conflicting groups with this id
      */
     public ConsistencyReport check(long groupId, Duration timeout) {
         Deadline deadline = Deadline.after(timeout.compareTo(AdminCaller.ATTEMPT) < 0 ? timeout : AdminCaller.ATTEMPT);

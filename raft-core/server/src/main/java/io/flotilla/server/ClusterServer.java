@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import io.flotilla.ClientAccess;
+import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostHealth;
 import io.flotilla.NodeHost;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -55,9 +57,9 @@ public final class ClusterServer implements AutoCloseable {
     private final CountDownLatch shutdown = new CountDownLatch(1);
     private final CountDownLatch closed = new CountDownLatch(1);
 
-    private ClusterServer(ServerParts parts, ServerRecord record, int firstGroups) {
+    private ClusterServer(ServerParts parts, int firstGroups) {
         this.parts = parts;
-        this.agent = new ServerAgent(parts, record, firstGroups);
+        this.agent = new ServerAgent(parts, firstGroups);
         this.admin = new AdminServer(parts, agent);
     }
 
@@ -92,6 +94,26 @@ public final class ClusterServer implements AutoCloseable {
 
     public ServerSettings settings() {
         return parts.settings();
+    }
+
+    /**
+     * The id of this server's cluster. Empty until it has joined one, and in a cluster of release 0.7 until all servers
+     * are upgraded. Does not block.
+     *
+     * @since 0.8
+     */
+    public Optional<ClusterId> clusterId() {
+        return Optional.ofNullable(parts.identity().id());
+    }
+
+    /**
+     * The application version that all groups must require, as far as this server knows; 0 for none. Does not block.
+     *
+     * @since 0.8
+     */
+    public int requiredVersion() {
+        ServerRecord.BootstrapStores first = parts.identity().record().bootstrapStores();
+        return Math.max(agent.state().requiredVersion(), first == null ? 0 : first.requiredVersion());
     }
 
     /** The host's health. The server is ready only once it is a member and the first groups exist. Does not block. */
@@ -186,10 +208,7 @@ public final class ClusterServer implements AutoCloseable {
             extension.start(this);
             started.add(extension);
         }
-        var unused = host().groups()
-                .startAllAsync(parts.resolver()::factory)
-                .thenAccept(failures -> failures.forEach(
-                        (group, cause) -> LOG.error("group {} cannot start: {}", group, cause.getMessage())));
+        parts.startReplicas();
         agent.start();
     }
 
@@ -268,7 +287,7 @@ public final class ClusterServer implements AutoCloseable {
 
         /**
          * Adjusts the host's configuration, such as its metrics or its application version. The server then sets the
-         * resolver, placement and the clients' access itself.
+         * resolver, placement, the cluster guard and the clients' access itself.
          */
         public Builder host(Consumer<NodeHostConfig.Builder> adjust) {
             hostSettings = hostSettings.andThen(adjust);
@@ -292,7 +311,8 @@ public final class ClusterServer implements AutoCloseable {
          * does.
          *
          * @throws FlotillaException.BadDirectory if the directory is in use, belongs to another server, has an
-         *     unfinished restore, or is that of a host without the group registry
+         *     unfinished restore or one for other settings, has lost its log, or is that of a host without the
+         *     group registry
          * @throws FlotillaException.InvalidRequest as {@link NodeHost#open} does
          */
         public ClusterServer start() {
@@ -301,23 +321,21 @@ public final class ClusterServer implements AutoCloseable {
             ServerResolver resolver = ServerResolver.of(replicas, layers);
             NodeHostConfig.Builder builder = settings.hostConfig();
             hostSettings.accept(builder);
-            NodeHostConfig config = builder.resolver(resolver)
-                    .placement(true)
-                    .clients(fullAccess(layers))
-                    .build();
-            ServerRecord record = ServerRecord.read(settings);
-            if (record != null && record.origin() == Origin.RESTORING) {
-                throw new FlotillaException.BadDirectory(
-                        "directory " + settings.directory() + " has an unfinished restore; repeat it", null);
-            }
-            if (record == null && !ServerRecord.hasLog(settings)) {
-                record = ServerRecord.of(settings, Origin.NEW, null).write(settings);
-            }
+            builder.resolver(resolver).placement(true).clients(fullAccess(layers));
+            ServerRecord record = ServerDirectory.prepare(settings, builder.build(), resolver);
+            ServerIdentity identity = new ServerIdentity(
+                    settings, record != null ? record : ServerRecord.of(settings, Origin.ADOPTED, null));
+            NodeHostConfig config = builder.clusterGuard(identity).build();
             NodeHost host = NodeHost.open(config);
             ClusterServer server = null;
             try {
-                ServerParts parts = new ServerParts(settings, config, host, resolver, layers);
-                server = new ClusterServer(parts, record != null ? record : adopt(host), groups);
+                if (record == null) {
+                    requireRegistry(host);
+                    identity.record().write(settings);
+                }
+                long store = host.info().storeIncarnation();
+                server = new ClusterServer(
+                        new ServerParts(settings, config, host, store, identity, resolver, layers), groups);
                 server.start();
                 return server;
             } catch (RuntimeException | Error e) {
@@ -329,7 +347,7 @@ public final class ClusterServer implements AutoCloseable {
             }
         }
 
-        private ServerRecord adopt(NodeHost host) {
+        private void requireRegistry(NodeHost host) {
             PlacementConfig config = host.placement().cached();
             if (config == null || !config.registry()) {
                 throw new FlotillaException.BadDirectory(
@@ -337,7 +355,6 @@ public final class ClusterServer implements AutoCloseable {
                                 + " registry on with PlacementConfig.withRegistry first, or use an empty directory",
                         null);
             }
-            return ServerRecord.of(settings, Origin.ADOPTED, null).write(settings);
         }
 
         private ClientAccess fullAccess(List<ServerExtension> layers) {

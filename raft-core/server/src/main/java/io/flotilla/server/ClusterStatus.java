@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The state of a cluster, as one server has found it by asking the others. Its texts come from the servers, so remove
@@ -14,6 +15,9 @@ import java.util.List;
  * @param plannedMoves the moves of replicas that placement has yet to start
  * @param requiredVersion the application version that all groups must require
  * @param problems what is wrong with the cluster or its groups, with remedies. Each server has its own list
+ * @param clusterId the text of the {@link io.flotilla.ClusterId}; empty if the server has none yet
+ * @param systemGroups the two reserved groups and those of the extensions; empty from a server of release 0.7
+ * @param warnings risks that do not affect {@link #isHealthy}: refused servers, and unsafe or differing settings
  * @since 0.7
  */
 public record ClusterStatus(
@@ -26,11 +30,54 @@ public record ClusterStatus(
         int plannedMoves,
         int requiredVersion,
         List<Server> servers,
-        List<String> problems) {
+        List<String> problems,
+        String clusterId,
+        List<SystemGroup> systemGroups,
+        List<String> warnings) {
     public ClusterStatus {
         servers = List.copyOf(servers);
         problems = List.copyOf(problems);
+        // The answer of an older server lacks these.
+        clusterId = Objects.requireNonNullElse(clusterId, "");
+        systemGroups = List.copyOf(Objects.requireNonNullElse(systemGroups, List.of()));
+        warnings = List.copyOf(Objects.requireNonNullElse(warnings, List.of()));
     }
+
+    /** Creates a status without a cluster id, system groups or warnings. */
+    public ClusterStatus(
+            String deployment,
+            String answeredBy,
+            int replicas,
+            int groups,
+            int leaderless,
+            int moving,
+            int plannedMoves,
+            int requiredVersion,
+            List<Server> servers,
+            List<String> problems) {
+        this(
+                deployment,
+                answeredBy,
+                replicas,
+                groups,
+                leaderless,
+                moving,
+                plannedMoves,
+                requiredVersion,
+                servers,
+                problems,
+                "",
+                List.of(),
+                List.of());
+    }
+
+    /**
+     * A group that the cluster itself depends on.
+     *
+     * @param name such as "metadata", "servers" or "shard-map"
+     * @since 0.8
+     */
+    public record SystemGroup(String name, GroupStatus group) {}
 
     /** Whether every server is up and ready, and neither they nor the cluster have a problem. */
     public boolean isHealthy() {

@@ -23,10 +23,14 @@ final class Json {
 
     /** Throws {@link FlotillaException.InvalidRequest} if the bytes are not such a record. */
     static <T> T decode(byte[] bytes, Class<T> type) {
+        return decode(new String(bytes, UTF_8), type);
+    }
+
+    static <T> T decode(String text, Class<T> type) {
         GsonVersion.requireSupported();
         T value;
         try {
-            value = GSON.fromJson(new String(bytes, UTF_8), type);
+            value = GSON.fromJson(text, type);
         } catch (RuntimeException e) { // also a record's own checks
             throw new FlotillaException.InvalidRequest("malformed " + type.getSimpleName() + ": " + e.getMessage(), e);
         }

@@ -75,7 +75,10 @@ final class LocalRepairs {
     /** Lifts every quarantine, and starts those replicas and the ones that have failed to start. Blocks briefly. */
     CompletableFuture<AdminCall.Resumed> resume() {
         NavigableSet<Long> ids = new TreeSet<>();
-        groups.recorded().stream().filter(replica -> !replica.started()).forEach(replica -> ids.add(replica.groupId()));
+        groups.recorded().stream()
+                .filter(replica ->
+                        !replica.started() && server.identity().mayStart(replica.groupId(), replica.replicaId()))
+                .forEach(replica -> ids.add(replica.groupId()));
         server.host().info().groups().stream()
                 .filter(group -> group.replicaRole() == ReplicaRole.QUARANTINED)
                 .map(GroupInfo::groupId)

@@ -1,18 +1,17 @@
 package io.flotilla.server;
 
+import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.HostHealth;
 import io.flotilla.NodeHost;
 import io.flotilla.ReplicaRole;
-import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,7 +36,10 @@ final class ServerAgent {
     private final ServerParts server;
     private final NodeHost host;
     private final Thread thread;
-    private volatile ServerRecord record;
+    private final ServerIdentity identity;
+    private final FirstGroups firstGroups;
+    private final ClusterUpgrade upgrade;
+    private final LocalRecovery recovery;
     private volatile ServiceState state = ServiceState.EMPTY;
     private volatile String problem = "the server is starting";
     private volatile boolean closed;
@@ -45,19 +47,17 @@ final class ServerAgent {
     private int failures;
     private long loggedNs = System.nanoTime();
 
-    ServerAgent(ServerParts server, ServerRecord record, int firstGroups) {
+    ServerAgent(ServerParts server, int firstGroups) {
         this.server = server;
         this.host = server.host();
-        this.record = record;
+        this.identity = server.identity();
         this.configuredPeers = server.settings().peers();
-        this.bootstrap = new Bootstrap(server, record, firstGroups);
+        this.bootstrap = new Bootstrap(server);
+        this.firstGroups = new FirstGroups(server, firstGroups);
+        this.upgrade = new ClusterUpgrade(server);
+        this.recovery = new LocalRecovery(host, identity);
         this.thread = server.newThread("server", this::run);
-        this.problem = record.joined() ? "" : problem;
-    }
-
-    static PlacementConfig.Host ownEntry(ServerParts server) {
-        String address = server.host().addresses().getOrDefault(server.id(), "");
-        return new PlacementConfig.Host(address, server.settings().zone(), false);
+        this.problem = identity.record().joined() ? "" : problem;
     }
 
     /** The application groups of these replicas that do not require {@code version} yet. */
@@ -70,7 +70,7 @@ final class ServerAgent {
     }
 
     void start() {
-        server.resolver().expectGroupsUntil(() -> record.joined());
+        server.resolver().expectGroupsUntil(() -> server.identity().record().joined());
         thread.start();
     }
 
@@ -82,8 +82,10 @@ final class ServerAgent {
     HostHealth health() {
         HostHealth health = host.health();
         PlacementConfig config = host.placement().cached();
-        boolean member = record.joined() && config != null && config.hosts().containsKey(server.id());
-        List<String> problems = new ArrayList<>(health.problems());
+        boolean member =
+                identity.record().joined() && config != null && config.hosts().containsKey(server.id());
+        List<String> problems = new ArrayList<>(recovery.problems());
+        problems.addAll(health.problems());
         if (!problem.isEmpty() || !member) {
             problems.add(0, problem.isEmpty() ? "the server is not in the cluster's configuration" : problem);
         }
@@ -117,7 +119,7 @@ final class ServerAgent {
                 onFailure(e);
             }
             try {
-                Thread.sleep((record.joined() ? PAUSE : STARTING_PAUSE).toMillis());
+                Thread.sleep((identity.record().joined() ? PAUSE : STARTING_PAUSE).toMillis());
             } catch (InterruptedException e) {
                 return;
             }
@@ -125,7 +127,7 @@ final class ServerAgent {
     }
 
     private void onFailure(RuntimeException cause) {
-        if (closed || (record.joined() && ++failures < QUIET_FAILURES)) {
+        if (closed || (identity.record().joined() && ++failures < QUIET_FAILURES)) {
             return;
         }
         problem = cause instanceof FlotillaException ? String.valueOf(cause.getMessage()) : cause.toString();
@@ -136,32 +138,43 @@ final class ServerAgent {
     }
 
     private void step() {
-        if (host.placement().cached() == null) {
+        recovery.discardSuperseded();
+        PlacementConfig cached = host.placement().cached();
+        if (cached == null) {
             bootstrap.obtainConfig();
+        } else {
+            upgrade.learnId(cached);
+            bootstrap.startRestoredReplicas();
         }
         // The configuration is read first: a server that it lacks after a removal is then in the state's list.
         PlacementConfig config =
                 Objects.requireNonNull(Await.get(host.placement().read(TIMEOUT)));
         state = readCompleteState(config);
+        if (state.cluster() != null) {
+            identity.adopt(ClusterId.parse(state.cluster()));
+        }
         forgetRemovedPeers();
         boolean removed = state.removed().contains(server.id());
         PlacementConfig next = removed ? config : withThisServer(config);
-        if (isMetadataLeader()) {
-            next = withWantedReplicas(withRemovals(next, state.removed()));
+        if (server.metadataRole() == ReplicaRole.LEADER) {
+            next = upgrade.advance(withWantedReplicas(Removals.apply(next, state.removed())), state, TIMEOUT);
         }
         if (!next.equals(config)) {
             Await.get(host.placement().update(next, TIMEOUT));
         }
-        if (!record.joined() && !removed) {
-            record = record.asJoined().write(server.settings());
+        if (!identity.record().joined() && !removed) {
+            identity.update(ServerRecord::asJoined);
             LOG.info(
                     "server {} is a member of {}",
                     server.id(),
                     server.settings().deployment());
         }
         problem = removed && !config.hosts().containsKey(server.id())
-                ? "this server was removed; stop it. To use the machine again, give it a new id and an empty directory"
+                ? "this server was removed; stop it. To use its id again, give it an empty directory, and run"
+                        + " flotilla readmit " + server.id()
                 : "";
+        recovery.announceSurvivors(
+                survivors -> server.extensions().forEach(each -> each.onRecovery(survivors, TIMEOUT)));
         requireVersion();
     }
 
@@ -180,45 +193,24 @@ final class ServerAgent {
         if (!config.hosts().containsKey(server.id())) {
             throw new FlotillaException.Busy("the cluster has not created its first groups; see flotilla status");
         }
-        return bootstrap.createFirstGroups(config);
+        return firstGroups.create(config);
     }
 
     private PlacementConfig withThisServer(PlacementConfig config) {
         PlacementConfig.Host known = config.hosts().get(server.id());
-        return config.withHost(server.id(), ownEntry(server).withLeaving(known != null && known.leaving()));
-    }
-
-    /** Marks the removed servers as leaving. If fewer servers stay than a group has replicas, it lowers that number. */
-    static PlacementConfig withRemovals(PlacementConfig config, List<String> removed) {
-        Map<String, PlacementConfig.Host> hosts = new TreeMap<>(config.hosts());
-        hosts.replaceAll((id, each) -> removed.contains(id) ? each.withLeaving(true) : each);
-        int staying = staying(hosts);
-        return staying == 0
-                ? config
-                : config.withReplicas(Math.min(config.replicas(), staying)).withHosts(hosts);
-    }
-
-    static int staying(Map<String, PlacementConfig.Host> hosts) {
-        return (int) hosts.values().stream().filter(each -> !each.leaving()).count();
+        return config.withHost(server.id(), server.ownEntry().withLeaving(known != null && known.leaving()));
     }
 
     private PlacementConfig withWantedReplicas(PlacementConfig config) {
-        int wanted = Math.min(server.settings().replicas(), staying(config.hosts()));
+        int wanted = Math.min(server.settings().replicas(), Removals.staying(config.hosts()));
         return config.replicas() != 0 && config.replicas() < wanted ? config.withReplicas(wanted) : config;
-    }
-
-    private boolean isMetadataLeader() {
-        try {
-            return host.info(Placement.METADATA_GROUP).replicaRole() == ReplicaRole.LEADER;
-        } catch (FlotillaException.UnknownGroup e) {
-            return false;
-        }
     }
 
     /** Otherwise a removed initial member would be dialled, and reported as down, for ever. */
     private void forgetRemovedPeers() {
         Map<String, String> peers = server.settings().peers();
-        if (peers.keySet().removeAll(state.removed()) && !peers.equals(configuredPeers)) {
+        peers.keySet().removeAll(state.removed());
+        if (!peers.equals(configuredPeers)) {
             host.setAddresses(peers);
             configuredPeers = peers;
         }

@@ -4,6 +4,7 @@ import io.flotilla.ClientAccess;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +17,16 @@ public interface ServerExtension {
     /** Returns the state machines of a group of this layer, or null for any other group. */
     default @Nullable StateMachineFactory factory(long groupId) {
         return null;
+    }
+
+    /**
+     * Returns a short name for each group without which this layer cannot serve, by id. Such a group has up to five
+     * voters, and does not count as load. It must not block, and must always return the same.
+     *
+     * @since 0.8
+     */
+    default Map<Long, String> systemGroups() {
+        return Map.of();
     }
 
     /** Returns the check for clients' requests, given the server's. It must not block. */
@@ -33,6 +44,15 @@ public interface ServerExtension {
     default List<String> problems() {
         return List.of();
     }
+
+    /**
+     * Called on each survivor of a {@link RecoveryPlan} once the metadata group answers, and again after an exception
+     * or a crash. May block for {@code timeout}.
+     *
+     * @param survivors all servers that have kept their data
+     * @since 0.8
+     */
+    default void onRecovery(List<String> survivors, Duration timeout) {}
 
     /** Called once before the host closes, if {@link #start} has returned. */
     default void stop() {}

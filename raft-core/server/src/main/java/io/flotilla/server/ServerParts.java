@@ -1,18 +1,68 @@
 package io.flotilla.server;
 
+import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
+import io.flotilla.ReplicaRole;
 import io.flotilla.config.NodeHostConfig;
+import io.flotilla.placement.Placement;
+import io.flotilla.placement.PlacementConfig;
+import java.time.Duration;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** The parts that the classes of one server share. */
+/**
+ * The parts that the classes of one server share.
+ *
+ * @param store the incarnation of its log store
+ */
 record ServerParts(
         ServerSettings settings,
         NodeHostConfig config,
         NodeHost host,
+        long store,
+        ServerIdentity identity,
         ServerResolver resolver,
         List<ServerExtension> extensions) {
+    private static final Logger LOG = LoggerFactory.getLogger(ServerParts.class);
+
     String id() {
         return settings.id();
+    }
+
+    /** This server's entry for the configuration. */
+    PlacementConfig.Host ownEntry() {
+        return new PlacementConfig.Host(host.addresses().getOrDefault(id(), ""), settings.zone(), false);
+    }
+
+    /** The names of the groups that the cluster itself depends on, by id. */
+    SortedMap<Long, String> systemGroups() {
+        SortedMap<Long, String> names = new TreeMap<>();
+        extensions.forEach(extension -> names.putAll(extension.systemGroups()));
+        names.put(ClusterServer.SERVER_GROUP, "servers");
+        names.put(Placement.METADATA_GROUP, "metadata");
+        return names;
+    }
+
+    /** Null if no replica of the metadata group runs here. */
+    @Nullable
+    ReplicaRole metadataRole() {
+        try {
+            return host.info(Placement.METADATA_GROUP).replicaRole();
+        } catch (FlotillaException.UnknownGroup e) {
+            return null;
+        }
+    }
+
+    /** Starts the recorded replicas that may run, in the background. */
+    void startReplicas() {
+        var unused = host.groups()
+                .startAllAsync(resolver::factory)
+                .thenAccept(failures -> failures.forEach(
+                        (group, cause) -> LOG.error("group {} cannot start: {}", group, cause.getMessage())));
     }
 
     /** Creates the daemon threads of one job. */
@@ -20,5 +70,14 @@ record ServerParts(
         Thread thread = new Thread(task, "flotilla-" + id() + "-" + job);
         thread.setDaemon(true);
         return thread;
+    }
+
+    /** A linearizable read. Blocks. */
+    PlacementConfig readConfig(Duration timeout) {
+        PlacementConfig config = Await.get(host.placement().read(timeout));
+        if (config == null) {
+            throw new FlotillaException.Busy("the cluster has no configuration yet");
+        }
+        return config;
     }
 }

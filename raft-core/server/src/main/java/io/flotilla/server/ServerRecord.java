@@ -1,11 +1,15 @@
 package io.flotilla.server;
 
+import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
+import io.flotilla.RepairPlan;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param joined whether the server has once been a member of a cluster whose first groups existed
  * @param restore set if the directory was restored from a backup
+ * @param cluster the text of the {@link ClusterId}; null until the server has one
+ * @param bootstrapStores set if this directory is one of those that bootstrap the cluster
+ * @param recovery set while this server's part of a recovery plan is unfinished
  */
 record ServerRecord(
         int format,
@@ -21,13 +28,18 @@ record ServerRecord(
         String id,
         Origin origin,
         boolean joined,
-        @Nullable Restore restore) {
+        @Nullable Restore restore,
+        @Nullable String cluster,
+        @Nullable BootstrapStores bootstrapStores,
+        @Nullable Recovery recovery) {
     static final String NAME = "server.json";
     private static final int FORMAT = 1;
+    /** The same fields, after a recovery. Release 0.7 must refuse it, because it would join the former majority. */
+    private static final int RECOVERED_FORMAT = 2;
 
     enum Origin {
         NEW,
-        /** New, and the operator has asked this sole initial member to bootstrap. */
+        /** New, and the operator has asked this initial member to bootstrap. */
         BOOTSTRAP,
         /** A bare host with the group registry has created it. */
         ADOPTED,
@@ -36,16 +48,84 @@ record ServerRecord(
         RESTORED
     }
 
-    /** What a restore carries over, beside the groups, and the initial members among which it has divided them. */
-    record Restore(String backupId, List<String> members, int requiredVersion, List<Long> destroyedGroups) {}
+    /**
+     * What a restore carries over, beside the groups, and the initial members among which it has divided them.
+     *
+     * @param stateDirectory relative if it is within the directory; null after a restore by release 0.7
+     * @param store the incarnation of the log store that got the groups; null until then, and from release 0.7
+     */
+    record Restore(
+            String backupId,
+            List<String> members,
+            int requiredVersion,
+            List<Long> destroyedGroups,
+            @Nullable String stateDirectory,
+            @Nullable Long store) {
+        boolean continues(@Nullable Restore earlier) {
+            return earlier != null
+                    && backupId.equals(earlier.backupId)
+                    && members.equals(earlier.members)
+                    && (earlier.stateDirectory == null || earlier.stateDirectory.equals(stateDirectory));
+        }
+
+        Restore into(long filledStore) {
+            return new Restore(backupId, members, requiredVersion, destroyedGroups, stateDirectory, filledStore);
+        }
+    }
+
+    /**
+     * The log stores for which a cluster id was created. No other may bootstrap under that id, so initial members that
+     * lose their disks cannot begin the cluster again.
+     *
+     * @param byServer store incarnations
+     * @param requiredVersion the application version that the cluster requires from its start
+     */
+    record BootstrapStores(Map<String, Long> byServer, int requiredVersion) {}
+
+    /**
+     * What remains of this server's part of a {@link RecoveryPlan}.
+     *
+     * @param repairs by group: the replicas to repair before the host opens
+     * @param discards by group: the replicas that stay stopped until their group answers, and are then deleted
+     * @param survivors empty once the extensions know them
+     * @param metadataRepairs the metadata group's repair count under the plan
+     */
+    record Recovery(
+            Map<Long, LogEnd> repairs, Map<Long, LogEnd> discards, List<String> survivors, int metadataRepairs) {
+        Recovery {
+            repairs = new TreeMap<>(repairs);
+            discards = new TreeMap<>(discards);
+            survivors = List.copyOf(survivors);
+        }
+
+        boolean isFinished() {
+            return repairs.isEmpty() && discards.isEmpty() && survivors.isEmpty();
+        }
+    }
+
+    /** A replica and its last entry, when a recovery was planned. */
+    record LogEnd(long replicaId, long term, long index) {
+        static LogEnd of(RepairPlan log) {
+            return new LogEnd(log.replicaId(), log.lastTerm(), log.lastIndex());
+        }
+    }
 
     ServerRecord {
         Objects.requireNonNull(origin, "origin");
+        cluster = cluster == null ? null : ClusterId.parse(cluster).toString();
     }
 
     static ServerRecord of(ServerSettings settings, Origin origin, @Nullable Restore restore) {
         return new ServerRecord(
-                FORMAT, settings.deployment(), settings.id(), origin, origin == Origin.ADOPTED, restore);
+                FORMAT,
+                settings.deployment(),
+                settings.id(),
+                origin,
+                origin == Origin.ADOPTED,
+                restore,
+                null,
+                null,
+                null);
     }
 
     /**
@@ -65,9 +145,9 @@ record ServerRecord(
             throw new FlotillaException.BadDirectory(
                     "cannot read " + file + ": " + e + "; check its permissions, or rejoin with an empty directory", e);
         }
-        if (found.format != FORMAT) {
+        if (found.format != FORMAT && found.format != RECOVERED_FORMAT) {
             throw new FlotillaException.BadDirectory(
-                    file + " has format " + found.format + ", not " + FORMAT + "; use the release that wrote it", null);
+                    file + " has format " + found.format + ", not 1 or 2; use the release that wrote it", null);
         }
         if (!settings.deployment().equals(found.deployment) || !settings.id().equals(found.id)) {
             throw new FlotillaException.BadDirectory(
@@ -85,7 +165,49 @@ record ServerRecord(
     }
 
     ServerRecord asJoined() {
-        return new ServerRecord(format, deployment, id, origin, true, restore);
+        return new ServerRecord(format, deployment, id, origin, true, restore, cluster, bootstrapStores, recovery);
+    }
+
+    @Nullable
+    ClusterId clusterId() {
+        return cluster == null ? null : ClusterId.parse(cluster);
+    }
+
+    ServerRecord withCluster(ClusterId next) {
+        int nextFormat = next.generation() == 0 ? FORMAT : RECOVERED_FORMAT;
+        return new ServerRecord(
+                nextFormat,
+                deployment,
+                id,
+                origin,
+                joined,
+                restore,
+                next.toString(),
+                next.generation() == 0 ? bootstrapStores : null,
+                recovery);
+    }
+
+    ServerRecord withBootstrapStores(BootstrapStores stores) {
+        return new ServerRecord(format, deployment, id, origin, joined, restore, cluster, stores, recovery);
+    }
+
+    ServerRecord withRecovery(Recovery rest) {
+        return new ServerRecord(
+                format,
+                deployment,
+                id,
+                origin,
+                joined,
+                restore,
+                cluster,
+                bootstrapStores,
+                rest.isFinished() ? null : rest);
+    }
+
+    /** Whether a recovery has replaced this replica with another server's. */
+    boolean isSuperseded(long groupId, long replicaId) {
+        LogEnd loser = recovery == null ? null : recovery.discards.get(groupId);
+        return loser != null && loser.replicaId == replicaId;
     }
 
     String backupId() {

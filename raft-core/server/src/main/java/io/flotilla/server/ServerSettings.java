@@ -26,6 +26,18 @@ import org.jspecify.annotations.Nullable;
 public final class ServerSettings {
     private static final String LOOPBACK = "(?i)(localhost|127\\.[0-9]+\\.[0-9]+\\.[0-9]+|\\[::1]):[0-9]+";
 
+    /**
+     * When initial members with empty directories create a cluster.
+     *
+     * @since 0.8
+     */
+    public enum BootstrapMode {
+        /** As soon as all are up and reach no member, also if they have only lost their disks. For tests and trials. */
+        AUTO,
+        /** Only after {@link ClusterAdmin#init}, {@link StoppedServer#bootstrap} or a restore. For production. */
+        MANUAL
+    }
+
     private final String deployment;
     private final String id;
     private final Path directory;
@@ -35,6 +47,7 @@ public final class ServerSettings {
     private final SortedMap<String, String> initialMembers;
     private final SortedMap<String, String> seeds;
     private final int replicas;
+    private final BootstrapMode bootstrap;
     private final String zone;
     private final NettyTransportConfig transport;
     private final ClientAccess.Roles roles;
@@ -52,6 +65,7 @@ public final class ServerSettings {
         this.advertisedAddress = firstOf(values.advertisedAddress, listed, values.listenAddress);
         this.listenAddress = firstOf(values.listenAddress, advertisedAddress, null);
         this.replicas = values.replicas;
+        this.bootstrap = values.bootstrap;
         this.zone = values.zone;
         this.transport = values.transport;
         boolean plaintextLoopback = transport.tls() == null && transport.tlsManagers() == null && !transport.insecure();
@@ -122,6 +136,15 @@ public final class ServerSettings {
         return replicas;
     }
 
+    /**
+     * The value of {@link Builder#bootstrap}.
+     *
+     * @since 0.8
+     */
+    public BootstrapMode bootstrap() {
+        return bootstrap;
+    }
+
     public String zone() {
         return zone;
     }
@@ -144,6 +167,10 @@ public final class ServerSettings {
     /** Whether the server runs alone, because it has neither initial members nor seeds. */
     boolean isStandalone() {
         return initialMembers.isEmpty() && seeds.isEmpty();
+    }
+
+    static boolean isLoopback(String address) {
+        return address.matches(LOOPBACK);
     }
 
     /** The servers that bootstrap the cluster. */
@@ -187,6 +214,7 @@ public final class ServerSettings {
         private Map<String, String> initialMembers = Map.of();
         private Map<String, String> seeds = Map.of();
         private int replicas = 3;
+        private BootstrapMode bootstrap = BootstrapMode.AUTO;
         private String zone = "";
         private NettyTransportConfig transport = NettyTransportConfig.loopback();
         private ClientAccess.Roles roles = ClientAccess.readers();
@@ -254,6 +282,16 @@ public final class ServerSettings {
             return this;
         }
 
+        /**
+         * {@code bootstrap}: {@code auto}, the default, or {@code manual}.
+         *
+         * @since 0.8
+         */
+        public Builder bootstrap(BootstrapMode mode) {
+            bootstrap = Objects.requireNonNull(mode, "mode");
+            return this;
+        }
+
         /** {@code zone}: placement spreads each group over as many zones as it can. Empty by default. */
         public Builder zone(String name) {
             zone = Objects.requireNonNull(name, "name");
@@ -288,7 +326,7 @@ public final class ServerSettings {
             List<String> problems = new ArrayList<>();
             if (!settings.listenAddress.matches(".+:[0-9]+")) {
                 problems.add("the server's address must be host:port, not " + settings.listenAddress);
-            } else if (settings.isStandalone() && !settings.listenAddress.matches(LOOPBACK)) {
+            } else if (settings.isStandalone() && !isLoopback(settings.listenAddress)) {
                 problems.add("initial.members is not set, so the server would run alone, which needs a loopback address"
                         + " and not " + settings.listenAddress + "; set initial.members, or seeds to join a cluster");
             }

@@ -1,5 +1,6 @@
 package io.flotilla.server;
 
+import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the servers of a cluster store in their own group. A command is another such state, which is merged in. So all
@@ -26,10 +28,19 @@ import java.util.concurrent.CompletableFuture;
  * @param complete whether those groups were created, and the destroyed ids of a backup recorded
  * @param backupId the backup from which the cluster was restored; empty for none
  * @param requiredVersion the application version that every group must require
- * @param removed the servers that may not add themselves again. A command's list is ignored unless it has all the
- *     stored ones, because the risk of a removal was judged without those that it lacks
+ * @param removed the servers that may not add themselves again. A command's list is ignored if it was judged
+ *     against another than the stored one. Without a version, that is taken to be so if it lacks a stored name
+ * @param cluster the base of the cluster's id; the first stays. Null until all servers run release 0.8
+ * @param removedVersion counts the changes of {@code removed} since then; null for none
  */
-record ServiceState(int firstGroups, boolean complete, String backupId, int requiredVersion, List<String> removed) {
+record ServiceState(
+        int firstGroups,
+        boolean complete,
+        String backupId,
+        int requiredVersion,
+        List<String> removed,
+        @Nullable String cluster,
+        @Nullable Long removedVersion) {
     static final ServiceState EMPTY = new ServiceState(-1, false, "", 0, List.of());
     static final StateMachineFactory FACTORY = StateMachineFactory.inMemory((group, replica) -> new Machine());
 
@@ -38,12 +49,28 @@ record ServiceState(int firstGroups, boolean complete, String backupId, int requ
         removed = List.copyOf(removed);
     }
 
+    ServiceState(int firstGroups, boolean complete, String backupId, int requiredVersion, List<String> removed) {
+        this(firstGroups, complete, backupId, requiredVersion, removed, null, null);
+    }
+
     static ServiceState requiring(int version) {
         return new ServiceState(-1, false, "", version, List.of());
     }
 
-    static ServiceState removing(List<String> allRemoved) {
-        return new ServiceState(-1, false, "", 0, allRemoved);
+    /** The command that replaces the list of this state. */
+    ServiceState replacingRemoved(List<String> all) {
+        return new ServiceState(-1, false, "", 0, all, null, nextRemovedVersion());
+    }
+
+    ServiceState withCluster(@Nullable ClusterId id) {
+        return new ServiceState(
+                firstGroups,
+                complete,
+                backupId,
+                requiredVersion,
+                removed,
+                id == null ? null : id.base(),
+                removedVersion);
     }
 
     /** A linearizable read. Fails with {@code Unavailable} while the group does not exist. */
@@ -73,14 +100,22 @@ record ServiceState(int firstGroups, boolean complete, String backupId, int requ
     }
 
     ServiceState merge(ServiceState other) {
+        boolean replaces = other.removedVersion != null
+                ? other.removedVersion > Objects.requireNonNullElse(removedVersion, 0L)
+                : other.removed.containsAll(removed) && other.removed.size() > removed.size();
+        Long version = other.removedVersion != null ? other.removedVersion : nextRemovedVersion();
         return new ServiceState(
                 firstGroups >= 0 ? firstGroups : other.firstGroups,
                 complete || other.complete,
                 firstGroups >= 0 ? backupId : other.backupId,
                 Math.max(requiredVersion, other.requiredVersion),
-                other.removed.containsAll(removed)
-                        ? other.removed.stream().sorted().toList()
-                        : removed);
+                replaces ? other.removed.stream().sorted().toList() : removed,
+                cluster != null ? cluster : other.cluster,
+                replaces ? version : removedVersion);
+    }
+
+    private @Nullable Long nextRemovedVersion() {
+        return cluster == null ? null : Objects.requireNonNullElse(removedVersion, 0L) + 1;
     }
 
     private static final class Machine implements StateMachine {

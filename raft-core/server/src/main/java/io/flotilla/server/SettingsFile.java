@@ -28,6 +28,7 @@ final class SettingsFile {
             "advertise",
             "initial.members",
             "seeds",
+            "bootstrap",
             "replicas",
             "zone",
             "tls.ca",
@@ -131,6 +132,7 @@ final class SettingsFile {
         ifSet("advertise", value -> settings.advertisedAddress(value.text));
         ifSet("initial.members", value -> settings.initialMembers(addresses(value)));
         ifSet("seeds", value -> settings.seeds(addresses(value)));
+        ifSet("bootstrap", value -> settings.bootstrap(bootstrapMode(value)));
         ifSet("replicas", value -> settings.replicas(number(value)));
         ifSet("zone", value -> settings.zone(value.text));
         return settings.transport(transport())
@@ -195,6 +197,13 @@ final class SettingsFile {
                 .map(String::strip)
                 .filter(item -> !item.isEmpty())
                 .toArray(String[]::new);
+    }
+
+    private static ServerSettings.BootstrapMode bootstrapMode(Value value) {
+        if (!value.text.matches("(?i)auto|manual")) {
+            throw value.invalid("it must be auto or manual, not " + value.text);
+        }
+        return ServerSettings.BootstrapMode.valueOf(value.text.toUpperCase(Locale.ROOT));
     }
 
     private static int number(Value value) {

@@ -9,6 +9,7 @@ import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.GroupCondition;
 import io.flotilla.placement.Move;
 import io.flotilla.placement.MoveProgress;
+import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.placement.Planner;
 import io.flotilla.server.ClusterStatus.Report;
@@ -17,12 +18,14 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Asks all servers for their state. It needs no quorum, and wakes none of the application's groups. Blocks. */
@@ -31,7 +34,11 @@ record StatusPoll(ServerParts server, LocalReport local) {
     private static final int MAX_PAGE = 20_000;
 
     /** @param groups the application's, including those that only the registry knows */
-    private record Found(ClusterView view, List<ClusterView.Group> groups, boolean registryAnswered) {}
+    private record Found(
+            ClusterView view,
+            List<ClusterView.Group> groups,
+            List<ClusterView.Group> system,
+            @Nullable Map<Long, GroupState> registry) {}
 
     ClusterStatus cluster() {
         NodeHost host = server.host();
@@ -42,6 +49,7 @@ record StatusPoll(ServerParts server, LocalReport local) {
                         : server.settings().peers().keySet());
         ids.add(server.id());
         Map<String, CompletableFuture<@Nullable Report>> asked = reports(ids);
+        var hellos = Hello.ask(server, ids);
         var fresh = host.placement().read(ASK).exceptionally(noQuorum -> null);
         Found found = find();
         Await.get(fresh);
@@ -54,6 +62,10 @@ record StatusPoll(ServerParts server, LocalReport local) {
         for (String id : all) {
             servers.add(serverOf(id, config, found, Await.get(asked.getOrDefault(id, none()))));
         }
+        int required = servers.stream()
+                .mapToInt(each -> each.report().requiredVersion())
+                .max()
+                .orElse(0);
         return new ClusterStatus(
                 server.settings().deployment(),
                 server.id(),
@@ -66,12 +78,14 @@ record StatusPoll(ServerParts server, LocalReport local) {
                         .filter(ClusterView.Group::isMoving)
                         .count(),
                 config == null ? 0 : plannedMoves(config, found.view),
-                servers.stream()
-                        .mapToInt(each -> each.report().requiredVersion())
-                        .max()
-                        .orElse(0),
+                required,
                 servers,
-                problems(config, found, servers));
+                problems(config, found, servers),
+                Objects.toString(server.identity().id(), ""),
+                found.system.stream()
+                        .map(group -> new ClusterStatus.SystemGroup(nameOf(group), statusOf(group, found.view)))
+                        .toList(),
+                StatusWarnings.of(Await.get(hellos), servers, required));
     }
 
     AdminCall.Groups groups(long firstId, int limit) {
@@ -85,15 +99,23 @@ record StatusPoll(ServerParts server, LocalReport local) {
         return new AdminCall.Groups(found.groups.stream()
                 .filter(group -> group.groupId() >= firstId)
                 .limit(Math.max(1, Math.min(limit, MAX_PAGE)))
-                .map(group -> new GroupStatus(
-                        group.groupId(),
-                        group.leader(),
-                        group.term(),
-                        group.commitIndex(),
-                        group.replicas().stream()
-                                .map(replica -> replicaOf(replica, group, found.view))
-                                .toList()))
+                .map(group -> statusOf(group, found.view))
                 .toList());
+    }
+
+    private static GroupStatus statusOf(ClusterView.Group group, ClusterView view) {
+        return new GroupStatus(
+                group.groupId(),
+                group.leader(),
+                group.term(),
+                group.commitIndex(),
+                group.replicas().stream()
+                        .map(replica -> replicaOf(replica, group, view))
+                        .toList());
+    }
+
+    private String nameOf(ClusterView.Group system) {
+        return Objects.requireNonNull(server.systemGroups().get(system.groupId()));
     }
 
     /** A new map of the servers' reports. A future has null if its server does not answer. */
@@ -129,12 +151,22 @@ record StatusPoll(ServerParts server, LocalReport local) {
                 if (state == GroupState.DESTROYED) {
                     groups.remove(id);
                 } else {
-                    groups.putIfAbsent(id, new ClusterView.Group(id, "", 0, 0, 0, List.of()));
+                    groups.computeIfAbsent(id, StatusPoll::unreported);
                 }
             });
         }
+        if (server.identity().record().joined()) {
+            groups.computeIfAbsent(Placement.METADATA_GROUP, StatusPoll::unreported);
+        }
+        List<ClusterView.Group> system = server.systemGroups().keySet().stream()
+                .flatMap(id -> Stream.ofNullable(groups.get(id)))
+                .toList();
         groups.keySet().removeIf(ClusterServer::isReserved);
-        return new Found(view, List.copyOf(groups.values()), registry != null);
+        return new Found(view, List.copyOf(groups.values()), system, registry);
+    }
+
+    private static ClusterView.Group unreported(long id) {
+        return new ClusterView.Group(id, "", 0, 0, 0, List.of());
     }
 
     private ClusterStatus.Server serverOf(
@@ -214,13 +246,37 @@ record StatusPoll(ServerParts server, LocalReport local) {
                                     + " replicas; start it, with an empty directory if its disk is lost, or remove it");
         }
         problems.addAll(unobserved(found.view, servers));
-        if (config != null && !found.registryAnswered) {
-            problems.add("the metadata group does not answer, so no replica can move, and groups may be missing from"
-                    + " this status; bring back the servers that are down");
+        if (config != null && found.registry == null) {
+            problems.add(
+                    "the metadata group does not answer, so no replica can move, and groups may be missing from"
+                            + " this status; bring back the servers that are down, or see flotilla recover if their disks are lost");
+        }
+        for (ClusterView.Group group : found.system) {
+            if (isGone(group, config, found)) {
+                problems.add("no server has a replica of the system group " + nameOf(group)
+                        + "; mount the disks that have one, or restore a backup");
+            } else if (ClusterServer.isReserved(group.groupId())
+                    && GroupCondition.LOST_QUORUM.holds(group, found.view, isUp)) {
+                problems.add("the system group " + nameOf(group) + " has lost its majority with its disks; "
+                        + remedy(GroupCondition.LOST_QUORUM));
+            }
+        }
+        List<ClusterView.Group> existing = found.groups.stream()
+                .filter(group -> !isGone(group, config, found))
+                .toList();
+        List<Long> gone = found.groups.stream()
+                .filter(group -> isGone(group, config, found) && !found.system.contains(group))
+                .map(ClusterView.Group::groupId)
+                .toList();
+        if (!gone.isEmpty()) {
+            problems.add(
+                    "no server has a replica of " + gone.size() + " groups, such as " + gone.get(0)
+                            + "; mount the disks that have"
+                            + " one, restore a backup, or give them up with flotilla abandon, and shards with flotilla shards --accept-loss");
         }
         for (GroupCondition condition : GroupCondition.values()) {
             condition
-                    .describe(found.groups, found.view, isUp)
+                    .describe(existing, found.view, isUp)
                     .ifPresent(text -> problems.add(text + "; " + remedy(condition)));
         }
         String obstacle = MoveProgress.obstacle(found.view);
@@ -244,11 +300,19 @@ record StatusPoll(ServerParts server, LocalReport local) {
                 .toList();
     }
 
+    /** Whether a group has existed, and all servers have answered without a replica of it. */
+    private static boolean isGone(ClusterView.Group group, @Nullable PlacementConfig config, Found found) {
+        return config != null
+                && group.replicas().isEmpty()
+                && (found.registry == null || found.registry.get(group.groupId()) == GroupState.ACTIVE)
+                && LostGroups.isNowhere(group.groupId(), config, found.view);
+    }
+
     private static String remedy(GroupCondition condition) {
         return switch (condition) {
             case ELECTING -> "wait for an election; if this lasts, check the network and the servers' logs";
-            case NO_QUORUM -> "bring back a majority of their servers; if those are gone, restore a backup or repair";
-            case LOST_QUORUM -> "restore a backup, or see flotilla repair";
+            case NO_QUORUM -> "bring back a majority of their servers; if those are gone, see flotilla recover";
+            case LOST_QUORUM -> "restore a backup, or see flotilla recover";
             case QUARANTINED -> "fix the cause in that server's log, then run flotilla resume or flotilla rebuild";
             case MISSING_REPLICA -> "flotilla groups names the server; if this lasts, read its log";
             case LOST_REPLICA -> "wait while placement rebuilds it";

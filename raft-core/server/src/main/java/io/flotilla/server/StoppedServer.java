@@ -1,5 +1,6 @@
 package io.flotilla.server;
 
+import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.RepairPlan;
 import io.flotilla.StoppedHost;
@@ -9,6 +10,7 @@ import io.flotilla.spi.LockFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -41,19 +43,96 @@ public final class StoppedServer {
     }
 
     /**
-     * Lets a sole initial member bootstrap a new cluster at its next start. It cannot tell that from the loss of its
-     * disk by itself. The request is stored in the directory, so it does not outlive the disk.
+     * Describes the directory, and verifies all its logs and snapshots.
      *
-     * @throws FlotillaException.InvalidRequest unless this server is the only initial member, and has joined no cluster
+     * @since 0.8
+     */
+    public static Inspection inspect(ServerSettings settings) {
+        try (StoppedHost host = open(settings)) {
+            return Inspection.of(host, settings, ServerRecord.read(settings));
+        }
+    }
+
+    /**
+     * Returns what {@link #recover} would do, or throws what it would throw. Changes nothing.
+     *
+     * @since 0.8
+     */
+    public static RecoveryPlan planRecovery(ServerSettings settings, Collection<Inspection> survivors) {
+        return planAndStore(settings, survivors, record -> {});
+    }
+
+    /**
+     * Continues a cluster that has permanently lost a quorum. Stop and {@linkplain #inspect inspect} all survivors, call
+     * this on each with the same inspections, and start them. <b>The writes that only other servers have are lost.</b>
+     *
+     * <p>It stores the plan in one atomic write, and the server's next start repairs the replicas. A repeated call does
+     * nothing. A plan from new inspections replaces an unfinished one.
+     *
+     * @param survivors one for each server that has kept its data, in any order
+     * @throws FlotillaException.InvalidRequest if an inspection is repeated or of another cluster, this server's is
+     *     missing or outdated, or no survivor has the metadata group or the servers' group. Nothing has changed then
+     * @since 0.8
+     */
+    public static RecoveryPlan recover(ServerSettings settings, Collection<Inspection> survivors) {
+        return planAndStore(settings, survivors, record -> record.write(settings));
+    }
+
+    private static RecoveryPlan planAndStore(
+            ServerSettings settings, Collection<Inspection> survivors, Consumer<ServerRecord> store) {
+        RecoveryPlan plan = RecoveryPlanner.plan(survivors);
+        try (StoppedHost host = open(settings)) {
+            ServerRecord record = ServerRecord.read(settings);
+            if (record != null
+                    && plan.cluster().equals(record.cluster())
+                    && plan.survivors().contains(settings.id())) {
+                return plan;
+            }
+            Inspection own = Inspection.of(host, settings, record);
+            if (record == null || !survivors.contains(own)) {
+                throw mismatch(plan, own);
+            }
+            store.accept(record.withCluster(ClusterId.parse(plan.cluster()))
+                    .withRecovery(RecoveryPlanner.partOf(plan, own)));
+            return plan;
+        }
+    }
+
+    private static FlotillaException mismatch(RecoveryPlan plan, Inspection own) {
+        String base = ClusterId.parse(plan.cluster()).base();
+        String server = "server " + own.server();
+        if (!own.cluster().startsWith(base)) {
+            return new FlotillaException.InvalidRequest("the files describe cluster " + base + ", but " + server
+                    + " belongs to " + (own.cluster().isEmpty() ? "none" : own.cluster())
+                    + "; check the settings and the files");
+        }
+        return new FlotillaException.InvalidRequest(
+                plan.survivors().contains(own.server())
+                        ? "the directory of " + server
+                                + " has changed since its file was written; stop all survivors, inspect each again, and repeat this on each with the new files"
+                        : "the files describe " + plan.survivors() + ", but not " + server
+                                + "; give the files of all survivors");
+    }
+
+    /**
+     * Lets an initial member bootstrap a new cluster at its next start, as {@link ClusterAdmin#init} does for a running
+     * one. The request is stored in the directory, so it does not outlive the disk.
+     *
+     * @throws FlotillaException.InvalidRequest unless this server has joined no cluster, and is the only initial member
+     *     or one with {@code bootstrap = manual}
      */
     public static void bootstrap(ServerSettings settings) {
-        if (!settings.founders().keySet().equals(Set.of(settings.id()))) {
+        boolean waits = settings.founders().size() == 1 || settings.bootstrap() == ServerSettings.BootstrapMode.MANUAL;
+        if (!waits || !settings.founders().containsKey(settings.id())) {
             throw new FlotillaException.InvalidRequest(
-                    "only a sole initial member needs this, but server " + settings.id() + " has initial.members "
+                    "only a sole initial member, or one with bootstrap = manual, needs this, but server "
+                            + settings.id() + " has initial.members "
                             + settings.initialMembers().keySet() + "; just start it");
         }
         ServerRecord record = ServerRecord.read(settings);
-        if (record == null ? ServerRecord.hasLog(settings) : record.joined() || record.restore() != null) {
+        if (record == null
+                ? ServerRecord.hasLog(settings)
+                : record.joined() || record.restore() != null || record.cluster() != null) {
             throw new FlotillaException.InvalidRequest(
                     "directory " + settings.directory() + " already has a cluster's data; just start the server");
         }
@@ -121,20 +200,26 @@ public final class StoppedServer {
             ServerSettings settings, List<String> members, Backup backup, Path directory, Consumer<String> progress) {
         // A server or another restore may have used the directory during the verification, which can take hours.
         ServerRecord record = readEarlierRestore(settings);
-        var restore =
-                new ServerRecord.Restore(backup.id(), members, backup.requiredVersion(), backup.destroyedGroups());
-        if (record != null && (!restore.equals(record.restore()) || record.joined())) {
+        var restore = new ServerRecord.Restore(
+                backup.id(),
+                members,
+                backup.requiredVersion(),
+                backup.destroyedGroups(),
+                ServerDirectory.stateDirectoryOf(settings),
+                null);
+        if (record != null && (!restore.continues(record.restore()) || record.joined())) {
             throw new FlotillaException.BadDirectory(
                     "directory " + settings.directory()
                             + " has a restore that has run, or is of another backup or other"
-                            + " initial members. A restore overwrites nothing; use an empty directory",
+                            + " initial members, or for another state directory. A restore overwrites nothing; use an empty directory",
                     null);
         }
         if (record == null || record.origin() == Origin.RESTORING) {
             ServerRecord.of(settings, Origin.RESTORING, restore).write(settings);
             try (StoppedHost host = StoppedHost.open(settings.hostConfig().build())) {
                 importGroups(host, settings.id(), members, backup, directory, progress);
-                ServerRecord.of(settings, Origin.RESTORED, restore).write(settings);
+                ServerRecord.of(settings, Origin.RESTORED, restore.into(host.storeIncarnation()))
+                        .write(settings);
             }
         }
     }

@@ -31,7 +31,11 @@ public final class TextFile {
      * @throws IOException if the file is too large, or cannot be read or decoded; a decoding error names the line
      */
     public static String read(Path file) throws IOException {
-        byte[] bytes = readBytes(file);
+        return read(file, MAX_BYTES);
+    }
+
+    static String read(Path file, int maxBytes) throws IOException {
+        byte[] bytes = readBytes(file, maxBytes);
         Charset charset = charset(bytes);
         CharBuffer text = CharBuffer.allocate(bytes.length);
         ByteBuffer in = ByteBuffer.wrap(bytes);
@@ -56,11 +60,18 @@ public final class TextFile {
 
     /** Returns the undecoded contents. It stops at the limit, because a pipe or device has no size to check first. */
     public static byte[] readBytes(Path file) throws IOException {
+        return readBytes(file, MAX_BYTES);
+    }
+
+    private static byte[] readBytes(Path file, int maxBytes) throws IOException {
+        if (Files.size(file) > maxBytes) {
+            throw new IOException(tooLarge(file, maxBytes));
+        }
         // The wrapper only reads. In some JDKs, the file's own readNBytes also seeks, which fails on a pipe.
         try (InputStream in = new DataInputStream(Files.newInputStream(file))) {
-            byte[] bytes = in.readNBytes(MAX_BYTES + 1);
-            if (bytes.length > MAX_BYTES) {
-                throw new IOException(tooLarge(file));
+            byte[] bytes = in.readNBytes(maxBytes + 1);
+            if (bytes.length > maxBytes) {
+                throw new IOException(tooLarge(file, maxBytes));
             }
             return bytes;
         }
@@ -68,7 +79,11 @@ public final class TextFile {
 
     /** The message for a file above {@link #MAX_BYTES}. */
     public static String tooLarge(Path file) {
-        return file + " is larger than " + MAX_BYTES + " bytes; check that it is the right file";
+        return tooLarge(file, MAX_BYTES);
+    }
+
+    private static String tooLarge(Path file, int maxBytes) {
+        return file + " is larger than " + maxBytes + " bytes; check that it is the right file";
     }
 
     /**

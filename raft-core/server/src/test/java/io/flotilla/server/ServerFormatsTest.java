@@ -3,15 +3,17 @@ package io.flotilla.server;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.ClusterId;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Pins what servers store and send. Renaming a field of these records would break stored data or mixed clusters. */
 class ServerFormatsTest {
     @Test
     void serverRecord() {
-        var restore = new ServerRecord.Restore("b1", List.of("a"), 2, List.of(7L));
-        assertPinned(new ServerRecord(1, "d", "a", ServerRecord.Origin.RESTORED, true, restore), """
+        var restore = new ServerRecord.Restore("b1", List.of("a"), 2, List.of(7L), null, null);
+        assertPinned(new ServerRecord(1, "d", "a", ServerRecord.Origin.RESTORED, true, restore, null, null, null), """
                 {"format":1,"deployment":"d","id":"a","origin":"RESTORED","joined":true,\
                 "restore":{"backupId":"b1","members":["a"],"requiredVersion":2,"destroyedGroups":[7]}}""");
         assertThat(ServerRecord.Origin.values())
@@ -26,6 +28,29 @@ class ServerFormatsTest {
     }
 
     @Test
+    void fieldsOfRelease08() {
+        String id = "0123456789abcdef";
+        var stores = new ServerRecord.BootstrapStores(Map.of("a", 5L), 2);
+        var recovery =
+                new ServerRecord.Recovery(Map.of(1L, new ServerRecord.LogEnd(2, 3, 4)), Map.of(), List.of("a"), 1);
+        var restore = new ServerRecord.Restore("b1", List.of("a"), 2, List.of(), "state", 5L);
+        assertPinned(
+                new ServerRecord(2, "d", "a", ServerRecord.Origin.RESTORED, true, restore, id, stores, recovery), """
+                {"format":2,"deployment":"d","id":"a","origin":"RESTORED","joined":true,"restore":{"backupId":"b1",\
+                "members":["a"],"requiredVersion":2,"destroyedGroups":[],"stateDirectory":"state","store":5},\
+                "cluster":"0123456789abcdef","bootstrapStores":{"byServer":{"a":5},"requiredVersion":2},\
+                "recovery":{"repairs":{"1":{"replicaId":2,"term":3,"index":4}},"discards":{},"survivors":["a"],\
+                "metadataRepairs":1}}""");
+        assertPinned(new ServiceState(4, true, "", 2, List.of(), id, 3L), """
+                {"firstGroups":4,"complete":true,"backupId":"","requiredVersion":2,"removed":[],\
+                "cluster":"0123456789abcdef","removedVersion":3}""");
+        assertPinned(new Hello.Details(ClusterId.parse(id), stores, 5, true, false, true, 3, 2, List.of()), """
+                {"cluster":{"base":"0123456789abcdef","generation":0,"plan":""},\
+                "bootstrapStores":{"byServer":{"a":5},"requiredVersion":2},"store":5,"begun":true,"requested":false,\
+                "manual":true,"replicas":3,"applicationVersion":2,"refusals":[]}""");
+    }
+
+    @Test
     void backupManifest() {
         var group = new Backup.Group(1, 9, Backup.fileOf(1), 100, "ab");
         assertPinned(new Backup(1, "b1", "d", "2026-01-01T00:00:00Z", 3, 2, List.of(group), List.of(7L)), """
@@ -36,7 +61,7 @@ class ServerFormatsTest {
 
     @Test
     void calls() {
-        assertPinned(new Bootstrap.Hello(true, false, true, "b1", List.of("a"), "z"), """
+        assertPinned(new Hello(true, false, true, "b1", List.of("a"), "z", null), """
                 {"configured":true,"standalone":false,"hasGroups":true,"backupId":"b1","initialMembers":["a"],\
                 "zone":"z"}""");
         assertPinned(new AdminCall.Request("a", 5, 6, 7, "t", List.of("u"), true), """

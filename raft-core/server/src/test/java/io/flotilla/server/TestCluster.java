@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -52,6 +53,8 @@ public final class TestCluster implements AutoCloseable {
     public volatile Consumer<String> beforeCall = call -> {};
 
     public Consumer<ClusterServer.Builder> adjust = builder -> {};
+
+    public ServerSettings.BootstrapMode bootstrap = ServerSettings.BootstrapMode.AUTO;
 
     private final Path root;
     private final String deployment;
@@ -97,6 +100,7 @@ public final class TestCluster implements AutoCloseable {
                 .deployment(deployment)
                 .id(id)
                 .listenAddress(address(id))
+                .bootstrap(bootstrap)
                 .initialMembers(initial);
     }
 
@@ -119,17 +123,41 @@ public final class TestCluster implements AutoCloseable {
     }
 
     public void wipe(String id) {
-        stop(id);
+        if (running.containsKey(id)) {
+            stop(id);
+        }
         IoUtil.delete(directory(id).toFile(), false);
     }
 
     /** The shared client, whose seeds are the servers that were named before its first use. */
     public ClusterClient client() {
         if (clients.isEmpty()) {
-            var transport = NettyTransport.factory(NettyTransportConfig.loopback());
-            clients.add(ClusterClient.connect(deployment, List.copyOf(addresses.values()), transport));
+            clients.add(connect(List.copyOf(addresses.keySet())));
         }
         return clients.get(0);
+    }
+
+    /** A new client with these servers as its seeds. The caller closes it. */
+    public ClusterClient connect(List<String> seeds) {
+        return ClusterClient.connect(
+                deployment,
+                seeds.stream().map(this::address).toList(),
+                NettyTransport.factory(NettyTransportConfig.loopback()));
+    }
+
+    public List<Inspection> inspect(List<String> ids) {
+        return ids.stream()
+                .map(id -> StoppedServer.inspect(settings(id).build()))
+                .toList();
+    }
+
+    /** Stops these servers at the same time, so that none waits to hand over its leaderships. */
+    public void stopAtOnce(List<String> ids) {
+        ids.stream()
+                .map(id -> Objects.requireNonNull(running.remove(id), id))
+                .map(server -> CompletableFuture.runAsync(server::close, task -> new Thread(task).start()))
+                .toList()
+                .forEach(CompletableFuture::join);
     }
 
     public ClusterAdmin admin() {

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -30,6 +31,7 @@ final class MapDriver {
     private final ShardLimits limits;
     private final ShardScheduler scheduler;
     private final int firstGroups;
+    private final IntSupplier requiredVersion;
     /** When the wait of each group began, on this host's clock, once the group has confirmed its retirement. */
     private final Map<Long, Long> retiredMs = new ConcurrentSkipListMap<>();
 
@@ -37,13 +39,15 @@ final class MapDriver {
     private long suspension;
     private long suspendedMs;
 
-    MapDriver(NodeHost host, ShardLimits limits, ShardScheduler scheduler, int firstGroups) {
+    MapDriver(
+            NodeHost host, ShardLimits limits, ShardScheduler scheduler, int firstGroups, IntSupplier requiredVersion) {
         this.host = host;
         this.calls = new ShardCalls(host, limits.step());
         this.registry = new Registry(host, calls);
         this.limits = limits;
         this.scheduler = scheduler;
         this.firstGroups = firstGroups;
+        this.requiredVersion = requiredVersion;
     }
 
     /** Returns the pause until the next round. */
@@ -58,7 +62,9 @@ final class MapDriver {
                 return calls.change(map, this::initialize).thenApply(any -> 0L);
             } else if (map.needsReconciliation()) {
                 retiredMs.clear();
-                return new Reconciliation(host, calls).run(map).thenApply(any -> 0L);
+                return new Reconciliation(host, calls, requiredVersion.getAsInt())
+                        .run(map)
+                        .thenApply(any -> 0L);
             } else if (map.move != null) {
                 return advance(map, map.move);
             } else if (map.suspension != 0) {

@@ -46,7 +46,7 @@ import java.util.stream.Stream;
  * keys in transit to it have an older copy in their source, which would win without a report. So that waits until an
  * operator asks for the reconciliation. A repair can make more groups go missing, so it ends that request.
  */
-record Reconciliation(NodeHost host, ShardCalls calls) {
+record Reconciliation(NodeHost host, ShardCalls calls, int requiredVersion) {
     /** Far more groups than a map creates while one of its replicas is behind. The ids last for 10,000 repairs. */
     private static final long SKIPPED_IDS_PER_REPAIR = 100_000;
 
@@ -178,6 +178,11 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
                             id.equals(active.get(0)) ? added : Ranges.EMPTY);
                     Ranges routes = winners.with(added.of(Ranges.IN), active.get(0));
                     return each(routes.sizeOf(ShardMap.LOST) == 0 ? gone : List.of(), this::destroy)
+                            .thenCompose(any -> each(
+                                    requiredVersion > 0 && added.sizeOf(Ranges.IN) > 0
+                                            ? active.subList(0, 1)
+                                            : List.of(),
+                                    this::requireVersion))
                             .thenCompose(any -> each(groups, id -> resolve(id, resolution.apply(id))))
                             .thenCompose(any -> calls.map())
                             .thenCompose(now -> now.number != map.number
@@ -189,6 +194,13 @@ record Reconciliation(NodeHost host, ShardCalls calls) {
                                         finish(next, active, groups);
                                     }));
                 });
+    }
+
+    /** Keys that start empty have no source from which a move would pass on the version. */
+    private CompletableFuture<Long> requireVersion(long group) {
+        return host.groups()
+                .requireVersion(group, requiredVersion, calls.timeout())
+                .thenApply(any -> group);
     }
 
     private CompletableFuture<Long> destroy(long group) {

@@ -9,6 +9,7 @@ import io.flotilla.server.ServerSettings;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -50,12 +51,18 @@ public final class ShardServer implements ServerExtension {
     }
 
     @Override
+    public Map<Long, String> systemGroups() {
+        return Map.of(Shards.MAP_GROUP, "shard-map");
+    }
+
+    @Override
     public ClientAccess access(ClientAccess server) {
         return service.access(server, keys);
     }
 
     @Override
     public void start(ClusterServer server) {
+        service.setRequiredVersion(server::requiredVersion);
         service.attach(server.host());
         createMapWhenReady(server);
     }
@@ -63,6 +70,11 @@ public final class ShardServer implements ServerExtension {
     @Override
     public List<String> problems() {
         return service.problems();
+    }
+
+    @Override
+    public void onRecovery(List<String> survivors, Duration timeout) {
+        await(service.nameSurvivors(survivors, timeout));
     }
 
     @Override

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,7 @@ public final class ShardService implements AutoCloseable {
     private final StateMachineFactory factory;
     private volatile @Nullable NodeHost host;
     private volatile boolean closed;
+    private volatile IntSupplier requiredVersion = () -> 0;
 
     /**
      * @param machines makes one for each replica, on any thread
@@ -162,6 +164,30 @@ public final class ShardService implements AutoCloseable {
         return map.lost().isEmpty() ? List.of() : List.of("the shards have lost keys; see flotilla shards");
     }
 
+    /** Names the survivors if the registry's last repair still needs them. Does not wait for the reconciliation. */
+    CompletableFuture<?> nameSurvivors(List<String> survivors, Duration timeout) {
+        return registry(timeout)
+                .repairs()
+                .thenCombine(
+                        calls(timeout).map(),
+                        (repairs, map) -> repairs == map.reconciledRegistryRepairs
+                                || map.survivors.equals(new Survivors(repairs, survivors)))
+                .thenCompose(named -> named
+                        ? CompletableFuture.completedFuture(true)
+                        : Shards.of(host(), scheduler)
+                                .confirmSurvivors(survivors, timeout)
+                                .thenApply(status -> true))
+                .exceptionallyCompose(failure -> ShardCalls.cause(failure) instanceof FlotillaException known
+                                && known.outcome() == Outcome.APPLIED
+                        ? CompletableFuture.completedFuture(true)
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    /** Sets the source of the application version that a group must require before it gets its first keys. */
+    void setRequiredVersion(IntSupplier version) {
+        requiredVersion = version;
+    }
+
     void attach(NodeHost openHost) {
         Tombstones.serve(Objects.requireNonNull(openHost, "host"));
         RouteSurvey.serve(openHost, scheduler);
@@ -202,7 +228,7 @@ public final class ShardService implements AutoCloseable {
             @Override
             public CompletableFuture<Long> get() {
                 NodeHost open = host();
-                driver = driver == null ? new MapDriver(open, limits, scheduler, firstGroups) : driver;
+                driver = driver == null ? new MapDriver(open, limits, scheduler, firstGroups, requiredVersion) : driver;
                 return driver.round();
             }
         };

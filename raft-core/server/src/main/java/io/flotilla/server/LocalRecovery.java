@@ -1,0 +1,141 @@
+package io.flotilla.server;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.GroupState;
+import io.flotilla.NodeHost;
+import io.flotilla.RecordedReplica;
+import io.flotilla.RepairPlan;
+import io.flotilla.StoppedHost;
+import io.flotilla.placement.Placement;
+import io.flotilla.server.ServerRecord.LogEnd;
+import io.flotilla.server.ServerRecord.Recovery;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries out this server's stored part of a {@link RecoveryPlan}. No log changes before the server starts, so until
+ * then a new plan has the same choices. Every step can be repeated after a crash. Methods block.
+ */
+record LocalRecovery(NodeHost host, ServerIdentity identity) {
+    private static final Logger LOG = LoggerFactory.getLogger(LocalRecovery.class);
+    private static final Duration ASK = Duration.ofSeconds(2);
+    private static final int GROUPS_AT_ONCE = 1_024;
+
+    /** Repairs the chosen replicas, and returns the record without them. */
+    static ServerRecord repair(StoppedHost stopped, ServerRecord record) {
+        Recovery part = record.recovery();
+        if (part == null) {
+            return record;
+        }
+        List<RepairPlan> due = new ArrayList<>();
+        Map<Long, LogEnd> discards = new TreeMap<>();
+        for (RepairPlan log : stopped.plans()) {
+            LogEnd planned = part.repairs().get(log.groupId());
+            if (planned != null && !isAlone(log)) {
+                if (!planned.equals(LogEnd.of(log))) {
+                    throw new FlotillaException.BadDirectory(
+                            "the log of group " + log.groupId()
+                                    + " has changed since flotilla recover; stop all survivors, and inspect and recover them again",
+                            null);
+                }
+                due.add(log);
+            }
+            // A copy that the operator has since repaired is no longer the one that the plan gave up.
+            if (LogEnd.of(log).equals(part.discards().get(log.groupId()))) {
+                discards.put(log.groupId(), LogEnd.of(log));
+            }
+        }
+        due.forEach(stopped::repair);
+        LOG.info(
+                "recovery to cluster {}: repaired {} groups; {} copies wait to be replaced",
+                record.cluster(),
+                due.size(),
+                discards.size());
+        return record.withRecovery(new Recovery(Map.of(), discards, part.survivors(), part.metadataRepairs()));
+    }
+
+    static boolean isAlone(RepairPlan log) {
+        return log.before().members().keySet().equals(Set.of(log.replicaId()));
+    }
+
+    /**
+     * Deletes each superseded copy whose group has a leader. That leader has the chosen log, because this server reaches
+     * only servers with the same plan, on which all other copies are stopped.
+     */
+    void discardSuperseded() {
+        Recovery part = identity.record().recovery();
+        if (part == null || part.discards().isEmpty()) {
+            return;
+        }
+        Map<Long, LogEnd> rest = new ConcurrentSkipListMap<>(part.discards());
+        rest.keySet()
+                .retainAll(host.groups().recorded().stream()
+                        .filter(replica -> identity.record().isSuperseded(replica.groupId(), replica.replicaId()))
+                        .map(RecordedReplica::groupId)
+                        .collect(Collectors.toSet()));
+        Queue<CompletableFuture<?>> running = new ArrayDeque<>();
+        for (long group : List.copyOf(rest.keySet())) {
+            if (running.size() == GROUPS_AT_ONCE) {
+                Await.get(running.remove());
+            }
+            running.add(discardIfReplaced(group).thenAccept(gone -> {
+                if (gone) {
+                    rest.remove(group);
+                }
+            }));
+        }
+        running.forEach(Await::get);
+        store(new Recovery(part.repairs(), rest, part.survivors(), part.metadataRepairs()));
+    }
+
+    /** Passes on the survivors once. They hold only for the plan's repair of the metadata group, not for a later one. */
+    void announceSurvivors(Consumer<List<String>> extensions) {
+        Recovery part = identity.record().recovery();
+        if (part != null && !part.survivors().isEmpty()) {
+            if (Await.get(host.groups().findLeader(Placement.METADATA_GROUP, ASK))
+                            .repairCount()
+                    <= part.metadataRepairs()) {
+                extensions.accept(part.survivors());
+            }
+            store(new Recovery(part.repairs(), part.discards(), List.of(), part.metadataRepairs()));
+        }
+    }
+
+    /** What the recovery waits for; empty for nothing. Does not block. */
+    List<String> problems() {
+        Recovery part = identity.record().recovery();
+        return part == null || part.discards().isEmpty()
+                ? List.of()
+                : List.of(
+                        part.discards().size() + " copies stay stopped until their repaired groups answer; run flotilla"
+                                + " recover on all survivors, and start them. If one is lost, inspect and recover the others again");
+    }
+
+    private CompletableFuture<Boolean> discardIfReplaced(long group) {
+        return host.groups()
+                .findLeader(group, ASK)
+                .thenApply(leader -> true)
+                .exceptionallyCompose(
+                        silent -> host.groups().state(group, ASK).thenApply(state -> state == GroupState.DESTROYED))
+                .thenCompose(replaced -> replaced
+                        ? host.groups().deleteReplica(group).thenApply(any -> true)
+                        : CompletableFuture.completedFuture(false))
+                .exceptionally(later -> false);
+    }
+
+    private void store(Recovery rest) {
+        identity.update(record -> record.withRecovery(rest));
+    }
+}

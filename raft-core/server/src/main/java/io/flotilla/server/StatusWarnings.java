@@ -1,0 +1,69 @@
+package io.flotilla.server;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** Finds the {@link ClusterStatus#warnings} in the servers' answers. */
+final class StatusWarnings {
+    private StatusWarnings() {}
+
+    static List<String> of(SortedMap<String, Hello> answers, List<ClusterStatus.Server> servers, int requiredVersion) {
+        SortedMap<String, Hello.Details> details = new TreeMap<>();
+        SortedMap<String, List<String>> members = new TreeMap<>();
+        answers.forEach((id, hello) -> {
+            if (hello.details() != null) {
+                details.put(id, hello.details());
+            }
+            if (!hello.initialMembers().isEmpty()) {
+                members.put(id, hello.initialMembers());
+            } // seeds alone can join
+        });
+        Set<String> warnings = new LinkedHashSet<>();
+        details.values().forEach(each -> warnings.addAll(each.refusals()));
+        difference("initial.members", members, ids -> ids).ifPresent(warnings::add);
+        difference("replicas", details, Hello.Details::replicas).ifPresent(warnings::add);
+        difference("bootstrap", details, each -> each.manual() ? "manual" : "auto")
+                .ifPresent(warnings::add);
+        List<String> automatic = servers.stream()
+                .filter(each -> !ServerSettings.isLoopback(each.address()))
+                .map(ClusterStatus.Server::id)
+                .filter(id -> details.containsKey(id) && !details.get(id).manual())
+                .toList();
+        if (!automatic.isEmpty()) {
+            warnings.add(
+                    "bootstrap is auto on " + automatic + ", so initial members that start without their disks create"
+                            + " a second, empty cluster; set bootstrap = manual");
+        }
+        // A server that is not ready may not have read the required version.
+        int lowest = servers.stream()
+                .mapToInt(each -> each.report().ready() ? each.report().applicationVersion() : 0)
+                .min()
+                .orElse(0);
+        if (requiredVersion == 0 && lowest > 0) {
+            warnings.add(
+                    "all servers have application version " + lowest + " or later, but the cluster requires none, so"
+                            + " commands see version 0; run flotilla require-version " + lowest);
+        }
+        return List.copyOf(warnings);
+    }
+
+    private static <T> Optional<String> difference(String setting, Map<String, T> byServer, Function<T, Object> value) {
+        Map<Object, List<String>> byValue = new LinkedHashMap<>();
+        byServer.forEach((id, each) -> byValue.computeIfAbsent(value.apply(each), any -> new ArrayList<>())
+                .add(id));
+        return byValue.size() < 2
+                ? Optional.empty()
+                : Optional.of(byValue.entrySet().stream()
+                        .map(each -> each.getKey() + " on " + String.join(", ", each.getValue()))
+                        .collect(Collectors.joining(", but ", setting + " is ", "; give all servers the same")));
+    }
+}

@@ -1,0 +1,291 @@
+package io.flotilla.server;
+
+import static io.flotilla.server.ServerStartTest.awaitProblem;
+import static io.flotilla.server.TestCluster.GROUPS;
+import static io.flotilla.server.TestCluster.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.flotilla.ClusterClient;
+import io.flotilla.ClusterId;
+import io.flotilla.FlotillaException;
+import io.flotilla.server.ServerSettings.BootstrapMode;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/** Makes mistakes on a cluster of five real servers under load, and then corrects each as the manual says. */
+final class ErringOperator implements AutoCloseable {
+    private static final List<String> INITIAL = List.of("a", "b", "c");
+    private static final List<String> ALL = List.of("a", "b", "c", "d", "e");
+    private static final Duration SHORT = Duration.ofSeconds(2);
+
+    private final Path root;
+    private final Random random;
+    private final TestCluster cluster;
+    private final AcknowledgedCounts counts = new AcknowledgedCounts();
+    private final ScheduledExecutorService load = Executors.newSingleThreadScheduledExecutor();
+
+    ErringOperator(Path root, Random random) {
+        this.root = root;
+        this.random = random;
+        this.cluster = new TestCluster(root, "orders", "a", "b", "c");
+        ALL.forEach(cluster::address);
+    }
+
+    /** Each begins and ends with a settled cluster. */
+    Map<String, Runnable> mistakes() {
+        return new TreeMap<>(Map.of(
+                "initial members start unmounted", () -> startUnmounted(BootstrapMode.MANUAL),
+                "one server runs unmounted", this::runUnmounted,
+                "leftover disk", this::mountLeftover,
+                "removed name", this::removeAndReadmit,
+                "quorum loss", this::loseQuorum));
+    }
+
+    /** Bootstraps with a differing setting, an interruption and a repeated request. */
+    void bootstrap() {
+        cluster.bootstrap = BootstrapMode.MANUAL;
+        List<String> order = shuffled(INITIAL);
+        String odd = order.get(0);
+        cluster.start(cluster.settings(odd).replicas(1).build());
+        start(order.subList(1, 3));
+        awaitProblem(cluster.server(odd), "replicas is 1 here");
+        assertThatThrownBy(() -> cluster.admin().init(Duration.ofMillis(1))).isInstanceOf(FlotillaException.class);
+        restart(List.of(odd));
+        awaitProblem(cluster.server("a"), "flotilla init");
+        cluster.admin().init(TIMEOUT);
+        restart(shuffled(INITIAL).subList(0, 1 + random.nextInt(3)));
+        start(List.of("d", "e"));
+        assertThat(cluster.admin().init(TIMEOUT)).isFalse();
+        settle();
+        var unused =
+                load.scheduleWithFixedDelay(() -> incrementAll(cluster.client(), SHORT), 0, 50, TimeUnit.MILLISECONDS);
+    }
+
+    /** Waits until all five serve, and checks the invariant with the client that has run all along. */
+    void settle() {
+        cluster.awaitStatus(status -> status.servers().size() == ALL.size()
+                && status.isHealthy()
+                && status.moving() + status.plannedMoves() == 0
+                && status.systemGroups().stream()
+                        .allMatch(each -> each.group().replicas().size() == ALL.size()));
+        await().atMost(TIMEOUT).until(() -> incrementAll(cluster.client(), SHORT));
+        counts.check();
+        assertThat(ALL)
+                .allSatisfy(id -> assertThat(cluster.server(id).clusterId())
+                        .isPresent()
+                        .isEqualTo(cluster.client().clusterId()));
+    }
+
+    /** After an outage, the initial members come up first, without their disks. */
+    void startUnmounted(BootstrapMode mode) {
+        cluster.stopAtOnce(ALL);
+        INITIAL.forEach(this::unmount);
+        cluster.bootstrap = mode;
+        start(INITIAL);
+        await().atMost(TIMEOUT)
+                .until(
+                        () -> cluster.server("a").health(),
+                        health -> health.ready() || health.problems().toString().contains("flotilla init"));
+        tryNewClient(INITIAL);
+        for (String id : shuffled(ALL)) {
+            if (INITIAL.contains(id)) {
+                mount(id);
+            }
+            cluster.start(id);
+        }
+    }
+
+    /** The cluster replaces the server's replicas, and then the disk with the former ones returns. */
+    private void runUnmounted() {
+        String id = shuffled(ALL).get(0);
+        cluster.stop(id);
+        unmount(id);
+        cluster.start(id);
+        tryNewClient(List.of(id));
+        if (random.nextBoolean()) {
+            settle();
+        }
+        mount(id);
+        cluster.start(id);
+    }
+
+    /** A server gets the disk of an earlier installation with the same names. */
+    private void mountLeftover() {
+        List<String> order = shuffled(ALL);
+        String id = order.get(0);
+        Path leftover;
+        try (TestCluster earlier = new TestCluster(root.resolve("earlier"), "orders", id, order.get(1))) {
+            earlier.startReady(id, order.get(1)).write(1);
+            leftover = earlier.directory(id);
+        }
+        cluster.stop(id);
+        unmount(id);
+        move(leftover, cluster.directory(id));
+        ClusterId foreign = cluster.start(id).clusterId().orElseThrow();
+        cluster.awaitStatus(
+                status -> status.warnings().toString().contains("server " + id + " belongs to cluster " + foreign));
+        await().atMost(TIMEOUT).until(() -> incrementAll(cluster.client(), SHORT));
+        assertThat(cluster.server(id).health().live()).isTrue();
+        mount(id);
+        cluster.start(id);
+    }
+
+    private void removeAndReadmit() {
+        String id = shuffled(ALL).get(0);
+        if (random.nextBoolean()) {
+            cluster.wipe(id);
+        }
+        for (int i = 0; i < 2; i++) {
+            assertThat(cluster.admin().remove(id, false, TIMEOUT, line -> {})).isEmpty();
+        }
+        cluster.wipe(id);
+        awaitProblem(cluster.start(id), "flotilla readmit " + id);
+        cluster.admin().readmit(id, TIMEOUT);
+        assertThat(cluster.admin().readmit(id, TIMEOUT)).isFalse();
+    }
+
+    /** Three disks are given up, the recovery goes wrong once, and then one of those disks returns. */
+    private void loseQuorum() {
+        List<String> survivors = survivorsWithAllGroups();
+        List<String> lost =
+                shuffled(ALL).stream().filter(id -> !survivors.contains(id)).toList();
+        Map<Long, Long> replicated = counts.highest();
+        replicated
+                .keySet()
+                .forEach(group -> await().atMost(TIMEOUT)
+                        .until(() ->
+                                cluster.admin().check(group, TIMEOUT).failures().isEmpty()));
+        cluster.stopAtOnce(lost);
+        String returning = lost.get(0);
+        List<String> wiped = lost.subList(1, lost.size());
+        wiped.forEach(cluster::wipe);
+        start(wiped); // as a supervisor does
+        tryNewClient(wiped);
+        cluster.stopAtOnce(survivors);
+
+        String first = survivors.get(0);
+        List<Inspection> files = cluster.inspect(survivors);
+        List<Inspection> early = random.nextBoolean() ? files : files.subList(0, 1);
+        recover(first, early, replicated);
+        if (early.size() == 1) {
+            assertThatThrownBy(() -> recover(first, files, replicated)).hasMessageContaining("has changed since");
+        } else if (random.nextBoolean()) {
+            start(survivors); // the second has no plan
+            tryNewClient(survivors);
+            cluster.stopAtOnce(wiped);
+            cluster.stopAtOnce(survivors);
+
+            recoverAll(Stream.concat(survivors.stream(), wiped.stream()).toList(), replicated);
+            returnFenced(returning);
+            return;
+        }
+        recoverAll(survivors, replicated);
+        returnFenced(returning);
+    }
+
+    private void recoverAll(List<String> stopped, Map<Long, Long> replicated) {
+        List<Inspection> files = cluster.inspect(stopped).stream()
+                .filter(each -> !each.cluster().isEmpty())
+                .toList();
+        for (Inspection each : shuffled(files)) {
+            recover(each.server(), shuffled(files), replicated);
+            recover(each.server(), shuffled(files), replicated);
+        }
+        start(stopped);
+        restart(shuffled(stopped).subList(0, 1));
+    }
+
+    private void returnFenced(String id) {
+        await().atMost(TIMEOUT).until(() -> incrementAll(cluster.client(), SHORT));
+        cluster.start(id);
+        cluster.awaitStatus(
+                status -> status.warnings().toString().contains("server " + id + " has data from before the recovery"));
+        tryNewClient(ALL);
+        cluster.wipe(id);
+        cluster.start(id);
+    }
+
+    private void recover(String id, List<Inspection> files, Map<Long, Long> replicated) {
+        counts.onForced(StoppedServer.recover(cluster.settings(id).build(), files), replicated);
+    }
+
+    /** Each group rules out one of the ten pairs. */
+    private List<String> survivorsWithAllGroups() {
+        List<GroupStatus> groups = cluster.admin().groups(TIMEOUT);
+        return Stream.generate(() -> shuffled(ALL).subList(0, 2))
+                .limit(1_000)
+                .filter(pair -> groups.stream()
+                        .allMatch(group -> group.replicas().stream().anyMatch(each -> pair.contains(each.server()))))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private void tryNewClient(List<String> seeds) {
+        try (ClusterClient client = cluster.connect(seeds)) {
+            incrementAll(client, SHORT);
+        }
+        counts.check();
+    }
+
+    private boolean incrementAll(ClusterClient client, Duration timeout) {
+        List<CompletableFuture<Boolean>> calls = LongStream.rangeClosed(1, GROUPS)
+                .mapToObj(group -> counts.increment(client, group, timeout))
+                .toList();
+        return calls.stream().filter(CompletableFuture::join).count() == GROUPS;
+    }
+
+    private void start(List<String> ids) {
+        shuffled(ids).forEach(cluster::start);
+    }
+
+    private void restart(List<String> ids) {
+        cluster.stopAtOnce(ids);
+        start(ids);
+    }
+
+    private void unmount(String id) {
+        move(cluster.directory(id), root.resolve("volume-" + id));
+    }
+
+    private void mount(String id) {
+        cluster.wipe(id);
+        move(root.resolve("volume-" + id), cluster.directory(id));
+    }
+
+    private static void move(Path from, Path to) {
+        try {
+            Files.move(from, to);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private <T> List<T> shuffled(List<T> items) {
+        List<T> copy = new ArrayList<>(items);
+        Collections.shuffle(copy, random);
+        return copy;
+    }
+
+    @Override
+    public void close() {
+        load.shutdownNow();
+        cluster.close();
+    }
+}
