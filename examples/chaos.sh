@@ -14,7 +14,7 @@
 # tool flotilla adds and removes servers, replaces a wiped disk, restarts all in turn, resizes, backs up during a resize,
 # and restores onto another number of servers. A server is killed during each operation, and each runs at least once. A
 # restore must have every write that was acknowledged before its backup began. --operations=A,B selects among
-# add_and_remove, replace_dead, wipe, rolling_restart, resize and backup_and_restore. It takes neither --coordination nor
+# add_and_remove, replace_dead, wipe, rolling_restart, resize, lose_majority and backup_and_restore. It takes neither --coordination nor
 # the three options that slow things down.
 # The last line is JSON: "good" is the verdict. On failure, "wrong" gives the reason and "kept" the directory with the
 # nodes' data, their logs and the history.

@@ -24,6 +24,7 @@ public final class KillDuringOperation implements Fault<ServiceCluster> {
         WIPE(4_000),
         ROLLING_RESTART(8_000),
         RESIZE(4_000),
+        LOSE_MAJORITY(8_000),
         BACKUP_AND_RESTORE(1_500);
 
         /** The latest time of the kill. It is about the duration of the operation, or of the backup alone. */
@@ -120,6 +121,15 @@ public final class KillDuringOperation implements Fault<ServiceCluster> {
                 yield new Plan(added.id() + " for " + chosen.id(), () -> operator.replaceDead(added, chosen));
             }
             case WIPE -> new Plan(chosen.id(), () -> operator.wipe(chosen));
+            case LOSE_MAJORITY -> {
+                ServerProcess second = pick(
+                        cluster.members().stream()
+                                .filter(each -> !each.equals(chosen))
+                                .toList(),
+                        random);
+                yield new Plan(
+                        chosen.id() + " and " + second.id(), () -> operator.loseAndRecover(List.of(chosen, second)));
+            }
             case ROLLING_RESTART -> new Plan("all servers", operator::restartAll);
             case RESIZE -> {
                 int more = 5 + random.nextInt(4);

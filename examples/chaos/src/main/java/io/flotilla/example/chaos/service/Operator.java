@@ -1,6 +1,11 @@
 package io.flotilla.example.chaos.service;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.Lock;
+import java.util.stream.Stream;
 
 /** The procedures that change servers and shards. Each blocks until it is done, and throws if it fails. */
 record Operator(ServiceCluster cluster) {
@@ -25,6 +30,48 @@ record Operator(ServiceCluster cluster) {
         server.loseDisk();
         cluster.writeSettings(server);
         start(server);
+    }
+
+    /**
+     * Loses the disks of a majority of some groups, and recovers the other servers. The load pauses until they have every
+     * write, so that the history must stay linearizable although a repair may lose writes.
+     */
+    void loseAndRecover(List<ServerProcess> lost) throws IOException, InterruptedException {
+        List<ServerProcess> survivors =
+                cluster.members().stream().filter(each -> !lost.contains(each)).toList();
+        Lock pause = cluster.calls().writeLock();
+        pause.lock();
+        try {
+            Tool.repeat(() -> cluster.tool().run("check", Tool.TIMEOUT), Tool.PROBLEM);
+            for (ServerProcess server : lost) {
+                server.loseDisk();
+            }
+        } finally {
+            pause.unlock();
+        }
+        List<String> recover = new ArrayList<>(List.of("recover", "--force"));
+        for (ServerProcess server : survivors) {
+            server.stop();
+        }
+        for (ServerProcess server : lost) {
+            cluster.writeSettings(server);
+            server.start();
+        }
+        for (ServerProcess server : survivors) {
+            Tool.Exit inspected = cluster.tool().run("inspect", "--json", "--settings=" + server.settingsFile());
+            inspected.requireSuccess();
+            String json = inspected.output().substring(inspected.output().indexOf("\n{"));
+            recover.add(Files.writeString(cluster.directory().resolve(server.id() + ".json"), json)
+                    .toString());
+        }
+        for (ServerProcess server : survivors) {
+            cluster.tool()
+                    .run(Stream.concat(recover.stream(), Stream.of("--settings=" + server.settingsFile()))
+                            .toArray(String[]::new))
+                    .requireSuccess();
+            server.start();
+        }
+        cluster.awaitReady();
     }
 
     void restartAll() throws IOException, InterruptedException {

@@ -8,15 +8,17 @@ import io.flotilla.history.EventType;
 import io.flotilla.history.Function;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
 
 /** Records calls of the document store. A failure's outcome joins the history, so the checker also tests it. */
-record ServiceClient(long process, DocumentStore store, Recorder recorder) implements Client {
+record ServiceClient(long process, DocumentStore store, Recorder recorder, Lock unpaused) implements Client {
     @Override
     public EventType run(int endpoint, Function function, String key, @Nullable String value) {
         recorder.record(process, EventType.INVOKE, function, key, value);
         EventType type = EventType.OK;
         String result = value;
+        unpaused.lock();
         try {
             switch (function) {
                 case READ -> result = store.get(key);
@@ -28,6 +30,8 @@ record ServiceClient(long process, DocumentStore store, Recorder recorder) imple
             boolean notApplied =
                     e.getCause() instanceof FlotillaException known && known.outcome() == Outcome.NOT_APPLIED;
             type = notApplied ? EventType.FAIL : EventType.INFO;
+        } finally {
+            unpaused.unlock();
         }
         recorder.record(process, type, function, key, result);
         return type;

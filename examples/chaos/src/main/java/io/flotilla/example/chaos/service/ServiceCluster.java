@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +29,7 @@ public final class ServiceCluster implements Cluster {
     private final String deployment;
     private final Path directory;
     private final Tool tool;
+    private final ReadWriteLock calls = new ReentrantReadWriteLock(true);
     private final List<ServerProcess> initial;
     /** The servers that have been created and not removed. */
     private final List<ServerProcess> members = new CopyOnWriteArrayList<>();
@@ -52,6 +55,10 @@ public final class ServiceCluster implements Cluster {
     @Override
     public void start() throws IOException {
         configure(initial);
+        for (ServerProcess server : initial) {
+            server.start();
+        }
+        Tool.repeat(() -> tool.run("init"));
         launch();
     }
 
@@ -78,7 +85,7 @@ public final class ServiceCluster implements Cluster {
 
     @Override
     public Client client(long process, Recorder recorder) {
-        return new ServiceClient(process, store(), recorder);
+        return new ServiceClient(process, store(), recorder, calls.readLock());
     }
 
     @Override
@@ -110,6 +117,11 @@ public final class ServiceCluster implements Cluster {
         if (!keep) {
             Directories.removeOrWarn(directory);
         }
+    }
+
+    /** Each call of the load holds the read lock. */
+    ReadWriteLock calls() {
+        return calls;
     }
 
     Tool tool() {
@@ -173,6 +185,7 @@ public final class ServiceCluster implements Cluster {
                 "directory = " + server.id(),
                 "listen = " + server.address(),
                 "initial.members = " + entries(initial),
+                "bootstrap = manual",
                 "tls.ca = pki/ca.pem",
                 "tls.certificate = pki/" + server.id() + ".pem",
                 "tls.key = pki/" + server.id() + ".key",
