@@ -56,7 +56,7 @@ final class FirstGroups {
                 id -> host.groups()
                         .create(id, CREATE)
                         .thenCompose(created -> version == 0
-                                ? CompletableFuture.completedFuture(created)
+                                ? CompletableFuture.completedFuture(null)
                                 : host.groups().requireVersion(id, version, CREATE)));
         // Release 0.7 creates the destroyed groups of a backup in order to destroy them, and may have been interrupted.
         inBatches(

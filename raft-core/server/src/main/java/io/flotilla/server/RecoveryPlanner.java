@@ -18,7 +18,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -64,7 +63,7 @@ final class RecoveryPlanner {
                 .toList();
         ClusterId newest = requireOneCluster(survivors);
         SortedMap<Long, List<Copy>> copies = new TreeMap<>();
-        SortedSet<String> lost = new TreeSet<>();
+        Set<String> lost = new TreeSet<>();
         for (Inspection each : survivors) {
             for (Replica log : each.replicas()) {
                 copies.computeIfAbsent(log.group(), id -> new ArrayList<>())
