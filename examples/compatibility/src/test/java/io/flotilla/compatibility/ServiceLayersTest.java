@@ -19,7 +19,7 @@ class ServiceLayersTest {
 
     @Test
     void cyclesInTheServerDoNotGrow() {
-        assertThat(moduleOf(ClusterServer.class).inCycles()).hasSizeBetween(2, 13);
+        assertThat(moduleOf(ClusterServer.class).inCycles()).hasSizeBetween(2, 7);
     }
 
     @Test

@@ -172,11 +172,9 @@ final class AdminServer {
         if (!Await.get(ServiceState.read(host, timeout)).complete()) {
             throw new FlotillaException.Busy("the cluster has not created its first groups");
         }
-        List<String> tokens = server.extensions().stream()
-                .map(extension -> extension.beginBackup(timeout))
-                .toList();
+        List<String> tokens = server.extensions().beginBackup(timeout);
         SortedMap<Long, GroupState> groups = Await.get(host.groups().listAll(timeout));
-        groups.remove(ClusterServer.SERVER_GROUP);
+        groups.remove(ReservedGroups.SERVERS);
         List<Long> live = new ArrayList<>();
         List<Long> destroyed = new ArrayList<>();
         groups.forEach((id, state) ->
@@ -188,23 +186,12 @@ final class AdminServer {
     }
 
     private AdminCall.Done continueBackup(List<String> tokens, Duration timeout) {
-        for (int i = 0; i < Math.min(tokens.size(), server.extensions().size()); i++) {
-            server.extensions().get(i).continueBackup(tokens.get(i), timeout);
-        }
+        server.extensions().continueBackup(tokens, timeout);
         return new AdminCall.Done();
     }
 
     private AdminCall.Finished finishBackup(List<String> tokens, Duration timeout) {
-        if (tokens.size() != server.extensions().size()) {
-            throw new FlotillaException.InvalidRequest("the servers have different extensions; give all the same");
-        }
-        for (int i = 0; i < tokens.size(); i++) {
-            try {
-                server.extensions().get(i).finishBackup(tokens.get(i), timeout);
-            } catch (RuntimeException e) { // as an error that the caller does not retry
-                throw new FlotillaException.InvalidRequest("the backup is not valid: " + e.getMessage(), e);
-            }
-        }
+        server.extensions().finishBackup(tokens, timeout);
         return new AdminCall.Finished(
                 Await.get(ServiceState.read(host, timeout)).requiredVersion());
     }

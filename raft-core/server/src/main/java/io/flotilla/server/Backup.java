@@ -135,7 +135,7 @@ public record Backup(
         }
         Set<Long> ids = new HashSet<>(backup.destroyedGroups);
         for (Group group : backup.groups) {
-            if (!fileOf(group.id).equals(group.file) || !ids.add(group.id) || ClusterServer.isReserved(group.id)) {
+            if (!fileOf(group.id).equals(group.file) || !ids.add(group.id) || ReservedGroups.contains(group.id)) {
                 throw bad(directory, "group " + group.id + " is listed twice, or with the file " + group.file, null);
             }
         }

@@ -8,7 +8,6 @@ import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
 import io.flotilla.ReplicaResolver;
 import io.flotilla.config.NodeHostConfig;
-import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.server.ServerRecord.Origin;
 import io.flotilla.statemachine.StateMachineFactory;
@@ -43,7 +42,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClusterServer implements AutoCloseable {
     /** The id of the group in which the servers keep their own state. It is closed to clients. */
-    public static final long SERVER_GROUP = Long.MAX_VALUE - 2;
+    public static final long SERVER_GROUP = ReservedGroups.SERVERS;
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterServer.class);
     private static final Duration DRAIN_ROUND = Duration.ofSeconds(2);
@@ -84,7 +83,7 @@ public final class ClusterServer implements AutoCloseable {
 
     /** Whether this is the id of the metadata group or the {@link #SERVER_GROUP}. */
     public static boolean isReserved(long groupId) {
-        return groupId == SERVER_GROUP || groupId == Placement.METADATA_GROUP;
+        return ReservedGroups.contains(groupId);
     }
 
     /** The host, for calls to the groups. The server closes it. */
@@ -202,9 +201,9 @@ public final class ClusterServer implements AutoCloseable {
         }
     }
 
-    private synchronized void start() {
+    private synchronized void start(List<ServerExtension> extensions) {
         admin.register();
-        for (ServerExtension extension : parts.extensions()) {
+        for (ServerExtension extension : extensions) {
             extension.start(this);
             started.add(extension);
         }
@@ -318,7 +317,8 @@ public final class ClusterServer implements AutoCloseable {
         public ClusterServer start() {
             GsonVersion.requireSupported();
             List<ServerExtension> layers = List.copyOf(extensions);
-            ServerResolver resolver = ServerResolver.of(replicas, layers);
+            Layers together = new Extensions(layers);
+            ServerResolver resolver = ServerResolver.of(replicas, together);
             NodeHostConfig.Builder builder = settings.hostConfig();
             hostSettings.accept(builder);
             builder.resolver(resolver).placement(true).clients(fullAccess(layers));
@@ -335,8 +335,8 @@ public final class ClusterServer implements AutoCloseable {
                 }
                 long store = host.info().storeIncarnation();
                 server = new ClusterServer(
-                        new ServerParts(settings, config, host, store, identity, resolver, layers), groups);
-                server.start();
+                        new ServerParts(settings, config, host, store, identity, resolver, together), groups);
+                server.start(layers);
                 return server;
             } catch (RuntimeException | Error e) {
                 if (server != null) {

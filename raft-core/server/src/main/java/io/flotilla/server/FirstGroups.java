@@ -40,7 +40,7 @@ final class FirstGroups {
     /** Returns the state afterwards, or throws a {@link FlotillaException} that says what it waits for. */
     ServiceState create(PlacementConfig config) {
         requireTurn(config);
-        Await.get(host.groups().create(ClusterServer.SERVER_GROUP, CREATE));
+        Await.get(host.groups().create(ReservedGroups.SERVERS, CREATE));
         ServerRecord record = server.identity().record();
         boolean hasGroups = known.values().stream().anyMatch(Hello::hasGroups);
         ServerRecord.Restore restore = record.restore();

@@ -48,7 +48,7 @@ final class LocalRepairs {
     synchronized AdminCall.Rebuilds rebuild(String group) {
         List<Long> wanted = groups.recorded().stream()
                 .map(RecordedReplica::groupId)
-                .filter(id -> group.isEmpty() ? !ClusterServer.isReserved(id) : group.equals(id.toString()))
+                .filter(id -> group.isEmpty() ? !ReservedGroups.contains(id) : group.equals(id.toString()))
                 .toList();
         if (wanted.isEmpty() && !group.isEmpty() && running.stream().noneMatch(id -> group.equals(id.toString()))) {
             throw new FlotillaException.InvalidRequest("server " + server.id() + " has no replica of group " + group

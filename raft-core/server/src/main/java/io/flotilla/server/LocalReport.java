@@ -38,7 +38,7 @@ final class LocalReport {
             problems.add((health.problems().size() - MAX_PROBLEMS) + " more problems; see this server's log");
         }
         problems.addAll(server.host().warnings());
-        server.extensions().forEach(extension -> problems.addAll(problemsOf(extension)));
+        problems.addAll(server.extensions().problems());
         int required = agent.state().requiredVersion();
         return new ClusterStatus.Report(
                 health.ready(),
@@ -50,14 +50,6 @@ final class LocalReport {
                 logFreeBytes(),
                 info.state().freeBytes(),
                 problems);
-    }
-
-    private static List<String> problemsOf(ServerExtension extension) {
-        try {
-            return extension.problems().stream().limit(MAX_PROBLEMS).toList();
-        } catch (RuntimeException e) {
-            return List.of("an extension cannot report its problems: " + e);
-        }
     }
 
     private long logFreeBytes() {

@@ -27,7 +27,7 @@ record LostGroups(ServerParts server) {
     /** Blocks. */
     AdminCall.Risk abandon(long id, boolean force, Duration timeout) {
         NodeHost host = server.host();
-        if (ClusterServer.isReserved(id) || server.resolver().ownFactory(id) != null) {
+        if (ReservedGroups.contains(id) || server.resolver().ownFactory(id) != null) {
             throw new FlotillaException.InvalidRequest(
                     "group " + id + " is not a plain group; for a shard, see flotilla"
                             + " shards --accept-loss, and for a system group, restore a backup");

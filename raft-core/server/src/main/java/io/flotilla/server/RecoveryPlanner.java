@@ -76,7 +76,7 @@ final class RecoveryPlanner {
         SortedMap<Long, RecoveryPlan.Group> groups = new TreeMap<>();
         copies.forEach((id, all) -> groups.put(id, decide(id, all)));
         requireUsable("the metadata group", groups.get(Placement.METADATA_GROUP));
-        requireUsable("the servers' group", groups.get(ClusterServer.SERVER_GROUP));
+        requireUsable("the servers' group", groups.get(ReservedGroups.SERVERS));
         List<RecoveryPlan.Group> steps = List.copyOf(groups.values());
         String digest = Inspection.digestOf(
                 List.of(survivors.stream().map(Inspection::checksum).toList(), steps));

@@ -63,7 +63,7 @@ final class ServerAgent {
     /** The application groups of these replicas that do not require {@code version} yet. */
     static List<GroupInfo> below(int version, List<GroupInfo> replicas) {
         return replicas.stream()
-                .filter(group -> !ClusterServer.isReserved(group.groupId())
+                .filter(group -> !ReservedGroups.contains(group.groupId())
                         && group.replicaRole() != ReplicaRole.REMOVED
                         && group.membership().features().applicationVersion() < version)
                 .toList();
@@ -173,8 +173,7 @@ final class ServerAgent {
                 ? "this server was removed; stop it. To use its id again, give it an empty directory, and run"
                         + " flotilla readmit " + server.id()
                 : "";
-        recovery.announceSurvivors(
-                survivors -> server.extensions().forEach(each -> each.onRecovery(survivors, TIMEOUT)));
+        recovery.announceSurvivors(survivors -> server.extensions().onRecovery(survivors, TIMEOUT));
         requireVersion();
     }
 

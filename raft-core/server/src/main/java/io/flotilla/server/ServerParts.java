@@ -7,7 +7,6 @@ import io.flotilla.config.NodeHostConfig;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import java.time.Duration;
-import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +25,7 @@ record ServerParts(
         long store,
         ServerIdentity identity,
         ServerResolver resolver,
-        List<ServerExtension> extensions) {
+        Layers extensions) {
     private static final Logger LOG = LoggerFactory.getLogger(ServerParts.class);
 
     String id() {
@@ -40,9 +39,8 @@ record ServerParts(
 
     /** The names of the groups that the cluster itself depends on, by id. */
     SortedMap<Long, String> systemGroups() {
-        SortedMap<Long, String> names = new TreeMap<>();
-        extensions.forEach(extension -> names.putAll(extension.systemGroups()));
-        names.put(ClusterServer.SERVER_GROUP, "servers");
+        SortedMap<Long, String> names = new TreeMap<>(extensions.systemGroups());
+        names.put(ReservedGroups.SERVERS, "servers");
         names.put(Placement.METADATA_GROUP, "metadata");
         return names;
     }

@@ -3,18 +3,17 @@ package io.flotilla.server;
 import io.flotilla.ReplicaResolver;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.statemachine.StateMachineFactory;
-import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Adds the server's own group, and those of the extensions, to the application's resolver. */
 class ServerResolver implements ReplicaResolver {
     private final ReplicaResolver application;
-    private final List<ServerExtension> extensions;
+    private final Layers extensions;
     /** Whether the first groups are known to exist. */
     private volatile BooleanSupplier started = () -> false;
 
-    private ServerResolver(ReplicaResolver application, List<ServerExtension> extensions) {
+    private ServerResolver(ReplicaResolver application, Layers extensions) {
         this.application = application;
         this.extensions = extensions;
     }
@@ -22,7 +21,7 @@ class ServerResolver implements ReplicaResolver {
     /**
      * The host rebuilds an on-disk state only if its resolver implements {@code deleteState}, so neither may claim it.
      */
-    static ServerResolver of(ReplicaResolver application, List<ServerExtension> extensions) {
+    static ServerResolver of(ReplicaResolver application, Layers extensions) {
         if (!deletesState(application)) {
             return new ServerResolver(application, extensions);
         }
@@ -49,7 +48,7 @@ class ServerResolver implements ReplicaResolver {
 
     @Override
     public GroupConfig settings(GroupConfig defaults) {
-        return defaults.groupId() == ClusterServer.SERVER_GROUP
+        return defaults.groupId() == ReservedGroups.SERVERS
                 ? defaults.withElectionTimeoutMs(Math.max(defaults.electionTimeoutMs(), placementElectionTimeoutMs()))
                 : application.settings(defaults);
     }
@@ -64,11 +63,7 @@ class ServerResolver implements ReplicaResolver {
     }
 
     final @Nullable StateMachineFactory ownFactory(long groupId) {
-        StateMachineFactory found = groupId == ClusterServer.SERVER_GROUP ? ServiceState.FACTORY : null;
-        for (int i = 0; found == null && i < extensions.size(); i++) {
-            found = extensions.get(i).factory(groupId);
-        }
-        return found;
+        return groupId == ReservedGroups.SERVERS ? ServiceState.FACTORY : extensions.factory(groupId);
     }
 
     private static boolean deletesState(ReplicaResolver resolver) {

@@ -75,13 +75,13 @@ record ServiceState(
 
     /** A linearizable read. Fails with {@code Unavailable} while the group does not exist. */
     static CompletableFuture<ServiceState> read(NodeHost host, Duration timeout) {
-        return decoded(host.query(ClusterServer.SERVER_GROUP, new byte[0], timeout), false);
+        return decoded(host.query(ReservedGroups.SERVERS, new byte[0], timeout), false);
     }
 
     /** Merges this state into the stored one, and returns the result. */
     CompletableFuture<ServiceState> store(NodeHost host, Duration timeout) {
         return decoded(
-                host.propose(ClusterServer.SERVER_GROUP, Json.encode(this), timeout)
+                host.propose(ReservedGroups.SERVERS, Json.encode(this), timeout)
                         .thenApply(result -> Objects.requireNonNull(result.data())),
                 true);
     }

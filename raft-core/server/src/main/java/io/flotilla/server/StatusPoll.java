@@ -161,7 +161,7 @@ record StatusPoll(ServerParts server, LocalReport local) {
         List<ClusterView.Group> system = server.systemGroups().keySet().stream()
                 .flatMap(id -> Stream.ofNullable(groups.get(id)))
                 .toList();
-        groups.keySet().removeIf(ClusterServer::isReserved);
+        groups.keySet().removeIf(ReservedGroups::contains);
         return new Found(view, List.copyOf(groups.values()), system, registry);
     }
 
@@ -255,7 +255,7 @@ record StatusPoll(ServerParts server, LocalReport local) {
             if (isGone(group, config, found)) {
                 problems.add("no server has a replica of the system group " + nameOf(group)
                         + "; mount the disks that have one, or restore a backup");
-            } else if (ClusterServer.isReserved(group.groupId())
+            } else if (ReservedGroups.contains(group.groupId())
                     && GroupCondition.LOST_QUORUM.holds(group, found.view, isUp)) {
                 problems.add("the system group " + nameOf(group) + " has lost its majority with its disks; "
                         + remedy(GroupCondition.LOST_QUORUM));

@@ -133,7 +133,7 @@ class BackupTest {
         Backup taken = takeBackup();
         try (TestCluster next = new TestCluster(root, "new")) {
             ServerSettings settings = next.settings("a").build();
-            var begun = new ServerRecord.Restore(taken.id(), List.of("a"), 0, List.of());
+            var begun = new ServerRecord.Restore(taken.id(), List.of("a"), 0, List.of(), null, null);
             ServerRecord.of(settings, ServerRecord.Origin.RESTORING, begun).write(settings);
             try (StoppedHost host = StoppedHost.open(settings.hostConfig().build())) {
                 host.importSnapshot(GroupConfig.founding(1, 1, Map.of(1L, "a")), backup.resolve(Backup.fileOf(1)));

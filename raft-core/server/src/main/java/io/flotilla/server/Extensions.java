@@ -1,0 +1,81 @@
+package io.flotilla.server;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.statemachine.StateMachineFactory;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Calls the extensions of a server in their order. */
+record Extensions(List<ServerExtension> all) implements Layers {
+    private static final int MAX_LINES = 20;
+
+    @Override
+    public @Nullable StateMachineFactory factory(long groupId) {
+        return all.stream()
+                .flatMap(each -> Stream.ofNullable(each.factory(groupId)))
+                .findFirst()
+                .orElse(null);
+    }
+
+    @Override
+    public Map<Long, String> systemGroups() {
+        Map<Long, String> names = new TreeMap<>();
+        all.forEach(each -> names.putAll(each.systemGroups()));
+        return names;
+    }
+
+    @Override
+    public List<String> problems() {
+        return lines(ServerExtension::problems);
+    }
+
+    @Override
+    public void onRecovery(List<String> survivors, Duration timeout) {
+        all.forEach(each -> each.onRecovery(survivors, timeout));
+    }
+
+    @Override
+    public List<String> beginBackup(Duration timeout) {
+        return all.stream().map(each -> each.beginBackup(timeout)).toList();
+    }
+
+    @Override
+    public void continueBackup(List<String> tokens, Duration timeout) {
+        for (int i = 0; i < Math.min(tokens.size(), all.size()); i++) {
+            all.get(i).continueBackup(tokens.get(i), timeout);
+        }
+    }
+
+    @Override
+    public void finishBackup(List<String> tokens, Duration timeout) {
+        if (tokens.size() != all.size()) {
+            throw new FlotillaException.InvalidRequest("the servers have different extensions; give all the same");
+        }
+        for (int i = 0; i < tokens.size(); i++) {
+            try {
+                all.get(i).finishBackup(tokens.get(i), timeout);
+            } catch (RuntimeException e) { // as an error that the caller does not retry
+                throw new FlotillaException.InvalidRequest("the backup is not valid: " + e.getMessage(), e);
+            }
+        }
+    }
+
+    private List<String> lines(Function<ServerExtension, List<String>> question) {
+        List<String> lines = new ArrayList<>();
+        for (ServerExtension each : all) {
+            try {
+                lines.addAll(List.copyOf(
+                        question.apply(each).stream().limit(MAX_LINES).toList()));
+            } catch (RuntimeException e) {
+                lines.add("an extension cannot report its problems: " + e);
+            }
+        }
+        return lines;
+    }
+}

@@ -1,0 +1,30 @@
+package io.flotilla.server;
+
+import io.flotilla.statemachine.StateMachineFactory;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the parts of a server ask of all its extensions together. An extension depends on the whole server, so the parts
+ * see only this. Thread safe.
+ */
+interface Layers {
+    /** Null for a group of the application. */
+    @Nullable
+    StateMachineFactory factory(long groupId);
+
+    Map<Long, String> systemGroups();
+
+    List<String> problems();
+
+    void onRecovery(List<String> survivors, Duration timeout);
+
+    /** Returns one token for each extension. */
+    List<String> beginBackup(Duration timeout);
+
+    void continueBackup(List<String> tokens, Duration timeout);
+
+    void finishBackup(List<String> tokens, Duration timeout);
+}
