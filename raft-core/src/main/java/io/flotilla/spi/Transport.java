@@ -1,7 +1,9 @@
 package io.flotilla.spi;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -94,6 +96,16 @@ public interface Transport extends AutoCloseable {
      */
     default List<String> warnings() {
         return List.of();
+    }
+
+    /**
+     * Returns when this host's certificate chain or its CA expires, whichever is first; empty unless TLS uses PEM files.
+     * Thread safe; does not block.
+     *
+     * @since 0.8
+     */
+    default Optional<Instant> certificateExpiry() {
+        return Optional.empty();
     }
 
     /**

@@ -27,6 +27,7 @@ import java.util.stream.Collectors;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The validated contents of the PEM files of {@link NettyTransportConfig.TlsFiles}: the key matches the certificate,
@@ -63,12 +64,13 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
      */
     static CertificateFiles read(NettyTransportConfig.TlsFiles files, Instant now) throws TransportException {
         String ca = open("tls.ca", files.ca());
-        String certificate = open("tls.cert", files.certificate());
+        String certificate = open("the certificate file", files.certificate());
         String key = open("tls.key", files.key());
         try {
-            X509Certificate[] chain = certificates("tls.cert " + files.certificate(), certificate);
+            X509Certificate[] chain = certificates("the certificate file " + files.certificate(), certificate);
             Instant end = checkedExpiry(files.certificate(), chain, now);
-            PrivateKey secret = Pem.key(bytesOf(key));
+            PrivateKey traditional = TraditionalKeys.read(key, chain[0].getPublicKey());
+            PrivateKey secret = traditional != null ? traditional : Pem.key(bytesOf(key));
             if (!keyMatches(secret, chain[0].getPublicKey())) {
                 throw new TransportException(
                         "tls.key " + files.key() + " is not the key of the certificate in " + files.certificate()
@@ -125,6 +127,17 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
         }
     }
 
+    /** Why a peer with these authorities would refuse the chain; null if it would not. */
+    @Nullable
+    String distrust() {
+        try {
+            trustManager().checkClientTrusted(chain, chain[0].getPublicKey().getAlgorithm());
+            return null;
+        } catch (GeneralSecurityException | IOException e) {
+            return String.valueOf(e.getMessage());
+        }
+    }
+
     /** A JDK trust manager that trusts only these authorities. */
     X509ExtendedTrustManager trustManager() throws GeneralSecurityException, IOException {
         KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
@@ -145,7 +158,8 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
     static TransportException unusable(NettyTransportConfig.TlsFiles files, Exception cause) {
         return new TransportException(
                 "the TLS files " + files.ca() + ", " + files.certificate() + ", " + files.key()
-                        + " cannot be used (expected PEM, with an unencrypted PKCS#8 key): " + cause.getMessage(),
+                        + " cannot be used (expected PEM, with an unencrypted PKCS#8, PKCS#1 or SEC1 key): "
+                        + cause.getMessage(),
                 cause);
     }
 
@@ -154,7 +168,7 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
         for (X509Certificate each : chain) {
             String problem = OwnCertificate.validityProblem(each, now);
             if (problem != null) {
-                throw new TransportException("tls.cert " + file + ": " + problem, null);
+                throw new TransportException("the certificate file " + file + ": " + problem, null);
             }
             Instant end = each.getNotAfter().toInstant();
             first = end.isBefore(first) ? end : first;

@@ -19,11 +19,13 @@ import io.netty.channel.EventLoop;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -283,6 +285,11 @@ public final class NettyTransport implements Transport {
             infos.put(lane.hostId(), lane.info());
         }
         return infos;
+    }
+
+    @Override
+    public Optional<Instant> certificateExpiry() {
+        return tls == null ? Optional.empty() : tls.expiry();
     }
 
     @Override

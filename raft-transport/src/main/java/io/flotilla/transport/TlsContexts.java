@@ -7,9 +7,11 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
@@ -136,7 +138,7 @@ final class TlsContexts implements AutoCloseable {
 
     private void use(NettyTransportConfig.TlsFiles files, CertificateFiles read, String deployment)
             throws TransportException {
-        requireOwnCertificate("tls.cert " + files.certificate(), read.chain()[0], deployment);
+        requireOwnCertificate("the certificate file " + files.certificate(), read.chain()[0], deployment);
         try {
             replaceEndpoints(own.isClient() ? TlsEndpoints.ofClient(read) : TlsEndpoints.of(read));
         } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
@@ -247,7 +249,18 @@ final class TlsContexts implements AutoCloseable {
 
     /** As {@link TlsCredentials#warnings}, or the problem of the key manager. */
     List<String> warnings() {
-        return credentials == null ? Stream.ofNullable(keyProblem).toList() : credentials.warnings();
+        if (credentials == null) {
+            return Stream.ofNullable(keyProblem).toList();
+        }
+        // A client's certificate may come from a CA that only the servers trust.
+        return Stream.concat(
+                        credentials.warnings().stream(),
+                        Stream.ofNullable(own.isClient() ? null : credentials.distrust()))
+                .toList();
+    }
+
+    Optional<Instant> expiry() {
+        return Optional.ofNullable(credentials).map(TlsCredentials::expiry);
     }
 
     @Override

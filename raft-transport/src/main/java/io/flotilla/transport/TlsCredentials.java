@@ -12,6 +12,7 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +33,11 @@ public final class TlsCredentials {
     }
 
     /** The context built from the files, and the files' attributes. A change to any file reloads all of them. */
-    private record Loaded(JdkSslContext server, List<Expiry> expiries, List<Object> state) {}
+    private record Loaded(
+            JdkSslContext server,
+            List<Expiry> expiries,
+            List<Object> state,
+            @Nullable String distrust) {}
 
     private final NettyTransportConfig.TlsFiles files;
     private final Listener listener;
@@ -49,7 +54,7 @@ public final class TlsCredentials {
         this.files = files;
         this.listener = listener;
         this.time = time;
-        this.loaded = load();
+        this.loaded = load(false);
         logExpiries();
     }
 
@@ -74,9 +79,12 @@ public final class TlsCredentials {
     /** Reloads changed files and logs expiry warnings. Call it about once a minute. Blocks on disk I/O. */
     public synchronized void look() {
         List<Object> state = fileAttributes();
-        if (!state.equals(loaded.state) && !state.equals(refusedState)) {
+        if (state.equals(loaded.state)) {
+            problem = null; // the previous files are back
+            refusedState = null;
+        } else if (!state.equals(refusedState)) {
             try {
-                loaded = load();
+                loaded = load(loaded.distrust == null);
                 problem = null;
                 refusedState = null;
                 LOG.info(
@@ -106,9 +114,29 @@ public final class TlsCredentials {
         return warnings;
     }
 
-    private Loaded load() throws TransportException {
+    /** Why the certificate in use does not verify against the CA file; null if it does. */
+    @Nullable
+    String distrust() {
+        return loaded.distrust;
+    }
+
+    /** The earliest expiry in the chain and its CA. */
+    Instant expiry() {
+        return Collections.min(loaded.expiries.stream().map(Expiry::end).toList());
+    }
+
+    /** @param mustVerify false for the first files, because peers may have other authorities */
+    private Loaded load(boolean mustVerify) throws TransportException {
         List<Object> state = fileAttributes();
         CertificateFiles read = CertificateFiles.read(files, time.instant());
+        String cause = read.distrust();
+        String distrust = cause == null
+                ? null
+                : "the certificate " + files.certificate() + " does not verify against " + files.ca() + " (" + cause
+                        + "); append its intermediate certificates, or add its CA to that file";
+        if (distrust != null && mustVerify) {
+            throw new TransportException(distrust, null);
+        }
         try {
             SslContextBuilder builder = SslContextBuilder.forServer(read.key(), read.chain())
                     .keyStoreType(CertificateFiles.KEY_STORE_TYPE)
@@ -118,7 +146,7 @@ public final class TlsCredentials {
             List<Expiry> expiries = new ArrayList<>(List.of(Expiry.ofCertificate(files, read.end())));
             read.caExpiry().ifPresent(end -> expiries.add(Expiry.ofAuthority(files, end)));
             listener.accept(read);
-            return new Loaded(server, expiries, state);
+            return new Loaded(server, expiries, state, distrust);
         } catch (IOException | IllegalArgumentException e) {
             throw CertificateFiles.unusable(files, e);
         }

@@ -10,15 +10,19 @@ import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLSocket;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -63,6 +67,41 @@ class TlsRenewalTest {
             assertThat(shownBy(a)).as("files are not read for every connection").isEqualTo(first);
             laterNs.set(TimeUnit.SECONDS.toNanos(61));
             Waiting.until("the new one is shown", () -> !shownBy(a).equals(first));
+        }
+    }
+
+    @Test
+    void renewalFromAnUnknownIssuerIsRefusedUntilItsAuthorityIsAdded() throws Exception {
+        NettyTransportConfig.TlsFiles files =
+                Objects.requireNonNull(certificates.host(DEPLOYMENT, "a").tls());
+        TlsCredentials credentials = TlsCredentials.read(files);
+        var former = credentials.context();
+        Certificates other = new Certificates(directory, "other");
+        var renewed = other.issue(Certificates.proper(DEPLOYMENT, "a"));
+        Files.writeString(files.certificate(), renewed.getCertificatePEM());
+        Files.writeString(files.key(), renewed.getPrivateKeyPEM());
+        credentials.look();
+        assertThat(credentials.context()).isSameAs(former);
+        assertThat(credentials.warnings()).singleElement().asString().contains("does not verify against");
+        assertThat(TlsCredentials.read(files).distrust()).contains("does not verify against");
+
+        Files.writeString(files.ca(), Files.readString(files.ca()) + Files.readString(other.ca()));
+        credentials.look();
+        assertThat(credentials.warnings()).isEmpty();
+        assertThat(credentials.expiry())
+                .isEqualTo(renewed.getCertificate().getNotAfter().toInstant());
+    }
+
+    @Test
+    void keysInPkcs1AndSec1AreReadWithoutNetty() throws Exception {
+        for (String algorithm : List.of("RSA", "EC")) {
+            KeyPair keys = KeyPairGenerator.getInstance(algorithm).generateKeyPair();
+            byte[] inner = PrivateKeyInfo.getInstance(keys.getPrivate().getEncoded())
+                    .getPrivateKey()
+                    .getOctets();
+            String pem = "-----BEGIN %1$s PRIVATE KEY-----\n%2$s\n-----END %1$s PRIVATE KEY-----\n"
+                    .formatted(algorithm, Base64.getMimeEncoder().encodeToString(inner));
+            assertThat(TraditionalKeys.read(pem, keys.getPublic())).isEqualTo(keys.getPrivate());
         }
     }
 

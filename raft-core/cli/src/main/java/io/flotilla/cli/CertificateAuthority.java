@@ -1,22 +1,18 @@
 package io.flotilla.cli;
 
 import io.flotilla.FlotillaException;
-import io.flotilla.server.TextFile;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
+import java.security.PrivateKey;
 import java.security.SecureRandom;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
-import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -50,6 +46,9 @@ import org.jspecify.annotations.Nullable;
 public final class CertificateAuthority {
     private static final Duration VALIDITY = Duration.ofDays(365);
     private static final Duration AUTHORITY_VALIDITY = Duration.ofDays(3650);
+    /** Servers begin to warn at the same time. */
+    private static final Duration RENEW_BEFORE = Duration.ofDays(30);
+
     private static final String ROTATE =
             "create a new CA in an empty directory, and rotate as the manual's page on security says";
 
@@ -166,15 +165,19 @@ public final class CertificateAuthority {
 
     private KeyPair authority() throws IOException, GeneralSecurityException, OperatorCreationException {
         if (Files.exists(directory.resolve("ca.pem"))) {
-            X509Certificate ca = readCertificate("ca.pem");
+            PrivateKey key = readAuthorityKey();
+            // During a rotation, the file has two.
+            X509Certificate ca = authorities().stream()
+                    .filter(each -> PemFiles.matches(key, each))
+                    .findFirst()
+                    .orElseThrow(() -> new IOException(directory.resolve("ca.key")
+                            + " is not the key of a CA in ca.pem; copy that CA's key here"));
             if (!subject.equals(
                     X500Name.getInstance(ca.getSubjectX500Principal().getEncoded()))) {
                 throw new IOException(directory + " has another CA; use an empty directory");
             }
             checkAuthority(ca.getNotAfter().toInstant());
-            return new KeyPair(
-                    ca.getPublicKey(),
-                    KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(readPem("ca.key"))));
+            return new KeyPair(ca.getPublicKey(), key);
         }
         KeyPair keys = newKeys();
         sign(
@@ -196,24 +199,42 @@ public final class CertificateAuthority {
         }
     }
 
-    private void checkKept(String name, GeneralName... wanted) throws IOException, GeneralSecurityException {
-        X509Certificate kept = readCertificate(name + ".pem");
+    private void verify(String name, GeneralName... wanted) {
         String remedy = "; delete it and " + name + ".key, and run this command again";
-        if (kept.getNotAfter().toInstant().isBefore(now)) {
-            warnings.add(name + ".pem expired at " + kept.getNotAfter().toInstant() + remedy);
+        try {
+            problemsOf(name, wanted).forEach(problem -> warnings.add(name + ".pem " + problem + remedy));
+        } catch (IOException | GeneralSecurityException e) {
+            warnings.add(name + ".pem cannot be used: " + e.getMessage() + remedy);
+        }
+    }
+
+    private List<String> problemsOf(String name, GeneralName... wanted) throws IOException, GeneralSecurityException {
+        List<X509Certificate> chain = PemFiles.certificates(directory.resolve(name + ".pem"));
+        X509Certificate kept = chain.get(0);
+        List<String> problems = new ArrayList<>();
+        Instant end = kept.getNotAfter().toInstant();
+        if (end.isBefore(now.plus(RENEW_BEFORE))) {
+            problems.add((end.isBefore(now) ? "expired at " : "expires at ") + end);
+        }
+        if (!PemFiles.leadsTo(chain, authorities())) {
+            problems.add("was not issued by a CA in ca.pem");
+        }
+        if (!PemFiles.matches(PemFiles.key(directory.resolve(name + ".key")), kept)) {
+            problems.add("does not match " + name + ".key");
         }
         GeneralNames names = GeneralNames.fromExtensions(
                 new X509CertificateHolder(kept.getEncoded()).getExtensions(), Extension.subjectAlternativeName);
         List<GeneralName> present = names == null ? List.of() : List.of(names.getNames());
         if (!present.containsAll(List.of(wanted))) {
-            warnings.add(name + ".pem lacks one of the given names, or is for another deployment" + remedy);
+            problems.add("lacks one of the given names, or is for another deployment");
         }
+        return problems;
     }
 
     private void issue(String name, boolean isHost, GeneralName... names)
             throws IOException, GeneralSecurityException, OperatorCreationException {
         if (Files.exists(directory.resolve(name + ".pem"))) {
-            checkKept(name, names);
+            verify(name, names);
             return;
         }
         KeyPair keys = newKeys();
@@ -225,6 +246,7 @@ public final class CertificateAuthority {
             certificate.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names));
         }
         sign(name, keys, Objects.requireNonNull(authority), certificate);
+        verify(name, names);
     }
 
     private X509v3CertificateBuilder builder(X500Name owner, KeyPair keys, Duration validity) {
@@ -270,14 +292,16 @@ public final class CertificateAuthority {
                 + Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(bytes) + "\n-----END " + type + "-----\n";
     }
 
-    private X509Certificate readCertificate(String name) throws IOException, GeneralSecurityException {
-        return (X509Certificate)
-                CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(readPem(name)));
+    private List<X509Certificate> authorities() throws IOException, GeneralSecurityException {
+        return PemFiles.certificates(directory.resolve("ca.pem"));
     }
 
-    private byte[] readPem(String name) throws IOException {
-        return Base64.getMimeDecoder()
-                .decode(TextFile.read(directory.resolve(name)).replaceAll("-----[A-Z ]+-----", ""));
+    private PrivateKey readAuthorityKey() throws IOException {
+        try {
+            return PemFiles.key(directory.resolve("ca.key"));
+        } catch (IOException e) {
+            throw new IOException(e.getMessage() + "; copy the CA's key here, or " + ROTATE, e);
+        }
     }
 
     /** Writes a file unless it exists, and returns whether it did. Only its owner can read a secret one. */
