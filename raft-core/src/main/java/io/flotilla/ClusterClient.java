@@ -159,6 +159,11 @@ public final class ClusterClient implements GroupCaller, AutoCloseable {
         return Optional.ofNullable(client.clusterId());
     }
 
+    @Override
+    public int maxMessageBytes() {
+        return client.maxMessageBytes();
+    }
+
     /** Returns warnings about future problems, such as an expiring certificate; empty if there are none. */
     public List<String> warnings() {
         return client.warnings();

@@ -3,6 +3,7 @@ package io.flotilla;
 import io.flotilla.client.ManagedSessions;
 import io.flotilla.client.Session;
 import io.flotilla.client.SessionCommand;
+import io.flotilla.config.Limits;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
@@ -54,4 +55,13 @@ public interface GroupCaller {
 
     /** Returns the index from which to {@link #subscribe} to new commands only; see {@link Reads#nextIndex}. */
     CompletableFuture<Long> nextIndex(long groupId, Duration timeout);
+
+    /**
+     * Returns the size in bytes above which this caller refuses every command and query.
+     *
+     * @since 0.8
+     */
+    default int maxMessageBytes() {
+        return Limits.MAX_LARGE_MESSAGE_BYTES;
+    }
 }

@@ -17,9 +17,11 @@ import io.flotilla.request.Request;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
@@ -391,6 +393,21 @@ public final class NodeHost implements GroupCaller, AutoCloseable {
      */
     public List<String> warnings() {
         return host.transport.warnings();
+    }
+
+    @Override
+    public int maxMessageBytes() {
+        return host.maxMessageBytes();
+    }
+
+    /**
+     * Returns when this host's certificate chain or its CA expires, whichever is first; empty unless TLS uses PEM files.
+     * Thread safe; does not block.
+     *
+     * @since 0.8
+     */
+    public Optional<Instant> certificateExpiry() {
+        return host.transport.certificateExpiry();
     }
 
     /**

@@ -36,6 +36,17 @@ public interface ReplicaResolver {
         return false;
     }
 
+    /**
+     * Returns the election timeout in milliseconds that replaces that of every replica when it starts, including
+     * recorded ones; 0, the default, replaces none. The replica stores it. It must be more than twice the heartbeat
+     * interval.
+     *
+     * @since 0.8
+     */
+    default int electionTimeoutMs() {
+        return 0;
+    }
+
     /** Returns the settings of a new replica. Only its timeouts and limits may differ from {@code defaults}. */
     default GroupConfig settings(GroupConfig defaults) {
         return defaults;

@@ -266,7 +266,7 @@ final class WorkerServices implements ReplicaServices {
     @Override
     public void onFailure(ReplicaKey key, String reason, @Nullable Throwable cause, boolean durable) {
         String thrown = String.valueOf(cause);
-        LOG.error("{} is disabled: {}", key, reason, thrown.equals(lastTracedFailure) ? null : cause);
+        LOG.error("{} is quarantined: {}", key, reason, thrown.equals(lastTracedFailure) ? null : cause);
         lastTracedFailure = thrown;
         if (!durable) {
             return;

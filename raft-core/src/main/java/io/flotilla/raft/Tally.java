@@ -33,6 +33,8 @@ final class Tally {
         for (int i = 0; i < votes.length; i++) {
             if (votes[i] == Vote.UNKNOWN && replicas.isVoter(i)) {
                 silent.append(silent.isEmpty() ? "" : ", ").append(replicas.idAt(i));
+                String host = replicas.membership().all().getOrDefault(replicas.idAt(i), "");
+                silent.append(host.isEmpty() ? "" : " on " + host);
             }
         }
         return silent.toString();

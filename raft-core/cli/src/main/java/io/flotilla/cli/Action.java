@@ -2,6 +2,9 @@ package io.flotilla.cli;
 
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
 import io.flotilla.placement.Placement;
 import io.flotilla.server.ClusterServer;
 import io.flotilla.shards.Shards;
@@ -44,7 +47,7 @@ abstract class Action implements Callable<Integer> {
         var out = spec.commandLine().getOut();
         if (json) {
             // Gson escapes only the control characters of ASCII.
-            GSON.toJson(result)
+            GSON.toJson(withNames(GSON.toJsonTree(result)))
                     .chars()
                     .forEach(c -> out.print(
                             c >= 0x7f && Table.isControl(c) ? String.format("\\u%04x", c) : String.valueOf((char) c)));
@@ -123,6 +126,21 @@ abstract class Action implements Callable<Integer> {
         return bytes >= 1 << 30
                 ? String.format(Locale.ROOT, "%.1f GiB", bytes / (double) (1 << 30))
                 : String.format(Locale.ROOT, "%.1f MiB", bytes / (double) (1 << 20));
+    }
+
+    /** Adds the name to each object of a system group, because jq and JavaScript round the reserved ids to one number. */
+    private static JsonElement withNames(JsonElement value) {
+        if (value instanceof JsonObject object) {
+            object.asMap().values().forEach(Action::withNames);
+            if (object.get(object.has("group") ? "group" : "id") instanceof JsonPrimitive id
+                    && id.isNumber()
+                    && isSystem(id.getAsLong())) {
+                object.addProperty("name", label(id.getAsLong()));
+            }
+        } else if (value.isJsonArray()) {
+            value.getAsJsonArray().forEach(Action::withNames);
+        }
+        return value;
     }
 
     private void printLines(Collection<?> lines) {

@@ -32,12 +32,18 @@ final class CertsCommand extends Action {
 
     @Option(
             names = "--servers",
-            split = ",",
+            split = "\\s*,\\s*",
+            splitSynopsisLabel = ",",
             paramLabel = "ID=HOST",
             description = "The IP address or DNS name of each server. Repeat an id to give it several.")
     List<String> servers = new ArrayList<>();
 
-    @Option(names = "--clients", split = ",", paramLabel = "NAME", description = "The names of clients.")
+    @Option(
+            names = "--clients",
+            split = "\\s*,\\s*",
+            splitSynopsisLabel = ",",
+            paramLabel = "NAME",
+            description = "The names of clients.")
     List<String> clients = new ArrayList<>();
 
     @Override

@@ -22,7 +22,8 @@ abstract class ClusterAction extends Action {
 
     @Option(
             names = "--seeds",
-            split = ",",
+            split = "[,\\s]+",
+            splitSynopsisLabel = ",",
             paramLabel = "HOST:PORT",
             description = "One or more servers (FLOTILLA_SEEDS; default: 127.0.0.1:7001).")
     @Nullable

@@ -31,7 +31,7 @@ record Environment(Map<String, String> variables) implements CommandLine.IDefaul
     public @Nullable String defaultValue(CommandLine.Model.ArgSpec argument) {
         String variable = argument instanceof OptionSpec option ? BY_OPTION.get(option.longestName()) : null;
         String value = variable == null ? null : variables.get(variable);
-        return value == null || value.isEmpty() ? null : value;
+        return value == null || value.isBlank() ? null : value.strip();
     }
 
     /** The names of the variables that a server may read in place of its settings file. */

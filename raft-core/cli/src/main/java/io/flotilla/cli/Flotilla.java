@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
+import io.flotilla.server.ClusterServer;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -78,6 +80,9 @@ public final class Flotilla {
             description = "Show this help.")
     boolean help;
 
+    @Option(names = "--version", versionHelp = true, description = "Show the release of this tool.")
+    boolean version;
+
     private Flotilla() {}
 
     /** Runs one command, and exits with its code. */
@@ -95,6 +100,7 @@ public final class Flotilla {
     public static int run(String[] arguments, Map<String, String> environment, PrintWriter out, PrintWriter err) {
         CommandLine line = new CommandLine(new Flotilla())
                 .registerConverter(Duration.class, Flotilla::parseDuration)
+                .registerConverter(Path.class, Flotilla::parsePath)
                 .setExpandAtFiles(false)
                 .setOut(out)
                 .setErr(err)
@@ -106,6 +112,7 @@ public final class Flotilla {
                     err.println("error: " + Table.printable(String.valueOf(worded ? failure.getMessage() : failure)));
                     return exitCode(failure);
                 });
+        line.getCommandSpec().version("flotilla " + ClusterServer.release());
         try {
             return line.execute(arguments);
         } finally {
@@ -130,6 +137,21 @@ public final class Flotilla {
         } else {
             return known.outcome() == Outcome.NOT_APPLIED ? UNAVAILABLE : UNFINISHED;
         }
+    }
+
+    private static Path parsePath(String text) {
+        if (text.isBlank()) {
+            throw new CommandLine.TypeConversionException("the path is empty; check the variable that should name it");
+        }
+        if (text.matches("(?s)([A-Za-z][A-Za-z0-9+.-]*:/|[^/]+@[^/]+:).*")) {
+            throw new CommandLine.TypeConversionException(
+                    text
+                            + " is not a local path; use a local or mounted directory, and copy the files with your storage's tool");
+        }
+        if (text.startsWith("~/")) {
+            throw new CommandLine.TypeConversionException("the shell has not expanded ~ in " + text + "; write $HOME");
+        }
+        return Path.of(text);
     }
 
     private static Duration parseDuration(String text) {

@@ -29,36 +29,36 @@ final class ReplicaCommands {
             description = "Compare the states of the replicas (10m for each group). Exits with 1 unless all are equal.")
     static final class Check extends ClusterAction {
         private static final long PROGRESS_NS = 1_000_000_000L;
+        private static final int PASSES = 5;
+        private static final long PASS_PAUSE_MS = 1_000;
+
+        /** The groups with a problem that may pass by itself. */
+        private final List<Long> unsettled = new ArrayList<>();
 
         @Parameters(paramLabel = "GROUP", converter = GroupArgument.class, description = "Default: all.")
         List<Long> ids = new ArrayList<>();
 
         @Override
-        int run(ClusterClient client) {
+        int run(ClusterClient client) throws InterruptedException {
             ClusterAdmin admin = ClusterAdmin.of(client);
-            SortedMap<Long, GroupStatus> known = new TreeMap<>();
-            admin.groups(SHORT).forEach(group -> known.put(group.id(), group));
-            List<Long> all = ids.isEmpty() ? List.copyOf(known.keySet()) : ids;
-            SortedMap<Long, String> problems = new TreeMap<>();
-            long shownNs = System.nanoTime();
-            for (int i = 0; i < all.size(); i++) {
-                GroupStatus group = known.get(all.get(i));
-                String problem = group == null
-                        ? "no server that answers knows it"
-                        : group.leader().isEmpty() ? "it has no leader" : check(admin, group.id());
-                if (!problem.isEmpty()) {
-                    problems.put(all.get(i), problem);
-                }
-                if (System.nanoTime() - shownNs > PROGRESS_NS) {
-                    shownNs = System.nanoTime();
-                    progress("checked " + (i + 1) + " of " + all.size() + " groups");
-                }
-            }
+            SortedMap<Long, GroupStatus> known = groups(admin);
+            List<Long> all = new ArrayList<>(ids.isEmpty() ? known.keySet() : ids);
+            SortedMap<Long, String> problems = check(admin, all, known);
             // Without a quorum, the list lacks the groups that only such servers have.
             List<String> down = admin.status(SHORT).servers().stream()
                     .filter(server -> ids.isEmpty() && !server.up())
                     .map(ClusterStatus.Server::id)
                     .toList();
+            // A group that is being created, moved or destroyed cannot be compared for a moment.
+            for (int pass = 1; pass < PASSES && down.isEmpty() && !unsettled.isEmpty(); pass++) {
+                Thread.sleep(PASS_PAUSE_MS);
+                SortedMap<Long, GroupStatus> now = groups(admin);
+                List<Long> again = new ArrayList<>(unsettled);
+                unsettled.clear();
+                again.forEach(problems::remove);
+                all.removeIf(id -> ids.isEmpty() && !now.containsKey(id) && again.remove(id));
+                problems.putAll(check(admin, again, now));
+            }
             print(
                     Map.of("checked", all.size(), "problems", problems, "down", down),
                     byGroup(problems),
@@ -67,6 +67,41 @@ final class ReplicaCommands {
                             .toList(),
                     (all.size() - problems.size()) + " of " + all.size() + " groups have equal replicas.");
             return problems.isEmpty() && down.isEmpty() ? 0 : Flotilla.PROBLEM;
+        }
+
+        private static SortedMap<Long, GroupStatus> groups(ClusterAdmin admin) {
+            SortedMap<Long, GroupStatus> known = new TreeMap<>();
+            admin.groups(SHORT).forEach(group -> known.put(group.id(), group));
+            return known;
+        }
+
+        private SortedMap<Long, String> check(ClusterAdmin admin, List<Long> chosen, Map<Long, GroupStatus> known) {
+            SortedMap<Long, String> problems = new TreeMap<>();
+            long shownNs = System.nanoTime();
+            for (int i = 0; i < chosen.size(); i++) {
+                GroupStatus group = known.get(chosen.get(i));
+                String problem = group == null
+                        ? "no server that answers knows it"
+                        : group.leader().isEmpty() ? "it has no leader" : check(admin, group.id());
+                if (!problem.isEmpty()) {
+                    problems.put(chosen.get(i), problem);
+                    if (group != null && isChanging(group)) {
+                        unsettled.add(group.id());
+                    }
+                }
+                if (System.nanoTime() - shownNs > PROGRESS_NS) {
+                    shownNs = System.nanoTime();
+                    progress("checked " + (i + 1) + " of " + chosen.size() + " groups");
+                }
+            }
+            return problems;
+        }
+
+        private static boolean isChanging(GroupStatus group) {
+            return group.leader().isEmpty()
+                    || group.replicas().stream()
+                            .anyMatch(each ->
+                                    !each.move().isEmpty() || each.state().matches("missing|waiting"));
         }
 
         private String check(ClusterAdmin admin, long id) {

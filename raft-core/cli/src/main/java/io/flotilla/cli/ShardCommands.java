@@ -57,7 +57,8 @@ final class ShardCommands {
     static final class Show extends OnShards {
         @Option(
                 names = "--survivors",
-                split = ",",
+                split = "\\s*,\\s*",
+                splitSynopsisLabel = ",",
                 paramLabel = "HOST",
                 description = "After a repair of the metadata group: all servers that have kept their data.")
         @Nullable

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -48,7 +49,9 @@ final class StatusCommands {
             ClusterStatus status = admin.status(limit);
             String shown = "";
             while (wait && !isGood(status) && System.nanoTime() - endNs < 0) {
-                String line = problems(status).stream().findFirst().orElse(summary(status));
+                String line = Stream.concat(problems(status).stream(), pendingWork(status))
+                        .findFirst()
+                        .orElse(summary(status));
                 if (!line.equals(shown)) {
                     progress("waiting: " + line);
                     shown = line;
@@ -67,7 +70,10 @@ final class StatusCommands {
                     status.warnings().stream()
                             .map(warning -> "warning: " + warning)
                             .toList(),
-                    problems.isEmpty() ? "No problems." : problems);
+                    pendingWork(status).toList(),
+                    !problems.isEmpty()
+                            ? problems
+                            : status.isHealthy() ? "No problems." : "No problems, apart from the warnings.");
             return isGood(status) ? 0 : Flotilla.PROBLEM;
         }
 
@@ -77,19 +83,32 @@ final class StatusCommands {
                         .anyMatch(server ->
                                 server.id().equals(ready) && server.report().ready());
             }
-            return status.isHealthy() && (!wait || status.moving() + status.plannedMoves() == 0);
+            return wait ? status.isSettled() : status.isHealthy();
         }
 
         private static String summary(ClusterStatus status) {
+            String version = status.unknown().contains("requiredVersion")
+                    ? "unknown"
+                    : Integer.toString(status.requiredVersion());
             return status.deployment() + ", as seen by " + status.answeredBy() + ": "
-                    + (status.groups() - countedSystemGroups(status, group -> true)) + " groups of "
+                    + (status.unknown().contains("groups") ? "groups unknown" : counts(status)) + ", required version "
+                    + version;
+        }
+
+        private static Stream<String> pendingWork(ClusterStatus status) {
+            return status.servers().stream()
+                    .flatMap(server -> server.report().pendingWork().stream())
+                    .distinct();
+        }
+
+        private static String counts(ClusterStatus status) {
+            return (status.groups() - countedSystemGroups(status, group -> true)) + " groups of "
                     + status.replicas() + " replicas, "
                     + (status.leaderless()
                             - countedSystemGroups(
                                     status, group -> group.leader().isEmpty())) + " without a leader, "
                     + status.moving()
-                    + " moving, " + status.plannedMoves() + " moves planned, required version "
-                    + status.requiredVersion();
+                    + " moving, " + status.plannedMoves() + " moves planned";
         }
 
         private static String identity(ClusterStatus status) {
@@ -127,6 +146,7 @@ final class StatusCommands {
                     "STATE FREE");
             for (ClusterStatus.Server server : status.servers()) {
                 ClusterStatus.Report report = server.report();
+                boolean counted = !status.unknown().contains("groups");
                 table.row(
                         server.id(),
                         server.address(),
@@ -136,16 +156,20 @@ final class StatusCommands {
                                 + (server.leaving() ? ", leaving" : ""),
                         server.up() ? report.release() : "-",
                         server.up() ? report.applicationVersion() : "-",
-                        server.replicas()
-                                - countedSystemGroups(
-                                        status,
-                                        group -> group.replicas().stream()
-                                                .anyMatch(replica ->
-                                                        replica.server().equals(server.id()))),
-                        server.leaders()
-                                - countedSystemGroups(
-                                        status, group -> group.leader().equals(server.id())),
-                        server.up() ? server.maxLag() : "-",
+                        !counted
+                                ? "-"
+                                : server.replicas()
+                                        - countedSystemGroups(
+                                                status,
+                                                group -> group.replicas().stream()
+                                                        .anyMatch(replica ->
+                                                                replica.server().equals(server.id()))),
+                        !counted || !server.up()
+                                ? "-"
+                                : server.leaders()
+                                        - countedSystemGroups(
+                                                status, group -> group.leader().equals(server.id())),
+                        counted && server.up() ? server.maxLag() : "-",
                         size(report.logFreeBytes()),
                         size(report.stateFreeBytes()));
             }
@@ -164,7 +188,10 @@ final class StatusCommands {
                             + (server.leaving() ? " is leaving: " : " is joining groups: ")
                             + server.moves());
                 }
-                server.report().problems().forEach(problem -> lines.add(server.id() + ": " + problem));
+                server.report().problems().stream()
+                        .filter(problem -> !server.report().warnings().contains(problem)
+                                && !status.problems().contains(problem))
+                        .forEach(problem -> lines.add(server.id() + ": " + problem));
                 if (server.up()
                         && !server.report().ready()
                         && server.report().problems().isEmpty()) {

@@ -77,7 +77,9 @@ class ShardToolTest {
             await().atMost(TIMEOUT).until(() -> shards.status(TIMEOUT).join().remaining() < 0.59);
             run(first, 0, "backup", backup.toString());
             run(first, 0, "require-version", "1");
-            run(first, 0, "resize", "3");
+            shards.startResize(3, TIMEOUT).join();
+            run(first, 0, "status", "--wait", "--timeout=1m");
+            assertThat(shards.status(TIMEOUT).join().settled()).isTrue();
             run(first, 0, "check");
         }
         try (TestCluster next = new TestCluster(root, "new", "a", "b")) {
@@ -142,6 +144,9 @@ class ShardToolTest {
                     .untilAsserted(() -> assertThat(run(tool, 1, "shards")).contains("--survivors"));
             await().atMost(TIMEOUT)
                     .untilAsserted(() -> assertThat(run(tool, 1, "status")).contains("see flotilla shards"));
+            await().atMost(TIMEOUT)
+                    .until(() ->
+                            cluster.server("a").health().problems().toString().contains("--survivors"));
             run(tool, 2, "shards", "--survivors=");
             assertThat(run(tool, 0, "shards", "--survivors=a")).contains("No problems.");
             run(tool, 0, "status", "--wait", "--timeout=1m");

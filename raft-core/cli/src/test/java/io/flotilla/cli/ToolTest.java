@@ -14,6 +14,9 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -150,7 +153,7 @@ class ToolTest {
             assertThat(run(1, "check", "--timeout=1s")).contains("server b is down, so none");
             cluster.stop("a");
             run(4, "status", "--timeout=1s");
-            assertThat(run(0, "inspect")).contains("has 6 replicas", "the metadata group");
+            assertThat(run(0, "inspect")).contains("has 4 replicas, and 2 of system groups", "metadata");
             assertThat(run(3, "repair", "--all")).contains("splits in two");
             run(3, "discard", "1");
             assertThat(run(0, "repair", "--all", "--force")).contains("Repaired 6 of 6");
@@ -237,6 +240,28 @@ class ToolTest {
                     .contains("directory " + staging.directory("a"), "[ORDERS_DIRECTORY] look like overrides");
             assertThat(run(3, "discard", "servers", file, "--env-prefix=")).doesNotContain("overrides");
         }
+    }
+
+    @Test
+    void valuesThatAreNoLocalPathsAreRefused() {
+        assertThat(run(2, "backup", "s3://bucket/monday")).contains("not a local path");
+        assertThat(run(2, "backup", "")).contains("the path is empty");
+        assertThat(run(0, "--version")).matches("flotilla [0-9.]+\\s");
+    }
+
+    @Test
+    void keptCertificatesAreVerified() throws IOException {
+        String[] certs = {"certs", root.toString(), "--deployment=orders", "--clients=web, ops"};
+        CertificateAuthority.open(root, "CN=flotilla CA", Instant.now().minus(Duration.ofDays(360)))
+                .issueClient("web", List.of("flotilla://orders/client/web"));
+        assertThat(run(1, certs)).contains("web.pem expires at").doesNotContain("warning: ops");
+        Files.move(root.resolve("web.key"), root.resolve("ops.key"), StandardCopyOption.REPLACE_EXISTING);
+        assertThat(run(1, certs)).contains("web.key is missing", "ops.pem does not match ops.key");
+        Files.copy(root.resolve("ops.key"), root.resolve("ca.key"), StandardCopyOption.REPLACE_EXISTING);
+        assertThat(run(1, certs)).contains("is not the key of a CA");
+        Files.delete(root.resolve("ca.key"));
+        Files.delete(root.resolve("ca.pem"));
+        assertThat(run(1, certs)).contains("ops.pem was not issued by a CA");
     }
 
     private void useCertificate(String pki, String name) {

@@ -1,6 +1,5 @@
 package io.flotilla.server;
 
-import io.flotilla.ClientAccess;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
 import io.flotilla.NodeHost;
@@ -29,8 +28,7 @@ final class AdminServer {
     private final ServerParts server;
     private final NodeHost host;
     private final ServerAgent agent;
-    /** For calls that any reader can make, so that those cannot keep an administrator waiting. */
-    private final ThreadPoolExecutor readers;
+    private final StatusCalls readers;
 
     private final ThreadPoolExecutor administrators;
     private final LocalReport report;
@@ -40,14 +38,15 @@ final class AdminServer {
     private final Removals removals;
     private final GroupConflicts conflicts;
 
-    AdminServer(ServerParts server, ServerAgent agent) {
+    AdminServer(ServerParts server, ServerAgent agent, ServerHealth health) {
         this.server = server;
         this.host = server.host();
         this.agent = agent;
-        this.readers = newPool("status");
-        this.administrators = newPool("admin");
-        this.report = new LocalReport(server, agent);
+
+        this.administrators = newPool();
+        this.report = new LocalReport(server, agent, health);
         this.status = new StatusPoll(server, report);
+        this.readers = new StatusCalls(server, status);
         this.repairs = new LocalRepairs(server);
         this.exports = new Exports(server);
         this.removals = new Removals(server);
@@ -60,10 +59,9 @@ final class AdminServer {
         conflicts.register();
         serve(AdminCall.INIT, request -> agent.bootstrap.init());
         serveAsync(AdminCall.PING, request -> CompletableFuture.completedFuture(new Done()));
-        // A report does not queue behind the polls that wait for it.
-        serveAsync(AdminCall.REPORT, request -> CompletableFuture.supplyAsync(report::get, administrators));
-        serve(AdminCall.STATUS, request -> status.cluster());
-        serve(AdminCall.GROUPS, request -> status.groups(request.groupId(), request.limit()));
+        serveAsync(AdminCall.REPORT, request -> readers.report());
+        serveAsync(AdminCall.STATUS, readers::status);
+        serveAsync(AdminCall.GROUPS, readers::groups);
         serveAsync(AdminCall.GROUP_STATE, request -> host.groups().state(request.groupId(), request.timeout()));
         serveAsync(
                 AdminCall.CHECK_STOP,
@@ -103,14 +101,14 @@ final class AdminServer {
     }
 
     void close() {
-        readers.shutdownNow();
+        readers.close();
         administrators.shutdownNow();
         repairs.close();
         exports.close();
     }
 
     private <R> void serve(AdminCall<R> call, Function<Request, R> handler) {
-        serveAsync(call, request -> CompletableFuture.supplyAsync(() -> handler.apply(request), poolOf(call)));
+        serveAsync(call, request -> CompletableFuture.supplyAsync(() -> handler.apply(request), administrators));
     }
 
     private <R> void serveAsync(AdminCall<R> call, Function<Request, CompletableFuture<R>> handler) {
@@ -123,25 +121,21 @@ final class AdminServer {
             try {
                 return handler.apply(request).thenApply(call::encode);
             } catch (RejectedExecutionException e) {
-                throw poolOf(call).isShutdown()
+                throw administrators.isShutdown()
                         ? new FlotillaException.Stopped(Outcome.NOT_APPLIED, "server " + server.id() + " is closing")
                         : new FlotillaException.Busy("server " + server.id() + " has too many such calls; back off");
             }
         });
     }
 
-    private ThreadPoolExecutor poolOf(AdminCall<?> call) {
-        return call.role().includes(ClientAccess.Role.ADMIN) ? administrators : readers;
-    }
-
-    private ThreadPoolExecutor newPool(String job) {
+    private ThreadPoolExecutor newPool() {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
                 THREADS,
                 THREADS,
                 10,
                 TimeUnit.SECONDS,
                 new ArrayBlockingQueue<>(QUEUED_CALLS),
-                task -> server.newThread(job, task));
+                task -> server.newThread("admin", task));
         pool.allowCoreThreadTimeOut(true);
         return pool;
     }

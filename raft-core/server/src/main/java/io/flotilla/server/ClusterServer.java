@@ -10,6 +10,7 @@ import io.flotilla.ReplicaResolver;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.server.ServerRecord.Origin;
+import io.flotilla.statemachine.Meters;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import java.time.Duration;
@@ -52,14 +53,18 @@ public final class ClusterServer implements AutoCloseable {
     private final ServerParts parts;
     private final ServerAgent agent;
     private final AdminServer admin;
+    private final ServerHealth health;
+    private final @Nullable Monitor monitor;
     private final List<ServerExtension> started = new ArrayList<>();
     private final CountDownLatch shutdown = new CountDownLatch(1);
     private final CountDownLatch closed = new CountDownLatch(1);
 
-    private ClusterServer(ServerParts parts, int firstGroups) {
+    private ClusterServer(ServerParts parts, int firstGroups, List<String> warnings, @Nullable Monitor monitor) {
+        this.monitor = monitor;
         this.parts = parts;
         this.agent = new ServerAgent(parts, firstGroups);
-        this.admin = new AdminServer(parts, agent);
+        this.health = new ServerHealth(parts, agent, warnings);
+        this.admin = new AdminServer(parts, agent, health);
     }
 
     /**
@@ -115,9 +120,30 @@ public final class ClusterServer implements AutoCloseable {
         return Math.max(agent.state().requiredVersion(), first == null ? 0 : first.requiredVersion());
     }
 
-    /** The host's health. The server is ready only once it is a member and the first groups exist. Does not block. */
+    /**
+     * The host's health, with the problems of the server and its extensions. The server is ready only once it is a member
+     * and the first groups exist. Does not block.
+     */
     public HostHealth health() {
-        return agent.health();
+        return health.get();
+    }
+
+    /**
+     * The risks that keep nothing from working now, such as an expiring certificate or an ignored setting. Does not block.
+     *
+     * @since 0.8
+     */
+    public List<String> warnings() {
+        return List.copyOf(health.warnings());
+    }
+
+    /**
+     * The version of Flotilla, such as "0.8.0".
+     *
+     * @since 0.8
+     */
+    public static String release() {
+        return LocalReport.RELEASE;
     }
 
     /**
@@ -189,6 +215,7 @@ public final class ClusterServer implements AutoCloseable {
         }
         shutdown.countDown();
         try {
+            health.close();
             agent.close();
             admin.close();
             drain();
@@ -197,11 +224,14 @@ public final class ClusterServer implements AutoCloseable {
             }
         } finally {
             host().close();
+            if (monitor != null) {
+                monitor.close();
+            }
             closed.countDown();
         }
     }
 
-    private synchronized void start(List<ServerExtension> extensions) {
+    private synchronized void start(List<ServerExtension> extensions, Consumer<Meters> meters) {
         admin.register();
         for (ServerExtension extension : extensions) {
             extension.start(this);
@@ -209,6 +239,12 @@ public final class ClusterServer implements AutoCloseable {
         }
         parts.startReplicas();
         agent.start();
+        health.start();
+        if (monitor != null) {
+            extensions.forEach(extension -> extension.register(monitor));
+            meters.accept(monitor);
+            monitor.start(parts, health);
+        }
     }
 
     /** A round that hands over nothing ends the drain, because the other servers may be stopping too. */
@@ -263,6 +299,7 @@ public final class ClusterServer implements AutoCloseable {
         private Consumer<NodeHostConfig.Builder> hostSettings = config -> {};
         private ClientAccess access;
         private int groups = 1;
+        private Consumer<Meters> meters = none -> {};
 
         private Builder(ServerSettings settings, ReplicaResolver replicas) {
             this.settings = settings;
@@ -299,6 +336,17 @@ public final class ClusterServer implements AutoCloseable {
             return this;
         }
 
+        /**
+         * Adds meters to those of {@code monitor.listen}, as in {@code meters(stores::register)}. Called once during the
+         * start, if that is set. Shards add their own, and those of their RocksDB.
+         *
+         * @since 0.8
+         */
+        public Builder meters(Consumer<Meters> register) {
+            meters = meters.andThen(register);
+            return this;
+        }
+
         /** Adds a layer. */
         public Builder extension(ServerExtension extension) {
             extensions.add(Objects.requireNonNull(extension, "extension"));
@@ -316,11 +364,38 @@ public final class ClusterServer implements AutoCloseable {
          */
         public ClusterServer start() {
             GsonVersion.requireSupported();
+            Monitor monitor = settings.monitorAddress().isEmpty()
+                    ? null
+                    : new Monitor(settings.monitorAddress().orElseThrow(), settings.id());
+            try {
+                return open(monitor);
+            } catch (RuntimeException | Error e) {
+                if (monitor != null) {
+                    monitor.close();
+                }
+                throw e;
+            }
+        }
+
+        private ClusterServer open(@Nullable Monitor monitor) {
             List<ServerExtension> layers = List.copyOf(extensions);
             Layers together = new Extensions(layers);
-            ServerResolver resolver = ServerResolver.of(replicas, together);
+            ServerResolver resolver = ServerResolver.of(
+                    replicas,
+                    together,
+                    settings.electionTimeout()
+                            .map(time -> (int) time.toMillis())
+                            .orElse(0));
             NodeHostConfig.Builder builder = settings.hostConfig();
-            hostSettings.accept(builder);
+            hostSettings.accept(builder.resolver(resolver));
+            NodeHostConfig asked = builder.build();
+            List<String> warnings = new ArrayList<>(settings.doubts());
+            warnings.addAll(ignoredParts(asked, resolver));
+            settings.logBudgetBytes()
+                    .ifPresent(bytes -> builder.engine(asked.engine().withLogBudgetBytes(bytes)));
+            if (monitor != null) {
+                builder.metrics(monitor.engineMetrics(asked.metrics()));
+            }
             builder.resolver(resolver).placement(true).clients(fullAccess(layers));
             ServerRecord record = ServerDirectory.prepare(settings, builder.build(), resolver);
             ServerIdentity identity = new ServerIdentity(
@@ -335,8 +410,11 @@ public final class ClusterServer implements AutoCloseable {
                 }
                 long store = host.info().storeIncarnation();
                 server = new ClusterServer(
-                        new ServerParts(settings, config, host, store, identity, resolver, together), groups);
-                server.start(layers);
+                        new ServerParts(settings, config, host, store, identity, resolver, together),
+                        groups,
+                        warnings,
+                        monitor);
+                server.start(layers, meters);
                 return server;
             } catch (RuntimeException | Error e) {
                 if (server != null) {
@@ -345,6 +423,25 @@ public final class ClusterServer implements AutoCloseable {
                 host.close();
                 throw e;
             }
+        }
+
+        private List<String> ignoredParts(NodeHostConfig asked, ReplicaResolver own) {
+            List<String> lines = new ArrayList<>();
+            if (!own.equals(asked.resolver())) {
+                lines.add(
+                        "the resolver in host(...) is ignored; pass it to ClusterServer.builder, or set election.timeout");
+            }
+            if (asked.clients() != null) {
+                lines.add("the check of clients in host(...) is ignored; pass it to access(...)");
+            }
+            if (asked.clusterGuard() != null) {
+                lines.add("the cluster guard in host(...) is ignored, because a server has its own; remove it");
+            }
+            if (asked.engine().logBudgetBytes() != 0
+                    && settings.logBudgetBytes().isPresent()) {
+                lines.add("the log budget in host(...) is ignored, because log.budget.bytes is set; remove one");
+            }
+            return lines;
         }
 
         private void requireRegistry(NodeHost host) {

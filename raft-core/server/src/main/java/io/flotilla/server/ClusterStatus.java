@@ -2,6 +2,7 @@ package io.flotilla.server;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * The state of a cluster, as one server has found it by asking the others. Its texts come from the servers, so remove
@@ -17,7 +18,9 @@ import java.util.Objects;
  * @param problems what is wrong with the cluster or its groups, with remedies. Each server has its own list
  * @param clusterId the text of the {@link io.flotilla.ClusterId}; empty if the server has none yet
  * @param systemGroups the two reserved groups and those of the extensions; empty from a server of release 0.7
- * @param warnings risks that do not affect {@link #isHealthy}: refused servers, and unsafe or differing settings
+ * @param warnings the risks of the cluster and its servers that keep nothing from working now
+ * @param unknown the names of the components whose 0 means that no server could tell: "groups", which includes all
+ *     counts of groups, replicas and moves, and "requiredVersion"
  * @since 0.7
  */
 public record ClusterStatus(
@@ -33,7 +36,8 @@ public record ClusterStatus(
         List<String> problems,
         String clusterId,
         List<SystemGroup> systemGroups,
-        List<String> warnings) {
+        List<String> warnings,
+        List<String> unknown) {
     public ClusterStatus {
         servers = List.copyOf(servers);
         problems = List.copyOf(problems);
@@ -41,6 +45,7 @@ public record ClusterStatus(
         clusterId = Objects.requireNonNullElse(clusterId, "");
         systemGroups = List.copyOf(Objects.requireNonNullElse(systemGroups, List.of()));
         warnings = List.copyOf(Objects.requireNonNullElse(warnings, List.of()));
+        unknown = List.copyOf(Objects.requireNonNullElse(unknown, List.of()));
     }
 
     /** Creates a status without a cluster id, system groups or warnings. */
@@ -68,7 +73,41 @@ public record ClusterStatus(
                 problems,
                 "",
                 List.of(),
+                List.of(),
                 List.of());
+    }
+
+    /**
+     * Whether every server is up and ready, there is no problem apart from warnings, and neither replicas nor keys move.
+     *
+     * @since 0.8
+     */
+    public boolean isSettled() {
+        return problems.isEmpty()
+                && moving + plannedMoves == 0
+                && servers.stream()
+                        .allMatch(server -> server.up
+                                && server.report.ready
+                                && server.report.warnings.containsAll(server.report.problems)
+                                && server.report.pendingWork.isEmpty());
+    }
+
+    ClusterStatus withProblem(String line) {
+        return new ClusterStatus(
+                deployment,
+                answeredBy,
+                replicas,
+                groups,
+                leaderless,
+                moving,
+                plannedMoves,
+                requiredVersion,
+                servers,
+                Stream.concat(problems.stream(), Stream.of(line)).toList(),
+                clusterId,
+                systemGroups,
+                warnings,
+                unknown);
     }
 
     /**
@@ -117,7 +156,10 @@ public record ClusterStatus(
      * @param groupsBelowVersion its replicas whose group does not require that version yet
      * @param logFreeBytes the free space on the disk of its directory; -1 if unknown
      * @param stateFreeBytes the same for its state directory
-     * @param problems its first problems and warnings
+     * @param problems its first problems, and the warnings about its certificates and its address
+     * @param warnings all its warnings; empty from a server of release 0.7
+     * @param pendingWork what its extensions are still doing, such as a resize
+     * @param versionUnknown whether it has not read the required version since its start
      */
     public record Report(
             boolean ready,
@@ -128,12 +170,43 @@ public record ClusterStatus(
             int groupsBelowVersion,
             long logFreeBytes,
             long stateFreeBytes,
-            List<String> problems) {
+            List<String> problems,
+            List<String> warnings,
+            List<String> pendingWork,
+            boolean versionUnknown) {
         /** Stands for a server that has not answered. */
         public static final Report NONE = new Report(false, false, "", 0, 0, 0, -1, -1, List.of());
 
         public Report {
             problems = List.copyOf(problems);
+            warnings = List.copyOf(Objects.requireNonNullElse(warnings, List.of()));
+            pendingWork = List.copyOf(Objects.requireNonNullElse(pendingWork, List.of()));
+        }
+
+        /** Creates a report without warnings or pending work. */
+        public Report(
+                boolean ready,
+                boolean draining,
+                String release,
+                int applicationVersion,
+                int requiredVersion,
+                int groupsBelowVersion,
+                long logFreeBytes,
+                long stateFreeBytes,
+                List<String> problems) {
+            this(
+                    ready,
+                    draining,
+                    release,
+                    applicationVersion,
+                    requiredVersion,
+                    groupsBelowVersion,
+                    logFreeBytes,
+                    stateFreeBytes,
+                    problems,
+                    List.of(),
+                    List.of(),
+                    false);
         }
     }
 }

@@ -36,6 +36,21 @@ record Extensions(List<ServerExtension> all) implements Layers {
     }
 
     @Override
+    public List<String> warnings() {
+        return lines(ServerExtension::warnings);
+    }
+
+    @Override
+    public List<String> pendingWork() {
+        return lines(ServerExtension::pendingWork);
+    }
+
+    @Override
+    public void initialize(Duration timeout) {
+        all.forEach(each -> each.initialize(timeout));
+    }
+
+    @Override
     public void onRecovery(List<String> survivors, Duration timeout) {
         all.forEach(each -> each.onRecovery(survivors, timeout));
     }

@@ -34,7 +34,7 @@ record Hello(
      * @param store the incarnation of its log store
      * @param begun whether it has a replica of the metadata group
      * @param requested whether a restore or the offline command has asked it to bootstrap
-     * @param refusals describes the servers of other clusters that it has refused lately
+     * @param tuning further settings that all servers should share
      */
     record Details(
             @Nullable ClusterId cluster,
@@ -45,7 +45,7 @@ record Hello(
             boolean manual,
             int replicas,
             int applicationVersion,
-            List<String> refusals) {}
+            Map<String, String> tuning) {}
 
     /** Does not block. */
     static Hello of(ServerParts server) {
@@ -68,7 +68,7 @@ record Hello(
                         settings.bootstrap() == ServerSettings.BootstrapMode.MANUAL,
                         settings.replicas(),
                         server.config().applicationVersion(),
-                        server.identity().refusals()));
+                        settings.tuning()));
     }
 
     /** Completes with a new map of this server's answer, and of those that come in time. */

@@ -19,6 +19,12 @@ interface Layers {
 
     List<String> problems();
 
+    List<String> warnings();
+
+    List<String> pendingWork();
+
+    void initialize(Duration timeout);
+
     void onRecovery(List<String> survivors, Duration timeout);
 
     /** Returns one token for each extension. */

@@ -12,14 +12,16 @@ import java.util.List;
 
 /** Makes the {@link ClusterStatus.Report} of this server. Thread safe. */
 final class LocalReport {
-    private static final String RELEASE = readRelease();
+    static final String RELEASE = readRelease();
     private static final int MAX_PROBLEMS = 20;
 
     private final ServerParts server;
     private final ServerAgent agent;
+    private final ServerHealth source;
     private volatile boolean draining;
 
-    LocalReport(ServerParts server, ServerAgent agent) {
+    LocalReport(ServerParts server, ServerAgent agent, ServerHealth source) {
+        this.source = source;
         this.server = server;
         this.agent = agent;
     }
@@ -30,16 +32,18 @@ final class LocalReport {
 
     /** May block on the disk. */
     ClusterStatus.Report get() {
-        HostHealth health = agent.health();
+        HostHealth health = source.get();
         HostInfo info = server.host().info();
         List<String> problems =
                 new ArrayList<>(health.problems().stream().limit(MAX_PROBLEMS).toList());
         if (health.problems().size() > MAX_PROBLEMS) {
             problems.add((health.problems().size() - MAX_PROBLEMS) + " more problems; see this server's log");
         }
-        problems.addAll(server.host().warnings());
-        problems.addAll(server.extensions().problems());
-        int required = agent.state().requiredVersion();
+        List<String> warnings = source.warnings();
+        // Release 0.7 lists these with the problems, and scripts rely on its exit code.
+        server.host().warnings().stream().filter(warnings::contains).forEach(problems::add);
+        ServiceState state = agent.state();
+        int required = state.requiredVersion();
         return new ClusterStatus.Report(
                 health.ready(),
                 draining,
@@ -49,7 +53,10 @@ final class LocalReport {
                 ServerAgent.below(required, info.groups()).size(),
                 logFreeBytes(),
                 info.state().freeBytes(),
-                problems);
+                problems,
+                warnings,
+                server.extensions().pendingWork(),
+                !state.complete());
     }
 
     private long logFreeBytes() {

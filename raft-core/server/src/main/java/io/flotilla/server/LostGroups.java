@@ -6,7 +6,12 @@ import io.flotilla.NodeHost;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.PlacementConfig;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.SortedMap;
+import java.util.TreeSet;
 
 /** Finds and gives up the groups that have lost all their replicas. */
 record LostGroups(ServerParts server) {
@@ -22,6 +27,34 @@ record LostGroups(ServerParts server) {
                             ? !stopped.contains(groupId) && stopped.size() < ClusterView.Host.MAX_STOPPED_GROUPS
                             : entry != null && entry.leaving();
                 });
+    }
+
+    /** Describes the active groups of which no server has a replica. Blocks. */
+    List<String> search(PlacementConfig config, Duration timeout) {
+        SortedMap<Long, GroupState> registry = Await.get(server.host().groups().list(timeout));
+        ClusterView view = Await.get(server.host().placement().observe(ASK));
+        view.groups().forEach(group -> registry.remove(group.groupId()));
+        registry.entrySet()
+                .removeIf(each -> each.getValue() != GroupState.ACTIVE || !isNowhere(each.getKey(), config, view));
+        return describe(registry.keySet());
+    }
+
+    List<String> describe(Collection<Long> lost) {
+        List<String> lines = new ArrayList<>();
+        NavigableSet<Long> others = new TreeSet<>(lost);
+        server.systemGroups().forEach((id, name) -> {
+            if (others.remove(id)) {
+                lines.add("no server has a replica of the system group " + name
+                        + "; mount the disks that have one, or restore a backup");
+            }
+        });
+        if (!others.isEmpty()) {
+            lines.add(
+                    "no server has a replica of " + others.size() + " groups, such as " + others.first()
+                            + "; mount the disks that have"
+                            + " one, restore a backup, or give them up with flotilla abandon, and shards with flotilla shards --accept-loss");
+        }
+        return lines;
     }
 
     /** Blocks. */

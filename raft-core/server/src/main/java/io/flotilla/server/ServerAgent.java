@@ -3,7 +3,6 @@ package io.flotilla.server;
 import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
-import io.flotilla.HostHealth;
 import io.flotilla.NodeHost;
 import io.flotilla.ReplicaRole;
 import io.flotilla.placement.PlacementConfig;
@@ -25,7 +24,8 @@ final class ServerAgent {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final Duration STARTING_PAUSE = Duration.ofMillis(200);
     private static final Duration PAUSE = Duration.ofSeconds(2);
-    private static final long LOG_INTERVAL_NS = 10_000_000_000L;
+    /** A search for lost groups polls every replica. */
+    private static final long SEARCH_INTERVAL_NS = 10_000_000_000L;
     /** A member reports a failing step only after this many, because an election or a restart fails one or two. */
     private static final int QUIET_FAILURES = 3;
 
@@ -43,9 +43,13 @@ final class ServerAgent {
     private volatile ServiceState state = ServiceState.EMPTY;
     private volatile String problem = "the server is starting";
     private volatile boolean closed;
+    /** Until the server has joined for the first time, and the extensions of a new cluster are initialized. */
+    private volatile boolean starting;
+
+    private volatile List<String> lostGroups = List.of();
     private Map<String, String> configuredPeers;
     private int failures;
-    private long loggedNs = System.nanoTime();
+    private long searchedNs = System.nanoTime();
 
     ServerAgent(ServerParts server, int firstGroups) {
         this.server = server;
@@ -57,7 +61,8 @@ final class ServerAgent {
         this.upgrade = new ClusterUpgrade(server);
         this.recovery = new LocalRecovery(host, identity);
         this.thread = server.newThread("server", this::run);
-        this.problem = identity.record().joined() ? "" : problem;
+        this.starting = !identity.record().joined();
+        this.problem = starting ? problem : "";
     }
 
     /** The application groups of these replicas that do not require {@code version} yet. */
@@ -79,23 +84,21 @@ final class ServerAgent {
         return state;
     }
 
-    HostHealth health() {
-        HostHealth health = host.health();
+    /** Whether the server is a member, and a new cluster has all its first groups. */
+    boolean isServing() {
         PlacementConfig config = host.placement().cached();
-        boolean member =
-                identity.record().joined() && config != null && config.hosts().containsKey(server.id());
-        List<String> problems = new ArrayList<>(recovery.problems());
-        problems.addAll(health.problems());
-        if (!problem.isEmpty() || !member) {
-            problems.add(0, problem.isEmpty() ? "the server is not in the cluster's configuration" : problem);
+        return !starting && config != null && config.hosts().containsKey(server.id());
+    }
+
+    List<String> problems() {
+        List<String> problems = new ArrayList<>();
+        String step = problem;
+        if (!step.isEmpty() || !isServing()) {
+            problems.add(step.isEmpty() ? "the server is not in the cluster's configuration" : step);
         }
-        return new HostHealth(
-                health.live(),
-                health.ready() && member,
-                problems,
-                health.breakdown(),
-                health.unreadyGroups(),
-                health.missingReplicas());
+        problems.addAll(recovery.problems());
+        problems.addAll(lostGroups);
+        return problems;
     }
 
     void close() {
@@ -119,7 +122,7 @@ final class ServerAgent {
                 onFailure(e);
             }
             try {
-                Thread.sleep((identity.record().joined() ? PAUSE : STARTING_PAUSE).toMillis());
+                Thread.sleep((starting ? STARTING_PAUSE : PAUSE).toMillis());
             } catch (InterruptedException e) {
                 return;
             }
@@ -127,14 +130,10 @@ final class ServerAgent {
     }
 
     private void onFailure(RuntimeException cause) {
-        if (closed || (identity.record().joined() && ++failures < QUIET_FAILURES)) {
+        if (closed || (!starting && ++failures < QUIET_FAILURES)) {
             return;
         }
         problem = cause instanceof FlotillaException ? String.valueOf(cause.getMessage()) : cause.toString();
-        if (System.nanoTime() - loggedNs > LOG_INTERVAL_NS) {
-            loggedNs = System.nanoTime();
-            LOG.warn("server {}: {}", server.id(), problem);
-        }
     }
 
     private void step() {
@@ -157,7 +156,7 @@ final class ServerAgent {
         boolean removed = state.removed().contains(server.id());
         PlacementConfig next = removed ? config : withThisServer(config);
         if (server.metadataRole() == ReplicaRole.LEADER) {
-            next = upgrade.advance(withWantedReplicas(Removals.apply(next, state.removed())), state, TIMEOUT);
+            next = upgrade.advance(withSettings(Removals.apply(next, state.removed())), state, TIMEOUT);
         }
         if (!next.equals(config)) {
             Await.get(host.placement().update(next, TIMEOUT));
@@ -169,12 +168,21 @@ final class ServerAgent {
                     server.id(),
                     server.settings().deployment());
         }
+        if (starting && !removed) {
+            if (identity.record().bootstrapStores() != null && identity.record().restore() == null) {
+                server.extensions().initialize(TIMEOUT);
+            }
+            problem = "";
+            starting = false;
+        }
+        searchLostGroups(config);
+
+        recovery.announceSurvivors(survivors -> server.extensions().onRecovery(survivors, TIMEOUT));
+        requireVersion();
         problem = removed && !config.hosts().containsKey(server.id())
                 ? "this server was removed; stop it. To use its id again, give it an empty directory, and run"
                         + " flotilla readmit " + server.id()
                 : "";
-        recovery.announceSurvivors(survivors -> server.extensions().onRecovery(survivors, TIMEOUT));
-        requireVersion();
     }
 
     private ServiceState readCompleteState(PlacementConfig config) {
@@ -200,7 +208,22 @@ final class ServerAgent {
         return config.withHost(server.id(), server.ownEntry().withLeaving(known != null && known.leaving()));
     }
 
-    private PlacementConfig withWantedReplicas(PlacementConfig config) {
+    /** No server has a replica of such a group, so none would report it by itself. */
+    private void searchLostGroups(PlacementConfig config) {
+        if (server.metadataRole() != ReplicaRole.LEADER) {
+            lostGroups = List.of();
+        } else if (!lostGroups.isEmpty() || System.nanoTime() - searchedNs > SEARCH_INTERVAL_NS) {
+            searchedNs = System.nanoTime();
+            lostGroups = new LostGroups(server).search(config, TIMEOUT);
+        }
+    }
+
+    private PlacementConfig withSettings(PlacementConfig stored) {
+        PlacementConfig config = server.settings()
+                .replaceAfter()
+                .map(time ->
+                        stored.withBalancing(stored.balancing().withReplaceAfter(Duration.ofMillis(time.toMillis()))))
+                .orElse(stored);
         int wanted = Math.min(server.settings().replicas(), Removals.staying(config.hosts()));
         return config.replicas() != 0 && config.replicas() < wanted ? config.withReplicas(wanted) : config;
     }

@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import io.flotilla.ClientAccess;
+import io.flotilla.statemachine.Meters;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.time.Duration;
 import java.util.List;
@@ -38,12 +39,46 @@ public interface ServerExtension {
     default void start(ClusterServer server) {}
 
     /**
-     * Returns a line for each problem that needs an operator, for the cluster's status. It must not block, and may be
+     * Returns a line for each problem that needs an operator, for the server's health. It must not block, and may be
      * called before {@link #start}. An exception is reported as a problem.
      */
     default List<String> problems() {
         return List.of();
     }
+
+    /**
+     * As {@link #problems}, for risks that keep nothing from working now.
+     *
+     * @since 0.8
+     */
+    default List<String> warnings() {
+        return List.of();
+    }
+
+    /**
+     * As {@link #problems}, for work that ends by itself. {@code flotilla status --wait} waits for it.
+     *
+     * @since 0.8
+     */
+    default List<String> pendingWork() {
+        return List.of();
+    }
+
+    /**
+     * Adds this layer's meters to those of {@code monitor.listen}. Called once, after {@link #start}, if that is set.
+     *
+     * @since 0.8
+     */
+    default void register(Meters meters) {}
+
+    /**
+     * Creates what this layer needs to serve. Called on each initial member of a new, empty cluster once it has joined,
+     * and again after an exception, which says what it waits for. That server is not ready until this has returned, or
+     * it has restarted. May block for {@code timeout}.
+     *
+     * @since 0.8
+     */
+    default void initialize(Duration timeout) {}
 
     /**
      * Called on each survivor of a {@link RecoveryPlan} once the metadata group answers, and again after an exception

@@ -7,8 +7,12 @@ import io.flotilla.config.NodeHostConfig;
 import io.flotilla.placement.Placement;
 import io.flotilla.placement.PlacementConfig;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,6 +47,16 @@ record ServerParts(
         names.put(ReservedGroups.SERVERS, "servers");
         names.put(Placement.METADATA_GROUP, "metadata");
         return names;
+    }
+
+    /** Replaces the ids of system groups in the engine's messages, which know no names. */
+    List<String> withGroupNames(List<String> lines) {
+        List<String> named = new ArrayList<>(lines);
+        systemGroups().forEach((id, name) -> {
+            Pattern mention = Pattern.compile("(group |\\[)" + id + "\\b");
+            named.replaceAll(line -> mention.matcher(line).replaceAll("$1" + Matcher.quoteReplacement(name)));
+        });
+        return named;
     }
 
     /** Null if no replica of the metadata group runs here. */

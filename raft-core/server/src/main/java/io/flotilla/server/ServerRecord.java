@@ -34,6 +34,9 @@ record ServerRecord(
         @Nullable Recovery recovery) {
     static final String NAME = "server.json";
     private static final int FORMAT = 1;
+    /** Enough for the recovery of 100,000 replicas. */
+    private static final int MAX_BYTES = 16 << 20;
+
     /** The same fields, after a recovery. Release 0.7 must refuse it, because it would join the former majority. */
     private static final int RECOVERED_FORMAT = 2;
 
@@ -140,7 +143,7 @@ record ServerRecord(
         }
         ServerRecord found;
         try {
-            found = Json.decode(Files.readAllBytes(file), ServerRecord.class);
+            found = Json.decode(TextFile.read(file, MAX_BYTES), ServerRecord.class);
         } catch (IOException | FlotillaException e) {
             throw new FlotillaException.BadDirectory(
                     "cannot read " + file + ": " + e + "; check its permissions, or rejoin with an empty directory", e);

@@ -10,22 +10,24 @@ import org.jspecify.annotations.Nullable;
 class ServerResolver implements ReplicaResolver {
     private final ReplicaResolver application;
     private final Layers extensions;
+    private final int electionTimeoutMs;
     /** Whether the first groups are known to exist. */
     private volatile BooleanSupplier started = () -> false;
 
-    private ServerResolver(ReplicaResolver application, Layers extensions) {
+    private ServerResolver(ReplicaResolver application, Layers extensions, int electionTimeoutMs) {
         this.application = application;
         this.extensions = extensions;
+        this.electionTimeoutMs = electionTimeoutMs;
     }
 
     /**
      * The host rebuilds an on-disk state only if its resolver implements {@code deleteState}, so neither may claim it.
      */
-    static ServerResolver of(ReplicaResolver application, Layers extensions) {
+    static ServerResolver of(ReplicaResolver application, Layers extensions, int electionTimeoutMs) {
         if (!deletesState(application)) {
-            return new ServerResolver(application, extensions);
+            return new ServerResolver(application, extensions, electionTimeoutMs);
         }
-        return new ServerResolver(application, extensions) {
+        return new ServerResolver(application, extensions, electionTimeoutMs) {
             @Override
             public void deleteState(long groupId, long replicaId) throws Exception {
                 if (ownFactory(groupId) == null) {
@@ -44,6 +46,11 @@ class ServerResolver implements ReplicaResolver {
     @Override
     public int placementElectionTimeoutMs() {
         return application.placementElectionTimeoutMs();
+    }
+
+    @Override
+    public int electionTimeoutMs() {
+        return electionTimeoutMs != 0 ? electionTimeoutMs : application.electionTimeoutMs();
     }
 
     @Override

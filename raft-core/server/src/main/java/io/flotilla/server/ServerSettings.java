@@ -2,17 +2,20 @@ package io.flotilla.server;
 
 import io.flotilla.ClientAccess;
 import io.flotilla.FlotillaException;
+import io.flotilla.config.EngineConfig;
 import io.flotilla.config.NodeHostConfig;
 import io.flotilla.logdb.LmdbLogDb;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.transport.NettyTransport;
 import io.flotilla.transport.NettyTransportConfig;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -48,7 +51,12 @@ public final class ServerSettings {
     private final SortedMap<String, String> seeds;
     private final int replicas;
     private final BootstrapMode bootstrap;
+    private final @Nullable String monitorAddress;
+    private final @Nullable Duration electionTimeout;
+    private final @Nullable Duration replaceAfter;
+    private final @Nullable Long logBudgetBytes;
     private final String zone;
+    private final List<String> doubts;
     private final NettyTransportConfig transport;
     private final ClientAccess.Roles roles;
 
@@ -66,7 +74,12 @@ public final class ServerSettings {
         this.listenAddress = firstOf(values.listenAddress, advertisedAddress, null);
         this.replicas = values.replicas;
         this.bootstrap = values.bootstrap;
+        this.monitorAddress = values.monitorAddress;
+        this.electionTimeout = values.electionTimeout;
+        this.replaceAfter = values.replaceAfter;
+        this.logBudgetBytes = values.logBudgetBytes;
         this.zone = values.zone;
+        this.doubts = values.doubts;
         this.transport = values.transport;
         boolean plaintextLoopback = transport.tls() == null && transport.tlsManagers() == null && !transport.insecure();
         this.roles = values.roles.byClient().isEmpty() && plaintextLoopback
@@ -145,6 +158,42 @@ public final class ServerSettings {
         return bootstrap;
     }
 
+    /**
+     * The value of {@link Builder#monitorAddress}, if it is set.
+     *
+     * @since 0.8
+     */
+    public Optional<String> monitorAddress() {
+        return Optional.ofNullable(monitorAddress);
+    }
+
+    /**
+     * The value of {@link Builder#electionTimeout}, if it is set.
+     *
+     * @since 0.8
+     */
+    public Optional<Duration> electionTimeout() {
+        return Optional.ofNullable(electionTimeout);
+    }
+
+    /**
+     * The value of {@link Builder#replaceAfter}, if it is set.
+     *
+     * @since 0.8
+     */
+    public Optional<Duration> replaceAfter() {
+        return Optional.ofNullable(replaceAfter);
+    }
+
+    /**
+     * The value of {@link Builder#logBudgetBytes}, if it is set.
+     *
+     * @since 0.8
+     */
+    public Optional<Long> logBudgetBytes() {
+        return Optional.ofNullable(logBudgetBytes);
+    }
+
     public String zone() {
         return zone;
     }
@@ -162,6 +211,20 @@ public final class ServerSettings {
         SortedMap<String, String> all = peers();
         all.put(id, advertisedAddress);
         return all.values().stream().distinct().toList();
+    }
+
+    /** The values of the file or the environment that are probably not what was meant. */
+    List<String> doubts() {
+        return doubts;
+    }
+
+    /** The optional settings that all servers should share, as texts by name. */
+    Map<String, String> tuning() {
+        return new TreeMap<>(Map.of(
+                "election.timeout",
+                electionTimeout().map(time -> time.toMillis() + "ms").orElse("unset"),
+                "replace.after",
+                replaceAfter().map(time -> time.toSeconds() + "s").orElse("unset")));
     }
 
     /** Whether the server runs alone, because it has neither initial members nor seeds. */
@@ -215,7 +278,12 @@ public final class ServerSettings {
         private Map<String, String> seeds = Map.of();
         private int replicas = 3;
         private BootstrapMode bootstrap = BootstrapMode.AUTO;
+        private @Nullable String monitorAddress;
+        private @Nullable Duration electionTimeout;
+        private @Nullable Duration replaceAfter;
+        private @Nullable Long logBudgetBytes;
         private String zone = "";
+        private List<String> doubts = List.of();
         private NettyTransportConfig transport = NettyTransportConfig.loopback();
         private ClientAccess.Roles roles = ClientAccess.readers();
 
@@ -292,6 +360,49 @@ public final class ServerSettings {
             return this;
         }
 
+        /**
+         * {@code monitor.listen}: the {@code host:port} on which the server answers {@code /livez}, {@code /readyz} and
+         * {@code /metrics}, in plain HTTP and without authentication. Off by default.
+         *
+         * @since 0.8
+         */
+        public Builder monitorAddress(String address) {
+            monitorAddress = Objects.requireNonNull(address, "address");
+            return this;
+        }
+
+        /**
+         * {@code election.timeout}: 300 ms to 30 s, and at least four round trips. Each replica takes it at its next
+         * start, and keeps it. Without it, a new replica gets the resolver's, or 1 s.
+         *
+         * @since 0.8
+         */
+        public Builder electionTimeout(Duration time) {
+            electionTimeout = Objects.requireNonNull(time, "time");
+            return this;
+        }
+
+        /**
+         * {@code replace.after}: how long a server is down, or a replica has failed, before its replicas are replaced;
+         * 1 s to 365 days, or zero for never. Without it, the cluster keeps its value, which is zero at first.
+         *
+         * @since 0.8
+         */
+        public Builder replaceAfter(Duration time) {
+            replaceAfter = Objects.requireNonNull(time, "time");
+            return this;
+        }
+
+        /**
+         * {@code log.budget.bytes}: as {@link io.flotilla.config.EngineConfig#logBudgetBytes}, which it overrides.
+         *
+         * @since 0.8
+         */
+        public Builder logBudgetBytes(long bytes) {
+            logBudgetBytes = bytes;
+            return this;
+        }
+
         /** {@code zone}: placement spreads each group over as many zones as it can. Empty by default. */
         public Builder zone(String name) {
             zone = Objects.requireNonNull(name, "name");
@@ -314,6 +425,36 @@ public final class ServerSettings {
         public Builder roles(ClientAccess.Roles clients) {
             roles = Objects.requireNonNull(clients, "clients");
             return this;
+        }
+
+        Builder doubts(List<String> lines) {
+            doubts = List.copyOf(lines);
+            return this;
+        }
+
+        private void checkOptional(List<String> problems) {
+            if (monitorAddress != null
+                    && !(monitorAddress.matches("[^\\s/]+:[1-9][0-9]{0,4}")
+                            && Integer.parseInt(monitorAddress.replaceFirst(".*:", "")) <= 65_535)) {
+                problems.add("monitor.listen must be host:port, such as 0.0.0.0:9100, not " + monitorAddress);
+            }
+            if (electionTimeout != null && !isWithin(electionTimeout, Duration.ofMillis(300), Duration.ofSeconds(30))) {
+                problems.add("election.timeout must be within 300ms..30s, not " + electionTimeout);
+            }
+            if (replaceAfter != null
+                    && !replaceAfter.isZero()
+                    && !isWithin(replaceAfter, Duration.ofSeconds(1), Duration.ofDays(365))) {
+                problems.add("replace.after must be 0 or within 1s..365d, not " + replaceAfter);
+            }
+            try {
+                var unused = EngineConfig.DEFAULT.withLogBudgetBytes(Objects.requireNonNullElse(logBudgetBytes, 0L));
+            } catch (FlotillaException e) {
+                problems.add("log.budget.bytes: " + e.getMessage());
+            }
+        }
+
+        private static boolean isWithin(Duration time, Duration least, Duration most) {
+            return time.compareTo(least) >= 0 && time.compareTo(most) <= 0;
         }
 
         /**
@@ -346,6 +487,7 @@ public final class ServerSettings {
             if (replicas < 1 || replicas > 31) {
                 problems.add("replicas must be within 1..31, not " + replicas);
             }
+            checkOptional(problems);
             if (!problems.isEmpty()) {
                 throw new FlotillaException.InvalidRequest(String.join("; ", problems));
             }

@@ -4,20 +4,27 @@ import io.flotilla.ClientAccess;
 import io.flotilla.FlotillaException;
 import io.flotilla.transport.NettyTransportConfig;
 import java.io.IOException;
-import java.nio.file.InvalidPathException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Reads {@link ServerSettings} from a file and the environment. It refuses whatever it could misread. */
+/**
+ * Reads {@link ServerSettings} from a file and the environment. It refuses whatever it could misread. Release 0.7 has
+ * accepted some such values, so those are only <i>doubts</i>: a server whose directory exists keeps their literal meaning,
+ * with a warning.
+ */
 final class SettingsFile {
     private static final List<String> NAMES = List.of(
             "deployment",
@@ -37,20 +44,22 @@ final class SettingsFile {
             "insecure",
             "clients.readers",
             "clients.writers",
-            "clients.admins");
+            "clients.admins",
+            "monitor.listen",
+            "election.timeout",
+            "replace.after",
+            "log.budget.bytes");
 
-    /**
-     * @param origin the line or the variable, for messages
-     * @param base where a relative path starts
-     */
-    private record Value(String text, String origin, Path base) {
-        FlotillaException invalid(String problem) {
-            return new FlotillaException.InvalidRequest(origin + ": " + problem);
-        }
-    }
+    /** An application of release 0.7 may use the variables of these for itself. */
+    private static final List<String> SINCE_08 =
+            List.of("bootstrap", "monitor.listen", "election.timeout", "replace.after", "log.budget.bytes");
+
+    private static final String VARIABLE = "the variable ";
 
     private final Path file;
-    private final Map<String, Value> values = new TreeMap<>();
+    private final Map<String, SettingValue> values = new TreeMap<>();
+
+    private final List<String> doubts = new ArrayList<>();
 
     private SettingsFile(Path file) {
         this.file = file;
@@ -62,7 +71,7 @@ final class SettingsFile {
         if (!prefix.isEmpty()) {
             new TreeMap<>(environment).forEach((variable, text) -> settings.readVariable(prefix, variable, text));
         }
-        settings.values.values().removeIf(value -> value.text.isEmpty());
+        settings.values.values().removeIf(value -> value.text().isEmpty());
         return settings.toBuilder();
     }
 
@@ -83,12 +92,14 @@ final class SettingsFile {
             int equals = line.indexOf('=');
             String name = line.substring(0, Math.max(0, equals)).strip();
             String place = file + ", line " + (i + 1);
-            Value value = new Value(line.substring(equals + 1).strip(), place + ", " + Json.printable(name), base);
+            SettingValue value =
+                    new SettingValue(line.substring(equals + 1).strip(), place + ", " + Json.printable(name), base);
             if (equals < 1) {
                 throw new FlotillaException.InvalidRequest(place + ": write name = value, or begin a comment with #");
             } else if (!NAMES.contains(name)) {
-                throw value.invalid("unknown setting; did you mean " + nearest(name) + "? The settings are " + NAMES);
-            } else if (value.text.matches("(.*\\s)?(#|;|//).*") || (value.text.contains("#") && !isPath(name))) {
+                throw value.invalid("unknown setting" + suggestion(name) + " The settings are " + NAMES);
+            } else if (value.text().matches("(.*\\s)?(#|;|//).*")
+                    || (value.text().contains("#") && !isPath(name))) {
                 throw value.invalid("a comment follows the value; move it to a line of its own");
             } else if (values.put(name, value) != null) {
                 throw value.invalid("it is set twice; remove one");
@@ -103,53 +114,92 @@ final class SettingsFile {
         }
         String name =
                 variable.substring(prefix.length()).toLowerCase(Locale.ROOT).replace('_', '.');
-        Value value = new Value(text.strip(), "the variable " + variable, Path.of(""));
+        SettingValue value = new SettingValue(text.strip(), VARIABLE + variable, Path.of(""));
         String nearest = nearest(name);
+        String meant = "unknown setting; did you mean " + prefix
+                + nearest.toUpperCase(Locale.ROOT).replace('.', '_') + "?";
+        boolean isNear = distance(name, nearest) <= Math.min(2, nearest.length() / 4);
         if (nearest.equals(name)) {
-            values.put(name, value);
-        } else if (distance(name, nearest) <= Math.min(2, nearest.length() / 4)) {
-            throw value.invalid("unknown setting; did you mean " + prefix
-                    + nearest.toUpperCase(Locale.ROOT).replace('.', '_') + "?");
+            override(name, value);
+        } else if (name.equals("." + nearest)) {
+            doubts.add(value.describe(
+                    "it is ignored, because the prefix is " + prefix + "; use the prefix " + prefix + "_"));
+        } else if (isNear && !SINCE_08.contains(nearest)) {
+            throw value.invalid(meant);
+        } else if (isNear || isAbbreviation(name, nearest)) {
+            doubts.add(value.describe(meant));
         }
+    }
+
+    private void override(String name, SettingValue value) {
+        SettingValue before = values.get(name);
+        if (value.text().isEmpty() && before != null && !before.text().isEmpty()) {
+            String problem = "it is empty, which erases the value of " + before.origin()
+                    + "; unset the variable, or remove that line";
+            if (SINCE_08.contains(name)) {
+                throw value.invalid(problem);
+            }
+            doubts.add(value.describe(problem));
+        }
+        values.put(name, value);
     }
 
     private ServerSettings.Builder toBuilder() {
         Path directory = path("directory");
         if (directory == null) {
+            refuseDoubts();
             throw new FlotillaException.InvalidRequest(file + ": directory is not set; name one for the server's data");
         }
         values.values().stream()
-                .filter(value -> value.text.matches("[\"'\u201c\u2018].*"))
+                .filter(value -> value.text().matches("[\"'\u201c\u2018].*"))
                 .findFirst()
                 .ifPresent(value -> {
                     throw value.invalid("the value is in quotes; remove them");
                 });
         ServerSettings.Builder settings = ServerSettings.builder(directory);
-        ifSet("deployment", value -> settings.deployment(value.text));
-        ifSet("id", value -> settings.id(value.text));
-        ifSet("state.directory", value -> settings.stateDirectory(path(value)));
-        ifSet("listen", value -> settings.listenAddress(value.text));
-        ifSet("advertise", value -> settings.advertisedAddress(value.text));
+        ifSet("deployment", value -> settings.deployment(value.text()));
+        ifSet("id", value -> settings.id(value.text()));
+        ifSet("state.directory", value -> settings.stateDirectory(value.path()));
+        ifSet("listen", value -> settings.listenAddress(value.text()));
+        ifSet("advertise", value -> settings.advertisedAddress(value.text()));
         ifSet("initial.members", value -> settings.initialMembers(addresses(value)));
         ifSet("seeds", value -> settings.seeds(addresses(value)));
-        ifSet("bootstrap", value -> settings.bootstrap(bootstrapMode(value)));
-        ifSet("replicas", value -> settings.replicas(number(value)));
-        ifSet("zone", value -> settings.zone(value.text));
-        return settings.transport(transport())
+        ifSet(
+                "bootstrap",
+                value -> settings.bootstrap(ServerSettings.BootstrapMode.valueOf(
+                        value.oneOf("auto", "manual").toUpperCase(Locale.ROOT))));
+        ifSet("monitor.listen", value -> settings.monitorAddress(value.text()));
+        ifSet("election.timeout", value -> settings.electionTimeout(value.duration()));
+        ifSet("replace.after", value -> settings.replaceAfter(value.duration()));
+        ifSet("log.budget.bytes", value -> settings.logBudgetBytes(value.bytes()));
+        ifSet("replicas", value -> settings.replicas(value.number()));
+        ifSet("zone", value -> settings.zone(value.text()));
+        values.values()
+                .forEach(value ->
+                        Optional.ofNullable(value.doubt()).map(value::describe).ifPresent(doubts::add));
+        if (!Files.exists(directory.normalize().resolve(ServerRecord.NAME))) {
+            refuseDoubts();
+        }
+        return settings.doubts(doubts)
+                .transport(transport())
                 .roles(ClientAccess.readers(list("clients.readers"))
                         .writers(list("clients.writers"))
                         .admins(list("clients.admins")));
+    }
+
+    private void refuseDoubts() {
+        if (!doubts.isEmpty()) {
+            throw new FlotillaException.InvalidRequest(String.join(". ", doubts));
+        }
     }
 
     private NettyTransportConfig transport() {
         Path ca = path("tls.ca");
         Path certificate = path("tls.certificate");
         Path key = path("tls.key");
-        Value insecure = values.get("insecure");
-        if (insecure != null && !insecure.text.matches("(?i)true|false")) {
-            throw insecure.invalid("it must be true or false, not " + insecure.text);
-        }
-        boolean plaintext = insecure != null && Boolean.parseBoolean(insecure.text);
+        SettingValue insecure = values.get("insecure");
+
+        boolean plaintext = insecure != null && insecure.oneOf("true", "false").equals("true");
         if (ca == null && certificate == null && key == null) {
             return plaintext ? NettyTransportConfig.plaintext() : NettyTransportConfig.loopback();
         }
@@ -160,77 +210,59 @@ final class SettingsFile {
         return NettyTransportConfig.mutualTls(ca, certificate, key);
     }
 
-    private void ifSet(String name, Consumer<Value> action) {
-        Value value = values.get(name);
+    private void ifSet(String name, Consumer<SettingValue> action) {
+        SettingValue value = values.get(name);
         if (value != null) {
-            action.accept(value);
+            try {
+                action.accept(value);
+            } catch (FlotillaException e) {
+                if (!SINCE_08.contains(name) || !value.origin().startsWith(VARIABLE)) {
+                    throw e;
+                }
+                doubts.add(String.valueOf(e.getMessage()));
+            }
         }
     }
 
     private String[] list(String name) {
-        Value value = values.get(name);
-        return value == null ? new String[0] : items(value);
+        SettingValue value = values.get(name);
+        return value == null ? new String[0] : value.items();
     }
 
     private @Nullable Path path(String name) {
-        Value value = values.get(name);
-        return value == null ? null : path(value);
-    }
-
-    private static Path path(Value value) {
-        if (value.text.startsWith("~") || value.text.contains("${")) {
-            throw value.invalid("~ and variables are not expanded; write the path itself");
-        }
-        try {
-            return value.base.resolve(value.text);
-        } catch (InvalidPathException e) {
-            throw value.invalid("it is not a path: " + e.getReason());
-        }
+        SettingValue value = values.get(name);
+        return value == null ? null : value.path();
     }
 
     private static boolean isPath(String name) {
         return name.endsWith("directory") || name.startsWith("tls.");
     }
 
-    private static String[] items(Value value) {
-        return Arrays.stream(value.text.split(",", -1))
-                .map(String::strip)
-                .filter(item -> !item.isEmpty())
-                .toArray(String[]::new);
-    }
-
-    private static ServerSettings.BootstrapMode bootstrapMode(Value value) {
-        if (!value.text.matches("(?i)auto|manual")) {
-            throw value.invalid("it must be auto or manual, not " + value.text);
-        }
-        return ServerSettings.BootstrapMode.valueOf(value.text.toUpperCase(Locale.ROOT));
-    }
-
-    private static int number(Value value) {
-        if (!value.text.matches("[0-9]{1,9}")) {
-            throw value.invalid("it must be a number, not " + value.text);
-        }
-        return Integer.parseInt(value.text);
-    }
-
-    private static Map<String, String> addresses(Value value) {
-        Map<String, String> addresses = new TreeMap<>();
-        for (String item : items(value)) {
-            String[] parts = item.split("\\s*=\\s*", -1);
-            if (parts.length != 2 || !parts[1].matches("\\S+:[0-9]+")) {
-                throw value.invalid("write id=host:port for each server, with commas between them, not " + item);
-            }
-            if (addresses.put(parts[0], parts[1]) != null) {
-                throw value.invalid("server " + parts[0] + " is listed twice; give each its own id");
-            }
+    private Map<String, String> addresses(SettingValue value) {
+        Map<String, String> addresses = value.addresses();
+        if (Set.copyOf(addresses.values()).size() < addresses.size()) {
+            doubts.add(value.describe("two servers have the same address; give each its own"));
         }
         return addresses;
+    }
+
+    private static String suggestion(String name) {
+        String nearest = nearest(name);
+        return isAbbreviation(name, nearest)
+                        || distance(name.toLowerCase(Locale.ROOT), nearest) <= 1 + nearest.length() / 4
+                ? "; did you mean " + nearest + "?"
+                : ".";
+    }
+
+    /** Such as {@code tls.cert} or {@code state.dir}. */
+    private static boolean isAbbreviation(String name, String known) {
+        return name.contains(".") && known.startsWith(name);
     }
 
     private static String nearest(String name) {
         String lower = name.toLowerCase(Locale.ROOT);
         return NAMES.stream()
-                .min(Comparator.comparingInt(known -> distance(lower, known)))
+                .min(Comparator.comparingInt(known -> isAbbreviation(lower, known) ? 0 : distance(lower, known)))
                 .orElseThrow();
     }
 

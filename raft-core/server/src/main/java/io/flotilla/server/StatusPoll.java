@@ -31,7 +31,6 @@ import org.jspecify.annotations.Nullable;
 /** Asks all servers for their state. It needs no quorum, and wakes none of the application's groups. Blocks. */
 record StatusPoll(ServerParts server, LocalReport local) {
     private static final Duration ASK = Duration.ofSeconds(2);
-    private static final int MAX_PAGE = 20_000;
 
     /** @param groups the application's, including those that only the registry knows */
     private record Found(
@@ -80,15 +79,29 @@ record StatusPoll(ServerParts server, LocalReport local) {
                 config == null ? 0 : plannedMoves(config, found.view),
                 required,
                 servers,
-                problems(config, found, servers),
+                server.withGroupNames(problems(config, found, servers)),
                 Objects.toString(server.identity().id(), ""),
                 found.system.stream()
                         .map(group -> new ClusterStatus.SystemGroup(nameOf(group), statusOf(group, found.view)))
                         .toList(),
-                StatusWarnings.of(Await.get(hellos), servers, required));
+                StatusWarnings.of(Await.get(hellos), servers, required),
+                unknown(config, found, servers));
     }
 
-    AdminCall.Groups groups(long firstId, int limit) {
+    private static List<String> unknown(
+            @Nullable PlacementConfig config, Found found, List<ClusterStatus.Server> servers) {
+        List<String> names = new ArrayList<>();
+        if (config == null || (found.registry == null && found.system.containsAll(found.groups))) {
+            names.add("groups");
+        }
+        if (servers.stream().allMatch(each -> !each.up() || each.report().versionUnknown())) {
+            names.add("requiredVersion");
+        }
+        return names;
+    }
+
+    /** By id. */
+    List<GroupStatus> groups() {
         if (server.host().placement().cached() == null) {
             throw new FlotillaException.Unavailable(
                     Outcome.NOT_APPLIED,
@@ -96,11 +109,7 @@ record StatusPoll(ServerParts server, LocalReport local) {
                     null);
         }
         Found found = find();
-        return new AdminCall.Groups(found.groups.stream()
-                .filter(group -> group.groupId() >= firstId)
-                .limit(Math.max(1, Math.min(limit, MAX_PAGE)))
-                .map(group -> statusOf(group, found.view))
-                .toList());
+        return found.groups.stream().map(group -> statusOf(group, found.view)).toList();
     }
 
     private static GroupStatus statusOf(ClusterView.Group group, ClusterView view) {
@@ -242,8 +251,9 @@ record StatusPoll(ServerParts server, LocalReport local) {
             problems.add(
                     isUp.test(each.id())
                             ? "host " + each.id() + " is up, but does not answer as a server; upgrade it if this lasts"
-                            : "server " + each.id() + " is down or unreachable, with " + each.replicas()
-                                    + " replicas; start it, with an empty directory if its disk is lost, or remove it");
+                            : "server " + each.id() + " is down or unreachable"
+                                    + (each.replicas() == 0 ? "" : ", with " + each.replicas() + " replicas")
+                                    + "; start it, with an empty directory if its disk is lost, or remove it");
         }
         problems.addAll(unobserved(found.view, servers));
         if (config != null && found.registry == null) {
@@ -252,11 +262,7 @@ record StatusPoll(ServerParts server, LocalReport local) {
                             + " this status; bring back the servers that are down, or see flotilla recover if their disks are lost");
         }
         for (ClusterView.Group group : found.system) {
-            if (isGone(group, config, found)) {
-                problems.add("no server has a replica of the system group " + nameOf(group)
-                        + "; mount the disks that have one, or restore a backup");
-            } else if (ReservedGroups.contains(group.groupId())
-                    && GroupCondition.LOST_QUORUM.holds(group, found.view, isUp)) {
+            if (ReservedGroups.contains(group.groupId()) && GroupCondition.LOST_QUORUM.holds(group, found.view, isUp)) {
                 problems.add("the system group " + nameOf(group) + " has lost its majority with its disks; "
                         + remedy(GroupCondition.LOST_QUORUM));
             }
@@ -264,16 +270,11 @@ record StatusPoll(ServerParts server, LocalReport local) {
         List<ClusterView.Group> existing = found.groups.stream()
                 .filter(group -> !isGone(group, config, found))
                 .toList();
-        List<Long> gone = found.groups.stream()
-                .filter(group -> isGone(group, config, found) && !found.system.contains(group))
-                .map(ClusterView.Group::groupId)
-                .toList();
-        if (!gone.isEmpty()) {
-            problems.add(
-                    "no server has a replica of " + gone.size() + " groups, such as " + gone.get(0)
-                            + "; mount the disks that have"
-                            + " one, restore a backup, or give them up with flotilla abandon, and shards with flotilla shards --accept-loss");
-        }
+        problems.addAll(new LostGroups(server)
+                .describe(Stream.concat(found.system.stream(), found.groups.stream())
+                        .filter(group -> isGone(group, config, found))
+                        .map(ClusterView.Group::groupId)
+                        .toList()));
         for (GroupCondition condition : GroupCondition.values()) {
             condition
                     .describe(existing, found.view, isUp)

@@ -28,7 +28,17 @@ final class StatusWarnings {
             } // seeds alone can join
         });
         Set<String> warnings = new LinkedHashSet<>();
-        details.values().forEach(each -> warnings.addAll(each.refusals()));
+        Map<String, List<String>> byText = new LinkedHashMap<>();
+        servers.forEach(server -> server.report()
+                .warnings()
+                .forEach(text ->
+                        byText.computeIfAbsent(text, any -> new ArrayList<>()).add(server.id())));
+        byText.forEach((text, ids) -> warnings.add(String.join(", ", ids) + ": " + text));
+        details.values().stream()
+                .flatMap(each -> each.tuning().keySet().stream())
+                .distinct()
+                .forEach(name -> difference(name, details, each -> each.tuning().getOrDefault(name, "unset"))
+                        .ifPresent(warnings::add));
         difference("initial.members", members, ids -> ids).ifPresent(warnings::add);
         difference("replicas", details, Hello.Details::replicas).ifPresent(warnings::add);
         difference("bootstrap", details, each -> each.manual() ? "manual" : "auto")
@@ -43,9 +53,11 @@ final class StatusWarnings {
                     "bootstrap is auto on " + automatic + ", so initial members that start without their disks create"
                             + " a second, empty cluster; set bootstrap = manual");
         }
-        // A server that is not ready may not have read the required version.
+
         int lowest = servers.stream()
-                .mapToInt(each -> each.report().ready() ? each.report().applicationVersion() : 0)
+                .mapToInt(each -> each.up() && !each.report().versionUnknown()
+                        ? each.report().applicationVersion()
+                        : 0)
                 .min()
                 .orElse(0);
         if (requiredVersion == 0 && lowest > 0) {

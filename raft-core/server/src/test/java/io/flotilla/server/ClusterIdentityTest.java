@@ -75,7 +75,8 @@ class ClusterIdentityTest {
             ClusterStatus status = cluster.awaitSettled();
             assertThat(status.requiredVersion()).isEqualTo(2);
             assertThat(status.warnings())
-                    .containsExactly("bootstrap is auto on a, but manual on b; give all servers the same");
+                    .anyMatch(line -> line.startsWith("a, b: replicas is 3, but the cluster has only 2"))
+                    .contains("bootstrap is auto on a, but manual on b; give all servers the same");
         }
     }
 

@@ -44,10 +44,10 @@ class ServerFormatsTest {
         assertPinned(new ServiceState(4, true, "", 2, List.of(), id, 3L), """
                 {"firstGroups":4,"complete":true,"backupId":"","requiredVersion":2,"removed":[],\
                 "cluster":"0123456789abcdef","removedVersion":3}""");
-        assertPinned(new Hello.Details(ClusterId.parse(id), stores, 5, true, false, true, 3, 2, List.of()), """
+        assertPinned(new Hello.Details(ClusterId.parse(id), stores, 5, true, false, true, 3, 2, Map.of()), """
                 {"cluster":{"base":"0123456789abcdef","generation":0,"plan":""},\
                 "bootstrapStores":{"byServer":{"a":5},"requiredVersion":2},"store":5,"begun":true,"requested":false,\
-                "manual":true,"replicas":3,"applicationVersion":2,"refusals":[]}""");
+                "manual":true,"replicas":3,"applicationVersion":2,"tuning":{}}""");
     }
 
     @Test

@@ -19,6 +19,7 @@ final class LeaderTask {
     private long timer;
 
     private volatile String obstacle = "";
+    private long failingSinceMs;
 
     /** @param round gives the milliseconds until the next one, or {@link #IDLE} */
     LeaderTask(ShardScheduler scheduler, Supplier<CompletableFuture<Long>> round) {
@@ -50,6 +51,11 @@ final class LeaderTask {
         return obstacle;
     }
 
+    /** As {@link #obstacle}, if all rounds have failed for this long. */
+    synchronized String obstacleFor(long ms) {
+        return obstacle.isEmpty() || scheduler.nowMs() - failingSinceMs < ms ? "" : obstacle;
+    }
+
     private void runAfter(long delayMs) {
         if (leading) {
             long own = ++timer;
@@ -70,6 +76,7 @@ final class LeaderTask {
                 .whenComplete((pauseMs, failure) -> {
                     synchronized (this) {
                         running = false;
+                        failingSinceMs = obstacle.isEmpty() ? scheduler.nowMs() : failingSinceMs;
                         obstacle = failure == null || !leading ? "" : ShardCalls.describe(failure);
                         // A failing round may wake itself through its own commands, so it always pauses.
                         long delayMs = failure != null ? RETRY_MS : woken ? 0 : pauseMs;

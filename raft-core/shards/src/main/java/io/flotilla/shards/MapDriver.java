@@ -14,12 +14,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The leader task of the map group. It starts and finishes moves, and retires groups. It keeps only timers. One round
  * runs at a time.
  */
 final class MapDriver {
+    private static final Logger LOG = LoggerFactory.getLogger(MapDriver.class);
     private static final long MOVE_POLL_MS = 50;
     private static final long TIMER_POLL_MS = 1_000;
     /** How often the map records a retired group's wait. A new leader repeats the part since then. */
@@ -35,6 +38,7 @@ final class MapDriver {
     /** When the wait of each group began, on this host's clock, once the group has confirmed its retirement. */
     private final Map<Long, Long> retiredMs = new ConcurrentSkipListMap<>();
 
+    private String loggedPhase = "";
     private long term;
     private long suspension;
     private long suspendedMs;
@@ -58,6 +62,7 @@ final class MapDriver {
                 term = currentTerm;
                 retiredMs.clear(); // another leader may have reconciled
             }
+            logPhase(map);
             if (map.isNew()) {
                 return calls.change(map, this::initialize).thenApply(any -> 0L);
             } else if (map.needsReconciliation()) {
@@ -83,6 +88,21 @@ final class MapDriver {
                     })
                     .thenApply(any -> 0L);
         });
+    }
+
+    private void logPhase(ShardMap map) {
+        String phase = map.isNew()
+                ? "being created"
+                : map.needsReconciliation()
+                        ? "being reconciled"
+                        : map.isSettled()
+                                ? "settled with " + map.groups.size() + " groups, and "
+                                        + map.lost().size() + " lost ranges"
+                                : "being resized to " + map.wanted + " groups";
+        if (!phase.equals(loggedPhase)) {
+            loggedPhase = phase;
+            LOG.info("the shards are {}", phase);
+        }
     }
 
     /** A reconciliation creates the first group and gives it all hashes. Ordinary moves create the others. */

@@ -56,6 +56,10 @@ record ShardCalls(GroupCaller caller, Duration timeout) {
 
     static String describe(Throwable failure) {
         Throwable cause = cause(failure);
+        if (cause instanceof FlotillaException.UnknownGroup) {
+            return "the group is being created, or no server that answers runs it"; // the engine's remedy is for a bare
+            // host
+        }
         return cause instanceof FlotillaException ? String.valueOf(cause.getMessage()) : cause.toString();
     }
 

@@ -6,6 +6,7 @@ import io.flotilla.ReplicaResolver;
 import io.flotilla.server.ClusterServer;
 import io.flotilla.server.ServerExtension;
 import io.flotilla.server.ServerSettings;
+import io.flotilla.statemachine.Meters;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.time.Duration;
 import java.util.List;
@@ -69,7 +70,27 @@ public final class ShardServer implements ServerExtension {
 
     @Override
     public List<String> problems() {
-        return service.problems();
+        return service.health.problems();
+    }
+
+    @Override
+    public List<String> warnings() {
+        return service.health.warnings();
+    }
+
+    @Override
+    public List<String> pendingWork() {
+        return service.health.pendingWork();
+    }
+
+    @Override
+    public void register(Meters meters) {
+        service.register(meters);
+    }
+
+    @Override
+    public void initialize(Duration timeout) {
+        await(service.requireFirstGroups(timeout));
     }
 
     @Override

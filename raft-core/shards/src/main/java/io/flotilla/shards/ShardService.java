@@ -4,14 +4,15 @@ import io.flotilla.ClientAccess;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
-import io.flotilla.ReplicaRole;
 import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.rocksdb.RocksDbStores;
+import io.flotilla.statemachine.Meters;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -25,7 +26,10 @@ import org.jspecify.annotations.Nullable;
 public final class ShardService implements AutoCloseable {
     private static final long CREATE_RETRY_MS = 500;
 
+    final ShardHealth health = new ShardHealth(this::host);
+
     private final int firstGroups;
+    private volatile Consumer<Meters> storeMeters = none -> {};
     private final ShardScheduler scheduler;
     private final ShardLimits limits;
     private final StateMachineFactory factory;
@@ -49,6 +53,7 @@ public final class ShardService implements AutoCloseable {
             int firstGroups,
             ShardScheduler scheduler) {
         this(stores::factory, machines, firstGroups, scheduler, ShardLimits.DEFAULT);
+        storeMeters = stores::register;
     }
 
     ShardService(
@@ -63,11 +68,14 @@ public final class ShardService implements AutoCloseable {
         this.scheduler = Objects.requireNonNull(scheduler, "scheduler");
         this.limits = limits;
         this.factory = stores.apply((group, replica) -> group == Shards.MAP_GROUP
-                ? new MapMachine(new LeaderTask(scheduler, mapRounds()), () -> repairsOf(group))
+                ? new MapMachine(health.watch(group, new LeaderTask(scheduler, mapRounds())), () -> repairsOf(group))
                 : new ShardMachine(
-                        Objects.requireNonNull(machines.get(), "the supplier returned null"),
-                        new LeaderTask(
-                                scheduler, () -> new SourceDriver(host(), calls(limits.step()), limits, group).round()),
+                        health.inspect(Objects.requireNonNull(machines.get(), "the supplier returned null")),
+                        health.watch(
+                                group,
+                                new LeaderTask(
+                                        scheduler,
+                                        () -> new SourceDriver(host(), calls(limits.step()), limits, group).round())),
                         new LeaderTask(scheduler, () -> new Registration(calls(limits.step()), group).round()),
                         () -> repairsOf(group)));
     }
@@ -146,22 +154,22 @@ public final class ShardService implements AutoCloseable {
         closed = true;
     }
 
-    /** What the shards need from an operator. Only the map's leader says it, and no group wakes up. */
-    List<String> problems() {
-        ShardMap map;
-        try {
-            if (host().info(Shards.MAP_GROUP).replicaRole() != ReplicaRole.LEADER) {
-                return List.of();
-            }
-            map = ShardMap.decode(
-                    Envelope.open((byte[]) host().staleRead(Shards.MAP_GROUP, new byte[] {Envelope.STATE})));
-        } catch (FlotillaException e) {
-            return List.of(); // this host has no replica of the map in service
-        }
-        if (map.needsReconciliation()) {
-            return List.of("the shards are being reconciled; if this lasts, see flotilla shards");
-        }
-        return map.lost().isEmpty() ? List.of() : List.of("the shards have lost keys; see flotilla shards");
+    void register(Meters meters) {
+        health.register(meters);
+        storeMeters.accept(meters);
+    }
+
+    /** Creates the map, and fails until the first groups have their keys, or an operator has asked for another number. */
+    CompletableFuture<?> requireFirstGroups(Duration timeout) {
+        return host().groups()
+                .create(Shards.MAP_GROUP, timeout)
+                .thenCompose(any -> calls(timeout).map())
+                .thenAccept(map -> {
+                    if (!map.isSettled() && (map.groups.isEmpty() || map.wanted == firstGroups)) {
+                        throw ShardCalls.waiting(
+                                "the first shards are being created: " + map.groups.size() + " of " + firstGroups);
+                    }
+                });
     }
 
     /** Names the survivors if the registry's last repair still needs them. Does not wait for the reconciliation. */

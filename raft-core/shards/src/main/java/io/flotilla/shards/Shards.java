@@ -76,12 +76,12 @@ public final class Shards {
      *     outcome is never {@code APPLIED}, because a lost result may have been a refusal
      */
     public CompletableFuture<Result> propose(byte[] key, byte[] command, Duration timeout) {
-        return checked(() -> router.send(hashOf(key), Envelope.user(key, command), true, Poll.millisOf(timeout)));
+        return checked(() -> router.send(hashOf(key), envelope(key, command), true, Poll.millisOf(timeout)));
     }
 
     /** Performs a linearizable read of the partition of a key, and returns the state machine's answer. */
     public CompletableFuture<byte @Nullable []> read(byte[] key, byte[] query, Duration timeout) {
-        return checked(() -> router.send(hashOf(key), Envelope.user(key, query), false, Poll.millisOf(timeout)))
+        return checked(() -> router.send(hashOf(key), envelope(key, query), false, Poll.millisOf(timeout)))
                 .thenApply(Result::data);
     }
 
@@ -302,5 +302,15 @@ public final class Shards {
         } catch (FlotillaException e) {
             return CompletableFuture.failedFuture(e);
         }
+    }
+
+    /** Checks the size first, because the envelope is a copy. */
+    private byte[] envelope(byte[] key, byte[] payload) {
+        if (payload.length > caller.maxMessageBytes()) {
+            throw new FlotillaException.PayloadTooBig(
+                    "a command or query has " + payload.length + " bytes, but maxMessageBytes is "
+                            + caller.maxMessageBytes() + "; split it, or raise that setting");
+        }
+        return Envelope.user(key, payload);
     }
 }

@@ -294,6 +294,10 @@ public final class HostAssembly {
         return lines;
     }
 
+    public int maxMessageBytes() {
+        return config.maxMessageBytes();
+    }
+
     public HostInfo info() {
         List<GroupInfo> infos = new ArrayList<>();
         replicas.all().forEach(handle -> infos.add(handle.info()));

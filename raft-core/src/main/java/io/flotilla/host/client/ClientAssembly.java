@@ -68,7 +68,10 @@ public final class ClientAssembly {
 
     private final AtomicBoolean closing = new AtomicBoolean();
 
+    private final int maxMessageBytes;
+
     private ClientAssembly(ClientConfig config, Clock clock, ClientTransport transport) {
+        this.maxMessageBytes = config.maxMessageBytes();
         this.transport = transport;
         RandomSource random = Objects.requireNonNullElseGet(config.random(), SplitMixRandom::seededBySystem);
         AgentRunner custom = config.agentRunner();
@@ -187,6 +190,10 @@ public final class ClientAssembly {
 
     public @Nullable ClusterId clusterId() {
         return requests.router.pool.clusterId();
+    }
+
+    public int maxMessageBytes() {
+        return maxMessageBytes;
     }
 
     public List<String> warnings() {

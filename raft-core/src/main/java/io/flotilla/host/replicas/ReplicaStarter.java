@@ -106,10 +106,10 @@ public final class ReplicaStarter {
     /** Rejects a start that is impossible on this host, whatever is recorded. Does not block. */
     public void validate(GroupConfig group) {
         int heartbeatMs = config.engine().heartbeatIntervalMs();
-        if (group.electionTimeoutMs() <= 2 * heartbeatMs) {
-            throw new FlotillaException.InvalidRequest(
-                    "group " + group.groupId() + ": electionTimeoutMs (" + group.electionTimeoutMs()
-                            + ") must be more than twice the host's heartbeatIntervalMs (" + heartbeatMs + ")");
+        int electionMs = withResolverTimeout(group).electionTimeoutMs();
+        if (electionMs <= 2 * heartbeatMs) {
+            throw new FlotillaException.InvalidRequest("group " + group.groupId() + ": electionTimeoutMs (" + electionMs
+                    + ") must be more than twice the host's heartbeatIntervalMs (" + heartbeatMs + ")");
         }
         if (engine.destroyedGroups().contains(group.groupId())) {
             throw new FlotillaException.GroupDestroyed(Outcome.NOT_APPLIED, group.groupId());
@@ -544,7 +544,7 @@ public final class ReplicaStarter {
 
     private ReplicaHandle createHandle(GroupConfig group, GroupRecord record, ReplicaMachine machine) {
         return new ReplicaHandle(
-                withPlacementTimeout(group).withoutFounders().withReplicaId(record.replicaId()),
+                withResolverTimeout(group).withoutFounders().withReplicaId(record.replicaId()),
                 record.groupUid(),
                 engine.workers().numberOf(group.groupId()),
                 record.initialMembership(),
@@ -552,12 +552,18 @@ public final class ReplicaStarter {
                 engine.memory());
     }
 
-    private GroupConfig withPlacementTimeout(GroupConfig group) {
+    private GroupConfig withResolverTimeout(GroupConfig group) {
         ReplicaResolver resolver = config.resolver();
-        return resolver != null && config.placement() && group.groupId() == Placement.METADATA_GROUP
-                ? group.withElectionTimeoutMs(
-                        Math.max(GroupConfig.DEFAULT_ELECTION_TIMEOUT_MS, resolver.placementElectionTimeoutMs()))
-                : group;
+        if (resolver == null) {
+            return group;
+        }
+        int allMs = resolver.electionTimeoutMs();
+        if (config.placement() && group.groupId() == Placement.METADATA_GROUP) {
+            return group.withElectionTimeoutMs(Math.max(
+                    GroupConfig.DEFAULT_ELECTION_TIMEOUT_MS,
+                    allMs != 0 ? allMs : resolver.placementElectionTimeoutMs()));
+        }
+        return allMs == 0 ? group : group.withElectionTimeoutMs(allMs);
     }
 
     private Prepared buildStart(

@@ -81,7 +81,7 @@ class MachineErrorTest {
             assertThat(log.troubles())
                     .extracting(ILoggingEvent::getFormattedMessage)
                     .satisfiesExactly(
-                            first -> assertThat(first).startsWith("[1:1] is disabled: state machine failed"),
+                            first -> assertThat(first).startsWith("[1:1] is quarantined: state machine failed"),
                             second -> assertThat(second).startsWith("[2:1] is disabled"));
             assertThat(log.troubles().get(0).getThrowableProxy().getClassName())
                     .isEqualTo(StackOverflowError.class.getName());

@@ -1,5 +1,6 @@
 package io.flotilla.rocksdb;
 
+import io.flotilla.statemachine.Meters;
 import io.flotilla.statemachine.StateMachineFactory;
 import java.nio.file.Path;
 import java.util.EnumSet;
@@ -194,6 +195,22 @@ public final class RocksDbStores implements AutoCloseable {
     private void requireOpen() {
         if (closed) {
             throw new IllegalStateException("the RocksDB stores in " + root + " are closed; close them after the host");
+        }
+    }
+
+    /**
+     * Adds a meter for each {@link RocksDbMetric}.
+     *
+     * @since 0.8
+     */
+    public void register(Meters meters) {
+        for (RocksDbMetric each : RocksDbMetric.values()) {
+            String description = "RocksDB, summed over the local replicas: " + each;
+            if (each.isCounter()) {
+                meters.counter(each.meterName(), description, () -> metric(each));
+            } else {
+                meters.gauge(each.meterName(), description, () -> metric(each));
+            }
         }
     }
 

@@ -3,68 +3,30 @@ package io.flotilla.example.kv.cluster;
 import io.flotilla.example.kv.store.KvStore;
 import io.flotilla.example.kv.watch.WatchHub;
 import io.flotilla.micrometer.FlotillaMetrics;
+import io.flotilla.micrometer.ProcessMetrics;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
-import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.Timer;
-import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
-import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
-import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
-import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
-import io.micrometer.core.instrument.binder.system.UptimeMetrics;
-import io.micrometer.core.instrument.config.MeterFilter;
-import io.micrometer.core.instrument.distribution.DistributionStatisticConfig;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
-import java.util.stream.DoubleStream;
 
 /** A node's Prometheus registry: the engine's meters, the store's and the JVM's. Thread safe. */
 public final class KvMetrics implements AutoCloseable {
-    private static final double[] BUCKETS_NS = DoubleStream.of(
-                    0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 5000)
-            .map(ms -> ms * 1e6)
-            .toArray();
 
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    private final FlotillaMetrics engine;
-    private final JvmGcMetrics collections = new JvmGcMetrics();
+    private final ProcessMetrics process;
 
     public KvMetrics(String hostId) {
-        registry.config()
-                .meterFilter(new MeterFilter() {
-                    @Override
-                    public DistributionStatisticConfig configure(Meter.Id id, DistributionStatisticConfig config) {
-                        return id.getName().equals("flotilla.latency")
-                                ? DistributionStatisticConfig.builder()
-                                        .serviceLevelObjectives(BUCKETS_NS)
-                                        .build()
-                                        .merge(config)
-                                : config;
-                    }
-                })
-                // These names break Prometheus' conventions.
-                .meterFilter(MeterFilter.deny(
-                        id -> Set.of("system.cpu.count", "process.cpu.time").contains(id.getName())));
-        registry.config().commonTags("host.id", hostId);
-        engine = new FlotillaMetrics(registry, hostId);
-        List.of(
-                        new JvmMemoryMetrics(),
-                        collections,
-                        new JvmThreadMetrics(),
-                        new ProcessorMetrics(),
-                        new UptimeMetrics())
-                .forEach(binder -> binder.bindTo(registry));
+        process = new ProcessMetrics(registry, hostId);
     }
 
     public FlotillaMetrics engine() {
-        return engine;
+        return process.engine();
     }
 
     /** Registers a gauge named flotilla.kv.NAME. */
@@ -109,7 +71,7 @@ public final class KvMetrics implements AutoCloseable {
 
     @Override
     public void close() {
-        collections.close();
+        process.close();
         registry.close();
     }
 }
