@@ -31,6 +31,7 @@ final class ServiceScenario implements Scenario {
 
     @Override
     public Nemesis<?> begin(Workload workload, Recorder recorder) {
+        cluster.health().start();
         backups = new Backups(cluster, workload, recorder);
         List<Fault<ServiceCluster>> faults = KillDuringOperation.all(backups).stream()
                 .filter(operation -> options.operations().contains(operation.kind()))
@@ -45,6 +46,7 @@ final class ServiceScenario implements Scenario {
         try {
             cluster.check();
             console.print("flotilla check finds all replicas equal.");
+            verdict.put("healthJudgements", cluster.health().finish(options.nodes()));
         } catch (IOException e) {
             verdict.addFailure(e);
         }

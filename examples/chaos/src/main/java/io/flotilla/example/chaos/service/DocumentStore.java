@@ -63,6 +63,15 @@ final class DocumentStore {
         return found == null ? null : new String(found, UTF_8);
     }
 
+    boolean serves(String name) {
+        try {
+            get(name);
+            return true;
+        } catch (CompletionException e) {
+            return false;
+        }
+    }
+
     /** It uses a bit of the hash that does not select the plain group. */
     static boolean isSharded(String name) {
         return (name.hashCode() & DocumentsServer.GROUPS) != 0;

@@ -45,7 +45,13 @@ record Operator(ServiceCluster cluster) {
             Tool.repeat(() -> cluster.tool().run("check", Tool.TIMEOUT), Tool.PROBLEM);
             for (ServerProcess server : lost) {
                 server.loseDisk();
+                cluster.writeSettings(server);
+                // As a supervisor would. Beside a majority, the server would get replicas and so become a survivor.
+                if (survivors.size() < lost.size()) {
+                    server.start();
+                }
             }
+            cluster.health().awaitJudgement();
         } finally {
             pause.unlock();
         }
@@ -54,7 +60,6 @@ record Operator(ServiceCluster cluster) {
             server.stop();
         }
         for (ServerProcess server : lost) {
-            cluster.writeSettings(server);
             server.start();
         }
         for (ServerProcess server : survivors) {

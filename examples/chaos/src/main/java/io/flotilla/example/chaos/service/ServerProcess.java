@@ -3,7 +3,11 @@ package io.flotilla.example.chaos.service;
 import io.flotilla.example.infrastructure.ChildJvm;
 import io.flotilla.example.infrastructure.Directories;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -13,9 +17,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServerProcess {
     private static final long STOP_SECONDS = 120;
+    private static final int SCRAPE_TIMEOUT_MS = 10_000;
 
     private final String id;
     private final int port;
+    private final int monitorPort;
     /** The parent of its settings file, its log file and its data directory. */
     private final Path directory;
 
@@ -28,9 +34,10 @@ final class ServerProcess {
     private boolean crashed;
     private boolean ended;
 
-    ServerProcess(String id, int port, Path directory) {
+    ServerProcess(String id, int port, int monitorPort, Path directory) {
         this.id = id;
         this.port = port;
+        this.monitorPort = monitorPort;
         this.directory = directory;
     }
 
@@ -40,6 +47,29 @@ final class ServerProcess {
 
     String address() {
         return "127.0.0.1:" + port;
+    }
+
+    String monitorAddress() {
+        return "127.0.0.1:" + monitorPort;
+    }
+
+    /** The number of problems in its meters; empty if it does not answer. */
+    Optional<Double> scrapeProblems() {
+        try {
+            var connection = URI.create("http://" + monitorAddress() + "/metrics")
+                    .toURL()
+                    .openConnection(java.net.Proxy.NO_PROXY);
+            connection.setReadTimeout(SCRAPE_TIMEOUT_MS);
+            try (InputStream in = connection.getInputStream()) {
+                return new String(in.readAllBytes(), StandardCharsets.UTF_8)
+                        .lines()
+                        .filter(line -> line.startsWith("flotilla_server_problems"))
+                        .map(line -> Double.valueOf(line.substring(line.lastIndexOf(' '))))
+                        .findFirst();
+            }
+        } catch (IOException e) {
+            return Optional.empty();
+        }
     }
 
     Path settingsFile() {

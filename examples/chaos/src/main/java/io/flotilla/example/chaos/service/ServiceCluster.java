@@ -36,6 +36,13 @@ public final class ServiceCluster implements Cluster {
     /** The clusters for restores, which are closed with this one. */
     private final List<ServiceCluster> others = new ArrayList<>();
 
+    private final HealthWatch health = new HealthWatch(
+            key -> store().serves(key),
+            () -> members.stream()
+                    .flatMap(each -> each.scrapeProblems().stream())
+                    .toList(),
+            System::nanoTime);
+
     private volatile @Nullable ClusterClient client;
     private volatile @Nullable DocumentStore store;
     private int created;
@@ -46,8 +53,9 @@ public final class ServiceCluster implements Cluster {
         this.deployment = deployment;
         this.directory = Files.createDirectories(directory);
         this.tool = new Tool(directory, this::toolEnvironment);
-        for (int port : Ports.free(size)) {
-            members.add(new ServerProcess("s" + ++created, port, directory));
+        List<Integer> ports = Ports.free(2 * size);
+        for (int i = 0; i < size; i++) {
+            members.add(new ServerProcess("s" + ++created, ports.get(i), ports.get(size + i), directory));
         }
         this.initial = List.copyOf(members);
     }
@@ -109,6 +117,7 @@ public final class ServiceCluster implements Cluster {
         }
         closed = true;
         others.forEach(other -> other.close(keep));
+        health.close();
         tool.killProcesses();
         members.forEach(ServerProcess::end);
         if (client != null) {
@@ -122,6 +131,10 @@ public final class ServiceCluster implements Cluster {
     /** Each call of the load holds the read lock. */
     ReadWriteLock calls() {
         return calls;
+    }
+
+    public HealthWatch health() {
+        return health;
     }
 
     Tool tool() {
@@ -143,7 +156,8 @@ public final class ServiceCluster implements Cluster {
     /** Returns a server with a new id, configured but not started. */
     synchronized ServerProcess createServer() throws IOException {
         requireOpen();
-        var server = new ServerProcess("s" + ++created, Ports.free(1).get(0), directory);
+        List<Integer> ports = Ports.free(2);
+        var server = new ServerProcess("s" + ++created, ports.get(0), ports.get(1), directory);
         members.add(server);
         configure(List.of(server));
         return server;
@@ -186,6 +200,7 @@ public final class ServiceCluster implements Cluster {
                 "listen = " + server.address(),
                 "initial.members = " + entries(initial),
                 "bootstrap = manual",
+                "monitor.listen = " + server.monitorAddress(),
                 "tls.ca = pki/ca.pem",
                 "tls.certificate = pki/" + server.id() + ".pem",
                 "tls.key = pki/" + server.id() + ".key",
