@@ -2,8 +2,7 @@ package io.flotilla.example.counters;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.shards.Shards;
-import io.flotilla.transport.NettyTransport;
-import io.flotilla.transport.NettyTransportConfig;
+import io.flotilla.transport.ClientEnvironment;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -14,11 +13,8 @@ public final class Count {
     private Count() {}
 
     public static void main(String[] args) {
-        String deployment = System.getenv("FLOTILLA_DEPLOYMENT");
-        List<String> seeds = List.of(System.getenv("FLOTILLA_SEEDS").split(",", -1));
         Duration timeout = Duration.ofSeconds(30);
-        var transport = NettyTransport.factory(NettyTransportConfig.loopback());
-        try (var client = ClusterClient.connect(deployment, seeds, transport)) {
+        try (var client = ClusterClient.connect(ClientEnvironment.load().build())) {
             Shards counters = Shards.of(client);
             for (String name : List.of(args).subList(1, args.length)) {
                 byte[] key = name.getBytes(StandardCharsets.UTF_8);

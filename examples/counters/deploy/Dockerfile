@@ -1,0 +1,15 @@
+# In the tutorial's project, with this folder copied into it:
+#   mvn -B compile dependency:copy-dependencies -DincludeScope=runtime
+#   docker build -f deploy/Dockerfile -t counters .
+FROM eclipse-temurin:17-jre
+COPY target/dependency /opt/counters/dependency
+COPY target/classes /opt/counters/classes
+# The tool, for the commands that work on a stopped server's volume.
+COPY flotilla-0.8.0 /opt/flotilla
+RUN mkdir /data && chown 10001:10001 /data
+ENV PATH=/opt/flotilla/bin:$PATH
+USER 10001:10001
+VOLUME /data
+EXPOSE 7001 9100
+ENTRYPOINT ["java", "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED", "-XX:+ExitOnOutOfMemoryError", "-cp", "/opt/counters/classes:/opt/counters/dependency/*", "Counters"]
+CMD ["/etc/counters/counters.conf"]

@@ -1,0 +1,53 @@
+# For servers that Prometheus scrapes under the job name "counters".
+groups:
+  - name: flotilla
+    rules:
+      - alert: FlotillaServerDown
+        expr: up{job="counters"} == 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot be scraped"
+          remedy: Start the server, with an empty directory if its disk is lost, or run flotilla remove.
+      - alert: FlotillaGroupStopped
+        expr: flotilla_replicas_leaderless > 0 or flotilla_replicas{role="quarantined"} > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has replicas that know no leader, or have failed"
+          remedy: flotilla status names the groups, and says whether they still have a majority.
+      - alert: FlotillaServerNotReady
+        expr: flotilla_server_ready == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} is not ready"
+          remedy: flotilla status gives the reason and the remedy.
+      - alert: FlotillaProblem
+        expr: flotilla_server_problems > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has a problem"
+          remedy: flotilla status gives the reason and the remedy.
+      - alert: FlotillaWarning
+        expr: flotilla_server_warnings > 0
+        for: 1h
+        labels: { severity: info }
+        annotations:
+          summary: "{{ $labels.instance }} has a warning"
+          remedy: flotilla status lists it.
+      - alert: FlotillaDiskLow
+        expr: flotilla_log_free_bytes < 2 * 1024^3 or (flotilla_state_free_bytes >= 0) < 2 * flotilla_state_reserve_bytes
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is low on disk space"
+          remedy: Enlarge the disk, or add a server.
+      - alert: FlotillaCertificateExpires
+        expr: flotilla_certificate_expiry_timestamp_seconds - time() < 2 * 86400
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has a certificate that expires within two days"
+          remedy: Replace the certificate and its key.

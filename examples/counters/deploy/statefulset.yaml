@@ -1,0 +1,140 @@
+# Needs the image from the Dockerfile, and a secret with a certificate for every pod:
+#   flotilla certs pki --deployment=counters --clients=web,ops \
+#     --servers=counters-0=counters-0.counters,counters-1=counters-1.counters,counters-2=counters-2.counters
+#   mkdir secret && cp pki/ca.pem pki/counters-* secret
+#   kubectl create secret generic counters --from-file=secret
+# Then run "flotilla init" once. The manual's page on deployment has the procedures.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: counters
+data:
+  counters.conf: |
+    deployment = counters
+    directory = /data/server
+    initial.members = counters-0=counters-0.counters:7001, counters-1=counters-1.counters:7001, counters-2=counters-2.counters:7001
+    listen = 0.0.0.0:7001
+    bootstrap = manual
+    replace.after = 30m
+    monitor.listen = 0.0.0.0:9100
+    tls.ca = /secret/ca.pem
+    tls.certificate = /identity/server.pem
+    tls.key = /identity/server.key
+    clients.writers = web
+    clients.admins = ops
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: counters
+spec:
+  clusterIP: None
+  # Servers must find each other before they are ready.
+  publishNotReadyAddresses: true
+  selector: { app: counters }
+  ports:
+    - { name: raft, port: 7001 }
+    - { name: monitor, port: 9100 }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: counters
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app: counters }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: counters
+spec:
+  serviceName: counters
+  replicas: 3
+  # No pod is ready before its peers run, so OrderedReady would never start the second one.
+  podManagementPolicy: Parallel
+  # With Parallel, a rolling update can delete a pod while another is down, and it ignores the disruption budget.
+  updateStrategy: { type: OnDelete }
+  selector:
+    matchLabels: { app: counters }
+  template:
+    metadata:
+      labels: { app: counters }
+    spec:
+      enableServiceLinks: false
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      affinity:
+        podAntiAffinity:
+          # Preferred, so that a trial on one machine starts. Make it required in production.
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: { app: counters }
+      containers:
+        - name: counters
+          image: counters
+          imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          resources:
+            requests: { cpu: "1", memory: 2Gi }
+            limits: { memory: 2Gi }
+          env:
+            # The rest of the limit is for RocksDB, network buffers and the page cache. A percentage would refer to the
+            # machine's memory if the JVM cannot read the container's limit.
+            - { name: JDK_JAVA_OPTIONS, value: "-Xmx800m" }
+            - name: COUNTERS_ID
+              valueFrom:
+                fieldRef: { fieldPath: metadata.name }
+            - { name: COUNTERS_ADVERTISE, value: "$(COUNTERS_ID).counters:7001" }
+          # A server opens its log before it answers. This allows an hour for that.
+          startupProbe:
+            httpGet: { path: /livez, port: 9100 }
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 720
+          readinessProbe:
+            httpGet: { path: /readyz, port: 9100 }
+            timeoutSeconds: 5
+          livenessProbe:
+            httpGet: { path: /livez, port: 9100 }
+            timeoutSeconds: 5
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: settings, mountPath: /etc/counters, readOnly: true }
+            - { name: secret, mountPath: /secret, readOnly: true }
+            # Only this pod's own key. Kubernetes updates these two files only when the pod is replaced.
+            - { name: identities, mountPath: /identity/server.pem, subPathExpr: $(COUNTERS_ID).pem, readOnly: true }
+            - { name: identities, mountPath: /identity/server.key, subPathExpr: $(COUNTERS_ID).key, readOnly: true }
+            # The JVM unpacks native libraries here.
+            - { name: tmp, mountPath: /tmp }
+      volumes:
+        - { name: tmp, emptyDir: {} }
+        - { name: settings, configMap: { name: counters } }
+        - name: secret
+          secret:
+            secretName: counters
+            defaultMode: 0440
+            items:
+              - { key: ca.pem, path: ca.pem }
+        - name: identities
+          secret: { secretName: counters, defaultMode: 0440 }
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 10Gi }

@@ -1,0 +1,91 @@
+package io.flotilla.example.counters;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.cli.Flotilla;
+import io.flotilla.server.ClusterServer;
+import io.flotilla.server.ServerSettings;
+import io.flotilla.transport.ClientEnvironment;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The files in {@code deploy} fit the server and each other. */
+class DeploymentFilesTest {
+    @Test
+    void manifestHasValidSettingsAndACertificateForEachPod(@TempDir Path root) throws IOException {
+        String manifest = read("statefulset.yaml");
+        String text = manifest.substring(manifest.indexOf("    deployment ="), manifest.indexOf("---"));
+        ServerSettings settings =
+                ServerSettings.load(Files.writeString(root.resolve("pod.conf"), text + "id = counters-1"), "");
+        assertThat(settings.bootstrap()).isEqualTo(ServerSettings.BootstrapMode.MANUAL);
+        String port = settings.monitorAddress().orElseThrow().replaceFirst(".*:", "");
+        assertThat(manifest.lines().filter(line -> line.contains("httpGet")))
+                .hasSize(3)
+                .allMatch(line -> line.matches(".*/(livez|readyz), port: " + port + " }"));
+        var tls = Objects.requireNonNull(settings.transport().tls());
+        assertThat(manifest)
+                .contains(
+                        tls.certificate() + ", subPathExpr: $(COUNTERS_ID).pem",
+                        tls.key() + ", subPathExpr: $(COUNTERS_ID).key");
+
+        List<String> certs = new ArrayList<>(List.of("certs", root.toString()));
+        Pattern.compile("--(deployment|clients|servers)=\\S+")
+                .matcher(manifest)
+                .results()
+                .forEach(option -> certs.add(option.group()));
+        PrintWriter out = new PrintWriter(new StringWriter());
+        assertThat(Flotilla.run(certs.toArray(String[]::new), Map.of(), out, out))
+                .isZero();
+        settings.initialMembers().forEach((id, address) -> {
+            assertThat(root.resolve(id + ".key")).exists();
+            assertThat(certs.toString()).contains(id + "=" + address.replaceFirst(":.*", ""));
+        });
+    }
+
+    @Test
+    void manifestStartsPodsTogetherNeverRollsThemAndMeetsTheRestrictedStandard() throws IOException {
+        assertThat(read("statefulset.yaml").lines().map(String::strip))
+                .contains(
+                        "podManagementPolicy: Parallel",
+                        "publishNotReadyAddresses: true",
+                        "updateStrategy: { type: OnDelete }",
+                        "enableServiceLinks: false",
+                        "runAsNonRoot: true",
+                        "seccompProfile: { type: RuntimeDefault }",
+                        "allowPrivilegeEscalation: false",
+                        "capabilities: { drop: [ALL] }");
+    }
+
+    @Test
+    void unitAndImageRunThisRelease() throws IOException {
+        ServerSettings settings = ServerSettings.load(Path.of("deploy/counters.conf"), "");
+        assertThat(settings.bootstrap()).isEqualTo(ServerSettings.BootstrapMode.MANUAL);
+        String flag = "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED";
+        assertThat(read("counters.service")).contains(flag, "RequiresMountsFor=" + settings.directory());
+        assertThat(read("Dockerfile")).contains(flag, "COPY flotilla-" + ClusterServer.release());
+    }
+
+    @Test
+    void clientReadsTheVariablesOfTheTool() {
+        var config = ClientEnvironment.load(Map.of("FLOTILLA_DEPLOYMENT", "counters", "FLOTILLA_SEEDS", "a:1, b:2"))
+                .build();
+        assertThat(config.deployment() + config.seeds()).isEqualTo("counters[a:1, b:2]");
+        assertThatThrownBy(() -> ClientEnvironment.load(Map.of("FLOTILLA_CLIENT_CA", "ca.pem")))
+                .hasMessageContaining("set [FLOTILLA_CLIENT_CERT, FLOTILLA_CLIENT_KEY]");
+    }
+
+    private static String read(String name) throws IOException {
+        return Files.readString(Path.of("deploy", name));
+    }
+}
