@@ -19,7 +19,6 @@ import org.junit.jupiter.api.Test;
  * {@code -Dsim.scenario=FILE}.
  */
 @Tag("long")
-@Tag("virtual")
 class JournalSimulationTest {
     private static final long SEEDS = Long.getLong("sim.seeds", 60);
     private static final long FIRST = Long.getLong("sim.first", 1);
