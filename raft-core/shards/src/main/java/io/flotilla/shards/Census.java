@@ -61,7 +61,7 @@ record Census(
     void requireRecorded(ShardMap map) {
         for (long group : hosted) {
             GroupState state = groups.get(group);
-            if (Shards.isShard(group)
+            if (ShardIds.isShard(group)
                     && (state == null || (state == GroupState.FAILED && map.needsSurvivors() && hasStarted(group)))) {
                 throw ShardCalls.waiting("the registry has not found group " + group
                         + " active yet; repair that group if it has lost its quorum");
@@ -80,21 +80,21 @@ record Census(
     /** The groups with keys that may have replicas that serve, or whose creation is under way. */
     List<Long> liveShards() {
         return groups.keySet().stream()
-                .filter(Shards::isShard)
+                .filter(ShardIds::isShard)
                 .filter(id -> groups.get(id) != GroupState.DESTROYED && groups.get(id) != GroupState.FAILED)
                 .toList();
     }
 
     List<Long> failedShards() {
         return groups.keySet().stream()
-                .filter(id -> Shards.isShard(id) && groups.get(id) == GroupState.FAILED)
+                .filter(id -> ShardIds.isShard(id) && groups.get(id) == GroupState.FAILED)
                 .toList();
     }
 
     /** The destroyed groups of which a host still has a replica. */
     List<Long> undeletedShards() {
         return hosted.stream()
-                .filter(id -> Shards.isShard(id) && groups.get(id) == GroupState.DESTROYED)
+                .filter(id -> ShardIds.isShard(id) && groups.get(id) == GroupState.DESTROYED)
                 .toList();
     }
 

@@ -54,7 +54,7 @@ final class RouteSurvey {
 
     private static CompletableFuture<Ranges> askLeaders(NodeHost host) {
         return union(host.info().groups().stream()
-                .filter(replica -> Shards.isShard(replica.groupId()) && replica.replicaRole() == ReplicaRole.LEADER)
+                .filter(replica -> ShardIds.isShard(replica.groupId()) && replica.replicaRole() == ReplicaRole.LEADER)
                 .map(replica -> askLeader(host, replica.groupId())));
     }
 

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Router {
     private static final long SWEEP_MS = 250;
-    /** A command that has reached no leader by then is routed again. That is just less than one attempt of a session. */
+    /** A command that has reached no leader by then is routed again. A session's attempt is a little longer. */
     private static final long FIRST_LEADER_TIMEOUT_MS = 1_800;
 
     private static final long MAX_PAUSE_MS = 50;
@@ -61,7 +61,7 @@ final class Router {
     CompletableFuture<Result> send(long hash, byte[] request, boolean command, long timeoutMs) {
         Call call = new Call(hash, request, command, scheduler.nowMs() + timeoutMs);
         long group = routes.trustedOwner(hash);
-        if (Shards.isShard(group) && !isSearching(hash)) {
+        if (ShardIds.isShard(group) && !isSearching(hash)) {
             call.send(group);
         } else {
             call.await(routes.likelyOwner(hash), null);
@@ -128,7 +128,7 @@ final class Router {
         }
     }
 
-    /** Finds the owner of a hash by reads, so that waiting commands do not fill a log. Its steps run one after another. */
+    /** Finds the owner of a hash by reads, so that waiting commands do not fill a log. One step runs at a time. */
     private final class Search {
         /** By number, so that a refused call returns to its place. */
         final TreeMap<Long, Call> waiting = new TreeMap<>();
@@ -411,7 +411,7 @@ final class Router {
             return !result.isDone();
         }
 
-        /** Ends the call if it waits at its deadline. The timers are short, because each keeps the request in memory. */
+        /** Ends the call if it waits at its deadline. Timers are short, because each retains the request. */
         private void watchDeadline() {
             long leftMs = deadlineMs - scheduler.nowMs();
             if (leftMs > 0 && !result.isDone()) {

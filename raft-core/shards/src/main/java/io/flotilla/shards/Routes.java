@@ -46,7 +46,7 @@ final class Routes {
     /** The group that may get a request for this hash at once; the map's if its owner must be found first. */
     long trustedOwner(long hash) {
         long route = routes.at(hash);
-        return Shards.isShard(route) ? route : Shards.MAP_GROUP;
+        return ShardIds.isShard(route) ? route : Shards.MAP_GROUP;
     }
 
     /** The last known repair count of a group; null if the group must be asked. */
@@ -73,7 +73,7 @@ final class Routes {
 
     private synchronized void learnClaims(Ranges claims) {
         routes = routes.merge(
-                claims, (route, claim) -> Shards.isShard(claim) && claim != route ? inDoubt(claim) : route);
+                claims, (route, claim) -> ShardIds.isShard(claim) && claim != route ? inDoubt(claim) : route);
     }
 
     /** The route to a group that must be asked before it gets a request. */
@@ -87,7 +87,7 @@ final class Routes {
 
     long likelyOwner(long hash) {
         long group = groupOf(routes.at(hash));
-        return Shards.isShard(group) ? group : Shards.MAP_GROUP;
+        return ShardIds.isShard(group) ? group : Shards.MAP_GROUP;
     }
 
     CompletableFuture<Hint> ask(long group) {
@@ -151,7 +151,7 @@ final class Routes {
         }
         Ranges doubted = routes.with(routes.of(group), inDoubt(group));
         routes = state.isReconciled() ? doubted.with(state.owned.of(Ranges.IN), group) : doubted;
-        boolean moving = (state.role == Role.SOURCE || state.role == Role.TARGET) && Shards.isShard(state.peer);
+        boolean moving = (state.role == Role.SOURCE || state.role == Role.TARGET) && ShardIds.isShard(state.peer);
         return hash -> state.serves(hash, state.repairs)
                 ? group
                 : moving && hash >= state.low && hash < state.high ? state.peer : Shards.MAP_GROUP;

@@ -1,5 +1,6 @@
 package io.flotilla.shards;
 
+import io.flotilla.FlotillaException;
 import java.time.Duration;
 
 /**
@@ -13,4 +14,10 @@ import java.time.Duration;
  */
 record ShardLimits(int pageBytes, int partitionBytes, Duration step, long destroyAfterMs, long suspensionMs) {
     static final ShardLimits DEFAULT = new ShardLimits(256 << 10, 16 << 20, Duration.ofSeconds(10), 600_000, 60_000);
+
+    static void requireWithin(String name, int value, int most) {
+        if (value < 1 || value > most) {
+            throw new FlotillaException.InvalidRequest(name + " must be within 1.." + most + ", not " + value);
+        }
+    }
 }

@@ -62,7 +62,7 @@ public final class ShardService implements AutoCloseable {
             int firstGroups,
             ShardScheduler scheduler,
             ShardLimits limits) {
-        Shards.requireWithin("the number of groups", firstGroups, Shards.MAX_GROUPS);
+        ShardLimits.requireWithin("the number of groups", firstGroups, Shards.MAX_GROUPS);
         Objects.requireNonNull(machines, "machines");
         this.firstGroups = firstGroups;
         this.scheduler = Objects.requireNonNull(scheduler, "scheduler");

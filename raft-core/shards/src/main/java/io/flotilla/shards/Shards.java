@@ -63,7 +63,7 @@ public final class Shards {
 
     /** Whether this id is one of those for groups with keys. */
     public static boolean isShard(long groupId) {
-        return groupId > MAP_GROUP && groupId < 2 * MAP_GROUP;
+        return ShardIds.isShard(groupId);
     }
 
     /**
@@ -95,7 +95,7 @@ public final class Shards {
     public CompletableFuture<KeyPage> keys(byte @Nullable [] from, int limit, Duration timeout) {
         byte[] start = from == null ? RowKeys.start(0) : from;
         return checked(() -> {
-                    requireWithin("the limit of a page", limit, MAX_PAGE_KEYS);
+                    ShardLimits.requireWithin("the limit of a page", limit, MAX_PAGE_KEYS);
                     if (!RowKeys.hasHash(start)) {
                         throw new FlotillaException.InvalidRequest("from must be null, or the next of a page");
                     }
@@ -136,7 +136,7 @@ public final class Shards {
     /** As {@link #resize}, but completes once the resize is recorded. {@link #status} shows its progress. */
     public CompletableFuture<@Nullable Void> startResize(int groups, Duration timeout) {
         return checked(() -> {
-            requireWithin("the number of groups", groups, MAX_GROUPS);
+            ShardLimits.requireWithin("the number of groups", groups, MAX_GROUPS);
             Poll poll = Poll.within(scheduler, timeout);
             byte[] command = new Wire.Writer(Envelope.RESIZE).number(groups).toBytes();
             return poll.until(Outcome.NOT_APPLIED, attempt -> new ShardCalls(caller, attempt).map())
@@ -285,14 +285,8 @@ public final class Shards {
         });
     }
 
-    static void requireWithin(String name, int value, int most) {
-        if (value < 1 || value > most) {
-            throw new FlotillaException.InvalidRequest(name + " must be within 1.." + most + ", not " + value);
-        }
-    }
-
     private static long hashOf(byte[] key) {
-        requireWithin("the length of a routing key", key.length, MAX_KEY_BYTES);
+        ShardLimits.requireWithin("the length of a routing key", key.length, MAX_KEY_BYTES);
         return RowKeys.hash(key);
     }
 

@@ -28,7 +28,8 @@ record Survivors(int repairs, List<String> hostIds) {
             throw new FlotillaException.InvalidRequest(
                     "the survivors are " + sorted + "; name at least one, and no empty id");
         }
-        Shards.requireWithin("the bytes of the survivors' ids", new Survivors(0, sorted).command().length, MAX_BYTES);
+        ShardLimits.requireWithin(
+                "the bytes of the survivors' ids", new Survivors(0, sorted).command().length, MAX_BYTES);
         return sorted;
     }
 

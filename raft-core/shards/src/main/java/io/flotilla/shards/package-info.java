@@ -5,14 +5,15 @@
  * <p>The package has these parts. The client, and every class that it uses, needs neither RocksDB nor the server.
  *
  * <ul>
- *   <li><b>Client:</b> {@code Shards}, {@code Router}, {@code StatusReader}, {@code ShardStatus}, {@code KeyPage}.
+ *   <li><b>Client:</b> {@code Shards}, {@code Router}, {@code Routes}, {@code StatusReader}, {@code ShardStatus},
+ *       {@code KeyPage}.
  *   <li><b>Formats and calls that all parts share:</b> {@code Envelope}, {@code Wire}, {@code RowKeys},
  *       {@code Ranges}, {@code ShardMap}, {@code ShardState}, {@code Report}, {@code ResizePlanner},
- *       {@code ShardCalls}, {@code Poll}, {@code ShardScheduler}.
+ *       {@code ShardIds}, {@code ShardCalls}, {@code RouteSurvey}, {@code Poll}, {@code ShardScheduler}.
  *   <li><b>State machines:</b> {@code MapMachine}, {@code ShardMachine}, {@code Step}, {@code Pages},
  *       {@code PartitionMachine}, {@code PartitionCommand}, {@code PartitionView}.
  *   <li><b>Drivers, which run on leaders:</b> {@code LeaderTask}, {@code MapDriver}, {@code SourceDriver},
- *       {@code Handover}, {@code ShardLimits}.
+ *       {@code ShardLimits}.
  *   <li><b>Repair:</b> {@code Reconciliation}, {@code Census}, {@code Registry}, {@code Registration},
  *       {@code Survivors}, {@code Tombstones}.
  *   <li><b>Server and access control:</b> {@code ShardServer}, {@code ShardService}, {@code ShardAccess},
