@@ -27,6 +27,7 @@ import io.flotilla.statemachine.StateMachineKind;
 import java.io.DataInput;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -118,7 +119,10 @@ class SubscriptionTest {
         fleet.stage.runFor(5_000);
         write(2, 3, 0);
         subscribers.forEach(this::assertReceivesAll);
-        assertThat(subscribers.get(2).items).usingRecursiveComparison().isEqualTo(subscribers.get(0).items);
+        assertThat(subscribers.get(2).items)
+                .usingRecursiveComparison()
+                .withEqualsForType(Arrays::equals, byte[].class)
+                .isEqualTo(subscribers.get(0).items);
         assertThat(subscribers.get(2).items.get(0).command()).isEqualTo(COMMAND);
     }
 
