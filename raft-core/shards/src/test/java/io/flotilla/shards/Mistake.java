@@ -29,7 +29,7 @@ enum Mistake {
     /** A group rejects some commands after it has applied them. */
     REJECTS_APPLIED("nothing that was refused is applied", 1),
     /** A backup counts although the shards have changed. */
-    BACKUP_IS_NOT_CHECKED("a backup", 1),
+    BACKUP_IS_NOT_CHECKED("a backup", 2),
     /** A source still owns what it has given. */
     GIVE_KEEPS_OWNERSHIP("one owner", 1),
     /** A repaired group keeps the hashes that another has won. */
@@ -37,15 +37,15 @@ enum Mistake {
     /** A group answers queries for keys that it does not own. */
     READS_IGNORE_OWNERSHIP("linearizable from the start", 1),
     /** A repaired group answers queries before it is reconciled. */
-    READS_IGNORE_REPAIR("linearizable after repair", 6),
+    READS_IGNORE_REPAIR("linearizable after repair", 8),
     /** A page of a listing lacks its keys. */
     LISTING_SKIPS_KEYS("a listing lacks", 1),
     /** A page of a listing has its keys twice. */
     LISTING_REPEATS_KEYS("a listing has a key twice", 1),
     /** A source keeps a row in the range that it has dropped. */
-    DROP_LEAVES_A_ROW("are its own", 1),
-/** A client never sees a newer map than its first. */
-KEEPS_FIRST_MAP(LastingFault.INVARIANT, 1);
+    DROP_LEAVES_A_ROW("are its own", 2),
+    /** A client never sees a newer map than its first. */
+    KEEPS_FIRST_MAP(LastingFault.INVARIANT, 1);
 
     /** A part of the message of the check that must fail. */
     final String invariant;
@@ -138,13 +138,19 @@ KEEPS_FIRST_MAP(LastingFault.INVARIANT, 1);
     }
 
     GroupCaller wrapRunningClient(GroupCaller caller) {
-if (this != KEEPS_FIRST_MAP) { return caller; }
-var first = caller.query(Shards.MAP_GROUP, new byte[] {Envelope.STATE}, ShardStage.TIMEOUT);
-return (GroupCaller) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {GroupCaller.class},
-(proxy, method, arguments) -> method.getName().equals("query") && arguments[0].equals(Shards.MAP_GROUP) ? first : method.invoke(caller, arguments));
-}
+        if (this != KEEPS_FIRST_MAP) {
+            return caller;
+        }
+        var first = caller.query(Shards.MAP_GROUP, new byte[] {Envelope.STATE}, ShardStage.TIMEOUT);
+        return (GroupCaller) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {GroupCaller.class},
+                (proxy, method, arguments) -> method.getName().equals("query") && arguments[0].equals(Shards.MAP_GROUP)
+                        ? first
+                        : method.invoke(caller, arguments));
+    }
 
-GroupCaller wrap(GroupCaller caller) {
+    GroupCaller wrap(GroupCaller caller) {
         if (this != REROUTES_UNKNOWN) {
             return caller;
         }
@@ -153,6 +159,12 @@ GroupCaller wrap(GroupCaller caller) {
                 new Class<?>[] {ManagedSessions.class},
                 (proxy, method, arguments) -> caller.sessions()
                         .propose((Long) arguments[0], (byte[]) arguments[1], Duration.ofMillis(300))
+                        .thenApply(result -> {
+                            if (result.index() % 50 == 0) {
+                                throw new FlotillaException.LeadershipLost(Outcome.UNKNOWN, "the answer is lost");
+                            }
+                            return result;
+                        })
                         .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
                                 new FlotillaException.Unavailable(Outcome.NOT_APPLIED, "planted", failure))));
         return (GroupCaller) Proxy.newProxyInstance(

@@ -43,8 +43,9 @@ class ShardCampaignTest {
                     .containsKeys("lost range", "step " + Step.Cancel.KIND, "step " + Step.Retire.KIND)
                     .containsKeys("repair of the registry", "forgotten group", "hung update")
                     .containsKeys("uncommitted creation", "missing target", "forgotten host", "read after a repair")
-                    .containsKeys("lasting TWO_CRASHES", "lasting FULL_DISK", "lasting STALLED_DISK", "lasting PARTITION")
-.doesNotContainValue(0);
+                    .containsKeys(
+                            "lasting TWO_CRASHES", "lasting FULL_DISK", "lasting STALLED_DISK", "lasting PARTITION")
+                    .doesNotContainValue(0);
         }
     }
 

@@ -133,7 +133,7 @@ final class ShardRun {
         stage.runFor(10_000);
         cluster.await(cluster.on("h1").startResize(groups, TIMEOUT));
         audit(groups);
-new LastingFault(this, cluster, mistake).check(seed);
+        new LastingFault(this, cluster, mistake).check(seed);
     }
 
     private void injectFault(int round) {

@@ -87,21 +87,27 @@ class LastingFaultTest {
     }
 
     @Test
-void subscriptionFailsIfOnlyAStuckReplicaHasNotCompactedItsNextEntry() {
-ClusterClient client = service.start("h1:1").client();
-long next = fleet.await(client.nextIndex(1, TIMEOUT));
-stage.runFor(1_000);
-inject(Fault.HANGS, "h3");
-service.write(client);
-for (int host = 1; host <= 2; host++) { stage.runFor(1_000); fleet.await(fleet.host(host).snapshot(1, TIMEOUT)); }
-fleet.until(() -> IntStream.of(1, 2).allMatch(host -> fleet.host(host).info(1).firstIndex() > next + 2));
+    void subscriptionFailsIfOnlyAStuckReplicaHasNotCompactedItsNextEntry() {
+        ClusterClient client = service.start("h1:1").client();
+        long next = fleet.await(client.nextIndex(1, TIMEOUT));
+        stage.runFor(1_000);
+        inject(Fault.HANGS, "h3");
+        service.write(client);
+        for (int host = 1; host <= 2; host++) {
+            stage.runFor(1_000);
+            fleet.await(fleet.host(host).snapshot(1, TIMEOUT));
+        }
+        fleet.until(() ->
+                IntStream.of(1, 2).allMatch(host -> fleet.host(host).info(1).firstIndex() > next + 2));
 
-var subscriber = new RecordingSubscriber<>(client.subscribe(1, fleet.host(3).info(1).appliedIndex() + 1), 1);
+        var subscriber = new RecordingSubscriber<>(
+                client.subscribe(1, fleet.host(3).info(1).appliedIndex() + 1), 1);
 
-fleet.until(() -> subscriber.error instanceof FlotillaException.LogCompacted);
-}
+        fleet.until(() -> subscriber.error instanceof FlotillaException.LogCompacted);
+    }
 
-@Test void lookupsOutlastCallsWithShortTimeouts() {
+    @Test
+    void lookupsOutlastCallsWithShortTimeouts() {
         ClusterClient client = service.start("h1:1").client();
         service.write(client);
         fleet.crash(2);

@@ -30,7 +30,7 @@ final class SingleFault {
     }
 
     private static final long HOUR_MS = 3_600_000;
-    /** A leader gives up on its own store after 5 s, and steps down after 7 s and two election timeouts. */
+    /** A leader gives up on a stalled or full store after 5 s, and steps down after 7 s and two election timeouts. */
     private static final long STALL_DETECTION_MS = 8000;
 
     /** A leader hands over after 2 s or two election timeouts, and a busy host looks only every 5 s. */
@@ -104,7 +104,9 @@ final class SingleFault {
                 healthy.stream().mapToLong(group -> group.longestLeaseMs).max().orElse(0);
         long fewTimeoutsMs = (long) FEW_TIMEOUTS * cluster.settings.longestElectionMs() + leaseMs;
         long failoverMs = fewTimeoutsMs
-                + (kind == Kind.STALLED_DISK ? STALL_DETECTION_MS : kind == Kind.HUNG_APPLY ? LAG_DETECTION_MS : 0);
+                + (kind == Kind.STALLED_DISK || kind == Kind.FULL_DISK
+                        ? STALL_DETECTION_MS
+                        : kind == Kind.HUNG_APPLY ? LAG_DETECTION_MS : 0);
         List<GroupModel> probed = cluster.sample(healthy, 6);
         RunningClient running = new RunningClient(cluster, clients, gateway, probed);
         measureFromMs = cluster.nowMs() + failoverMs;
