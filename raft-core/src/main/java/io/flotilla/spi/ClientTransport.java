@@ -19,8 +19,8 @@ public interface ClientTransport extends AutoCloseable {
         void onConnected(@Nullable String certifiedHostId);
 
         /**
-         * A name was resolved. The dial stays with an address that accepts it and then hangs, so the client also dials the
-         * others.
+         * A name was resolved. The dial stays with an address that accepts it and then hangs, so the client also
+         * dials the others.
          *
          * @param others all addresses but the first, in a form that {@link ClientTransport#dial} accepts
          * @since 0.8

@@ -26,7 +26,7 @@ public record MissingGroups(
         GroupCreator creator,
         @Nullable GroupRegistry registry,
         @Nullable ReplicaResolver resolver) {
-    /** Returns the error for a group without a running replica: {@code Unavailable}, unless it is known to be absent. */
+    /** The error for a group without a running replica: {@code Unavailable}, unless it is known to be absent. */
     public CompletableFuture<FlotillaException> explain(long groupId) {
         // This comes first, because the creation could end after the registry has answered.
         if (resolver != null && resolver.expects(groupId)) {

@@ -156,8 +156,8 @@ final class SessionPool {
     }
 
     /**
-     * Serves the waiting proposals before {@link #find} returns the session, so that none is overtaken. That ends after a
-     * full window, because callers could keep this thread here for ever.
+     * Serves the waiting proposals before {@link #find} returns the session, so that none is overtaken. That ends
+     * after a full window, because callers could keep this thread here for ever.
      */
     private void onOpened(long groupId, ClientSession session) {
         int served = 0;

@@ -181,8 +181,8 @@ final class LeaderRoutes {
     }
 
     /**
-     * Whether a command could reach the leader before its predecessor. Small and large requests have separate queues, and
-     * the path through a relay is longer. A server that is late with its answer delays no later command.
+     * Whether a command could reach the leader before its predecessor. Small and large requests have separate queues,
+     * and the path through a relay is longer. A server that is late with its answer delays no later command.
      */
     private boolean couldOvertake(Route route, RemoteCall call, ServerConnection server, long nowNs) {
         RemoteCall last = route.lastCommand;

@@ -66,8 +66,8 @@ final class LogFetcher implements CommandSource {
     private int nextBytes;
 
     private int failedRounds;
-/** The index that a member has last reported as compacted. A replica that has yet to apply it is behind. */
-private long compactedIndex;
+    /** The index that a member has last reported as compacted. A replica that has yet to apply it is behind. */
+    private long compactedIndex;
     /** Whether the subscriber is a client, which can use another host. */
     private boolean forClient;
     /** The leader that the last batch has named; empty for none, and after a failure of its source. */
@@ -203,13 +203,14 @@ private long compactedIndex;
                     "host " + source + " has another group with id " + groupId + "; subscribe again",
                     null));
         } else if (batch.compacted()) {
-compactedIndex = nextIndex;
+            compactedIndex = nextIndex;
             onFailure(source, new FlotillaException.LogCompacted(groupId, nextIndex, batch.nextIndex()));
         } else if (isAtEnd(batch) && batch.leaderHost().isEmpty()) {
             onFailure(source, new FlotillaException.NoLeader(groupId));
         } else if (isAtEnd(batch) && compactedIndex == nextIndex) {
-onFailure(source, new FlotillaException.Busy("host " + source + " has not applied entry " + nextIndex));
-} else { advance(source, batch, waitMs);
+            onFailure(source, new FlotillaException.Busy("host " + source + " has not applied entry " + nextIndex));
+        } else {
+            advance(source, batch, waitMs);
         }
     }
 
