@@ -401,8 +401,8 @@ public final class NodeHost implements GroupCaller, AutoCloseable {
     }
 
     /**
-     * Returns when this host's certificate chain or its CA expires, whichever is first; empty unless TLS uses PEM files.
-     * Thread safe; does not block.
+     * Returns when this host's certificate chain or its CA expires, whichever is first; empty unless TLS uses PEM
+     * files. Thread safe; does not block.
      *
      * @since 0.8
      */

@@ -1,6 +1,7 @@
 package io.flotilla.config;
 
 import io.flotilla.ClientAccess;
+import io.flotilla.ClusterGuard;
 import io.flotilla.FlotillaException;
 import io.flotilla.HostListener;
 import io.flotilla.HostMetrics;
@@ -8,7 +9,6 @@ import io.flotilla.ReplicaResolver;
 import io.flotilla.model.AdvertisedAddress;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
-import io.flotilla.spi.ClusterGuard;
 import io.flotilla.spi.DirectoryGuard;
 import io.flotilla.spi.LogDbFactory;
 import io.flotilla.spi.RandomSource;

@@ -1,10 +1,10 @@
 package io.flotilla.engine;
 
+import io.flotilla.ClusterGuard;
 import io.flotilla.ClusterId;
 import io.flotilla.codec.Handshake;
 import io.flotilla.engine.identity.PeerIncarnations;
 import io.flotilla.spi.BadFrameException;
-import io.flotilla.spi.ClusterGuard;
 import io.flotilla.spi.HandshakeRefusedException;
 import java.util.Map;
 import java.util.Objects;

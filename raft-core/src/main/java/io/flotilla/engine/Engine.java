@@ -1,5 +1,6 @@
 package io.flotilla.engine;
 
+import io.flotilla.ClusterGuard;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
 import io.flotilla.codec.Handshake;
@@ -39,7 +40,6 @@ import io.flotilla.snapshot.MeteredWork;
 import io.flotilla.snapshot.SnapshotMeter;
 import io.flotilla.spi.AgentRunner;
 import io.flotilla.spi.Clock;
-import io.flotilla.spi.ClusterGuard;
 import io.flotilla.spi.EngineAgent;
 import io.flotilla.spi.LogDb;
 import io.flotilla.spi.LogDbException;

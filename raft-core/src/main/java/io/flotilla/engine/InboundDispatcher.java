@@ -1,5 +1,6 @@
 package io.flotilla.engine;
 
+import io.flotilla.ClusterGuard;
 import io.flotilla.codec.FrameCodec;
 import io.flotilla.codec.FrameType;
 import io.flotilla.codec.Handshake;
@@ -16,7 +17,6 @@ import io.flotilla.engine.routing.RequestRouter;
 import io.flotilla.engine.worker.InboundBatch;
 import io.flotilla.engine.worker.WorkerEvent;
 import io.flotilla.spi.BadFrameException;
-import io.flotilla.spi.ClusterGuard;
 import io.flotilla.spi.HandshakeRefusedException;
 import io.flotilla.spi.HandshakeRefusedException.Reason;
 import io.flotilla.spi.TransportListener;

@@ -1,5 +1,6 @@
 package io.flotilla.host;
 
+import io.flotilla.ClusterGuard;
 import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
@@ -37,7 +38,6 @@ import io.flotilla.request.ReadyRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.SnapshotRequest;
 import io.flotilla.snapshot.SnapshotMeter;
-import io.flotilla.spi.ClusterGuard;
 import io.flotilla.statemachine.StateMachineFactory;
 import io.flotilla.statemachine.StateMachineKind;
 import java.nio.file.Path;

@@ -99,8 +99,8 @@ public interface Transport extends AutoCloseable {
     }
 
     /**
-     * Returns when this host's certificate chain or its CA expires, whichever is first; empty unless TLS uses PEM files.
-     * Thread safe; does not block.
+     * Returns when this host's certificate chain or its CA expires, whichever is first; empty unless TLS uses PEM
+     * files. Thread safe; does not block.
      *
      * @since 0.8
      */

@@ -128,7 +128,9 @@ abstract class Action implements Callable<Integer> {
                 : String.format(Locale.ROOT, "%.1f MiB", bytes / (double) (1 << 20));
     }
 
-    /** Adds the name to each object of a system group, because jq and JavaScript round the reserved ids to one number. */
+    /**
+     * Adds the name to each object of a system group, because jq and JavaScript round the reserved ids to one number.
+     */
     private static JsonElement withNames(JsonElement value) {
         if (value instanceof JsonObject object) {
             object.asMap().values().forEach(Action::withNames);

@@ -67,7 +67,9 @@ final class PemFiles {
         }
     }
 
-    /** Whether each certificate is signed by the next, up to one that an authority has signed. Ignores validity periods. */
+    /**
+     * Whether each certificate is signed by the next, up to one that an authority has signed. Ignores validity periods.
+     */
     static boolean leadsTo(List<X509Certificate> chain, List<X509Certificate> authorities) {
         X509Certificate first = chain.get(0);
         return authorities.stream().anyMatch(each -> isIssuedBy(first, each))

@@ -14,8 +14,8 @@ import java.util.Set;
 import java.util.stream.DoubleStream;
 
 /**
- * Fills a registry for Prometheus with the meters of one host and of its JVM. Latencies get buckets, and every meter the
- * tag {@code host.id}. Thread safe.
+ * Fills a registry for Prometheus with the meters of one host and of its JVM. Latencies get buckets, and every meter
+ * the tag {@code host.id}. Thread safe.
  *
  * @since 0.8
  */

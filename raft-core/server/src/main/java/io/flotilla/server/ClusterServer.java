@@ -121,15 +121,16 @@ public final class ClusterServer implements AutoCloseable {
     }
 
     /**
-     * The host's health, with the problems of the server and its extensions. The server is ready only once it is a member
-     * and the first groups exist. Does not block.
+     * The host's health, with the problems of the server and its extensions. The server is ready only once it is a
+     * member and the first groups exist. Does not block.
      */
     public HostHealth health() {
         return health.get();
     }
 
     /**
-     * The risks that keep nothing from working now, such as an expiring certificate or an ignored setting. Does not block.
+     * The risks that keep nothing from working now, such as an expiring certificate or an ignored setting. Does not
+     * block.
      *
      * @since 0.8
      */
@@ -337,8 +338,8 @@ public final class ClusterServer implements AutoCloseable {
         }
 
         /**
-         * Adds meters to those of {@code monitor.listen}, as in {@code meters(stores::register)}. Called once during the
-         * start, if that is set. Shards add their own, and those of their RocksDB.
+         * Adds meters to those of {@code monitor.listen}, as in {@code meters(stores::register)}. Called once during
+         * the start, if that is set. Shards add their own, and those of their RocksDB.
          *
          * @since 0.8
          */

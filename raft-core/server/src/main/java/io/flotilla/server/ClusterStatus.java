@@ -78,7 +78,8 @@ public record ClusterStatus(
     }
 
     /**
-     * Whether every server is up and ready, there is no problem apart from warnings, and neither replicas nor keys move.
+     * Whether every server is up and ready, there is no problem apart from warnings, and neither replicas nor keys
+     * move.
      *
      * @since 0.8
      */

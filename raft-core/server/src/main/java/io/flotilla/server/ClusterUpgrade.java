@@ -14,7 +14,9 @@ import java.util.stream.Stream;
  * has rolled them back. Methods block.
  */
 record ClusterUpgrade(ServerParts server) {
-    /** Copies the id from another member. That needs no quorum, whose servers may refuse this one until it has the id. */
+    /**
+     * Copies the id from another member. That needs no quorum, whose servers may refuse this one until it has the id.
+     */
     void learnId(PlacementConfig config) {
         if (server.identity().id() == null) {
             adoptFrom(Await.get(Hello.ask(server, config.hosts().keySet())));

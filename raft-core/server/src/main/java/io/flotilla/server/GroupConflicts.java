@@ -34,7 +34,9 @@ record GroupConflicts(NodeHost host) {
         });
     }
 
-    /** Fails with {@code InvalidRequest} if the servers that answer have conflicting replicas of one of these groups. */
+    /**
+     * Fails with {@code InvalidRequest} if the servers that answer have conflicting replicas of one of these groups.
+     */
     CompletableFuture<?> requireNone(List<Long> groups) {
         List<CompletableFuture<?>> pages = new ArrayList<>();
         for (int first = 0; first < groups.size(); first += PAGE) {

@@ -27,9 +27,9 @@ import java.util.regex.Pattern;
 import org.agrona.CloseHelper;
 
 /**
- * Answers one GET or HEAD on each connection, on a thread of its own. At the limit, a new connection replaces the oldest,
- * so slow clients keep nobody out. The JDK's server has no such limit of its own, and Netty's codec would tie an
- * application that uses the shaded transport to one version of Netty.
+ * Answers one GET or HEAD on each connection, on a thread of its own. At the limit, a new connection replaces the
+ * oldest, so slow clients keep nobody out. The JDK's server has no such limit of its own, and Netty's codec would tie
+ * an application that uses the shaded transport to one version of Netty.
  */
 final class HttpEndpoint implements AutoCloseable {
     private static final int MAX_CONNECTIONS = 64;

@@ -71,8 +71,8 @@ record LocalRecovery(NodeHost host, ServerIdentity identity) {
     }
 
     /**
-     * Deletes each superseded copy whose group has a leader. That leader has the chosen log, because this server reaches
-     * only servers with the same plan, on which all other copies are stopped.
+     * Deletes each superseded copy whose group has a leader. That leader has the chosen log, because this server
+     * reaches only servers with the same plan, on which all other copies are stopped.
      */
     void discardSuperseded() {
         Recovery part = identity.record().recovery();
@@ -100,7 +100,9 @@ record LocalRecovery(NodeHost host, ServerIdentity identity) {
         store(new Recovery(part.repairs(), rest, part.survivors(), part.metadataRepairs()));
     }
 
-    /** Passes on the survivors once. They hold only for the plan's repair of the metadata group, not for a later one. */
+    /**
+     * Passes on the survivors once. They hold only for the plan's repair of the metadata group, not for a later one.
+     */
     void announceSurvivors(Consumer<List<String>> extensions) {
         Recovery part = identity.record().recovery();
         if (part != null && !part.survivors().isEmpty()) {

@@ -17,7 +17,9 @@ import java.util.TreeSet;
 record LostGroups(ServerParts server) {
     private static final Duration ASK = Duration.ofSeconds(2);
 
-    /** Whether no server has a replica of a group that the view does not list. One that is down and leaving has none. */
+    /**
+     * Whether no server has a replica of a group that the view does not list. One that is down and leaving has none.
+     */
     static boolean isNowhere(long groupId, PlacementConfig config, ClusterView view) {
         return view.hosts().keySet().containsAll(config.hosts().keySet())
                 && view.hosts().entrySet().stream().allMatch(each -> {

@@ -3,8 +3,9 @@ package io.flotilla.server;
 import java.util.List;
 
 /**
- * How a cluster continues after the loss of a quorum; from {@link StoppedServer#planRecovery}. Every survivor derives the
- * same plan from the same {@link Inspection}s. It cannot list a group of which no survivor has a replica. Immutable.
+ * How a cluster continues after the loss of a quorum; from {@link StoppedServer#planRecovery}. Every survivor derives
+ * the same plan from the same {@link Inspection}s. It cannot list a group of which no survivor has a replica.
+ * Immutable.
  *
  * @param cluster the text of the cluster's id afterwards. Servers with data and another id are refused
  * @param survivors the inspected servers

@@ -1,9 +1,9 @@
 package io.flotilla.server;
 
+import io.flotilla.ClusterGuard;
 import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.placement.Placement;
-import io.flotilla.spi.ClusterGuard;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;

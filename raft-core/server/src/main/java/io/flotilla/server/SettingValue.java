@@ -52,7 +52,9 @@ record SettingValue(String text, String origin, Path base) {
         return text.contains("\\") ? "a backslash escapes nothing, and continues no line; remove it" : null;
     }
 
-    /** {@code ..} leaves the directory that has the file, even through a link, unless release 0.7 has used the other. */
+    /**
+     * {@code ..} leaves the directory that has the file, even through a link, unless release 0.7 has used the other.
+     */
     Path path() {
         if (text.startsWith("~") || text.contains("${")) {
             throw invalid("~ and variables are not expanded; write the path itself");

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads {@link ServerSettings} from a file and the environment. It refuses whatever it could misread. Release 0.7 has
- * accepted some such values, so those are only <i>doubts</i>: a server whose directory exists keeps their literal meaning,
- * with a warning.
+ * accepted some such values, so those are only <i>doubts</i>: a server whose directory exists keeps their literal
+ * meaning, with a warning.
  */
 final class SettingsFile {
     private static final List<String> NAMES = List.of(

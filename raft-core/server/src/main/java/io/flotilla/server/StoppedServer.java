@@ -63,8 +63,9 @@ public final class StoppedServer {
     }
 
     /**
-     * Continues a cluster that has permanently lost a quorum. Stop and {@linkplain #inspect inspect} all survivors, call
-     * this on each with the same inspections, and start them. <b>The writes that only other servers have are lost.</b>
+     * Continues a cluster that has permanently lost a quorum. Stop and {@linkplain #inspect inspect} all survivors,
+     * call this on each with the same inspections, and start them. <b>The writes that only other servers have are
+     * lost.</b>
      *
      * <p>It stores the plan in one atomic write, and the server's next start repairs the replicas. A repeated call does
      * nothing. A plan from new inspections replaces an unfinished one.

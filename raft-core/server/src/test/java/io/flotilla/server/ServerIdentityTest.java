@@ -2,8 +2,8 @@ package io.flotilla.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.ClusterGuard;
 import io.flotilla.ClusterId;
-import io.flotilla.spi.ClusterGuard;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.stream.Stream;

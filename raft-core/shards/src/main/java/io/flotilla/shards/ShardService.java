@@ -159,7 +159,9 @@ public final class ShardService implements AutoCloseable {
         storeMeters.accept(meters);
     }
 
-    /** Creates the map, and fails until the first groups have their keys, or an operator has asked for another number. */
+    /**
+     * Creates the map, and fails until the first groups have their keys, or an operator has asked for another number.
+     */
     CompletableFuture<?> requireFirstGroups(Duration timeout) {
         return host().groups()
                 .create(Shards.MAP_GROUP, timeout)

@@ -17,7 +17,7 @@
  *   <li><b>Repair:</b> {@code Reconciliation}, {@code Census}, {@code Registry}, {@code Registration},
  *       {@code Survivors}, {@code Tombstones}.
  *   <li><b>Server and access control:</b> {@code ShardServer}, {@code ShardService}, {@code ShardAccess},
- *       {@code KeyAccess}.
+ *       {@code KeyAccess}, {@code ShardHealth}.
  * </ul>
  *
  * @since 0.7

@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that health tells the truth: when a key has failed for 30 s, some live server's meters show a problem, and none
- * does once the cluster has settled. Thread safe.
+ * Checks that health tells the truth: when a key has failed for 30 s, some live server's meters show a problem, and
+ * none does once the cluster has settled. Thread safe.
  */
 public final class HealthWatch implements AutoCloseable {
     private static final long FAILING_NS = TimeUnit.SECONDS.toNanos(30);

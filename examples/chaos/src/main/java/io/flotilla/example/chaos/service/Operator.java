@@ -33,8 +33,8 @@ record Operator(ServiceCluster cluster) {
     }
 
     /**
-     * Loses the disks of a majority of some groups, and recovers the other servers. The load pauses until they have every
-     * write, so that the history must stay linearizable although a repair may lose writes.
+     * Loses the disks of a majority of some groups, and recovers the other servers. The load pauses until they have
+     * every write, so that the history must stay linearizable although a repair may lose writes.
      */
     void loseAndRecover(List<ServerProcess> lost) throws IOException, InterruptedException {
         List<ServerProcess> survivors =

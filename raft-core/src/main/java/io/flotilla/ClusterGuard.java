@@ -1,6 +1,5 @@
-package io.flotilla.spi;
+package io.flotilla;
 
-import io.flotilla.ClusterId;
 import org.jspecify.annotations.Nullable;
 
 /**
