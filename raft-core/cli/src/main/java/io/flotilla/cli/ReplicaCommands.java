@@ -55,7 +55,7 @@ final class ReplicaCommands {
                 SortedMap<Long, GroupStatus> now = groups(admin);
                 List<Long> again = new ArrayList<>(unsettled);
                 unsettled.clear();
-                again.forEach(problems::remove);
+                problems.keySet().removeAll(again);
                 all.removeIf(id -> ids.isEmpty() && !now.containsKey(id) && again.remove(id));
                 problems.putAll(check(admin, again, now));
             }
