@@ -13,7 +13,6 @@
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-shards</artifactId></dependency>
     <!-- The tutorial unpacks the tool's archive, so that is built first. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-cli</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
     <!-- Free ports for the test. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-infrastructure</artifactId><version>${project.version}</version><scope>test</scope></dependency>
   </dependencies>

@@ -1,6 +1,7 @@
 package io.flotilla.compatibility;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.awaitility.Awaitility.await;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.rocksdb.ReadView;
@@ -75,6 +76,11 @@ final class ReleasedService implements AutoCloseable {
                     .start());
         }
         servers.forEach(server -> server.ready(TIMEOUT).join());
+        // The data of 0.7 has no cluster id, so the servers must agree on one.
+        await().atMost(TIMEOUT)
+                .until(() -> client.clusterId().isPresent()
+                        && servers.stream()
+                                .allMatch(server -> server.clusterId().equals(client.clusterId())));
     }
 
     @Override

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A real Prometheus scrapes two servers, with the shipped rules unchanged. */
 @Tag("long")
+@Tag("release")
 class AlertsTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Path RULES = Path.of("deploy/alerts.yml").toAbsolutePath();

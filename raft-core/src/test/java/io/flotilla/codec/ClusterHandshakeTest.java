@@ -1,0 +1,28 @@
+package io.flotilla.codec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.ClusterId;
+import io.flotilla.spi.BadFrameException;
+import java.nio.charset.StandardCharsets;
+import org.agrona.concurrent.UnsafeBuffer;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ClusterHandshakeTest {
+    @ParameterizedTest
+    @ValueSource(strings = {"0123456789abcdef", "0123456789abcdef-12-fedcba9876543210"})
+    void idIsTheLastField(String id) throws BadFrameException {
+        byte[] frame = ClientProtocol.handshake("orders", "a", 0, ClusterId.parse(id));
+        int emptyAddressAndPositions = Short.BYTES + 8 * Long.BYTES;
+        assertThat(frame)
+                .hasSize(ClientProtocol.handshake("orders", "a").length
+                        + emptyAddressAndPositions
+                        + Short.BYTES
+                        + id.length())
+                .endsWith(id.getBytes(StandardCharsets.UTF_8));
+        assertThat(HandshakeCodec.decode(new UnsafeBuffer(frame), 0, frame.length)
+                        .cluster())
+                .hasToString(id);
+    }
+}
