@@ -15,8 +15,9 @@ public interface ClusterGuard {
      * @param cluster its cluster's id; null if it has none, or runs an older release
      * @param hasGroups whether its log store has ever had a replica
      * @param knownStore whether this host has accepted that log store before
+     * @param guarded whether it has a guard too, and so can store an id
      */
-    record Peer(String hostId, @Nullable ClusterId cluster, boolean hasGroups, boolean knownStore) {}
+    record Peer(String hostId, @Nullable ClusterId cluster, boolean hasGroups, boolean knownStore, boolean guarded) {}
 
     /** Returns the id for this host's handshakes, which must be durable; null if there is none yet. */
     @Nullable

@@ -251,6 +251,17 @@ public interface Groups {
     /** As {@link #addMember}, for any role. A member cannot change between witness and full replica. */
     CompletableFuture<Membership> setMember(long groupId, String hostId, MemberSpec member, Duration timeout);
 
+    /**
+     * Has a host read its whole state of a group, as {@link #rebuild} does before it deletes another copy. That can
+     * take long, so repeat the call until it returns true. A state in memory needs no verification.
+     *
+     * @return whether the state was found sound within the last minute. Fails if the host runs no sound replica
+     * @since 0.8
+     */
+    default CompletableFuture<Boolean> verifyState(long groupId, String hostId, Duration timeout) {
+        throw new UnsupportedOperationException();
+    }
+
     /** Finds the leader, confirmed by a quorum. Waits for an election if necessary. */
     CompletableFuture<LeaderInfo> findLeader(long groupId, Duration timeout);
 

@@ -11,6 +11,7 @@ import io.flotilla.spi.StoreInfo;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Offline maintenance of a host's data directory: {@linkplain #repair repairs} groups that have lost their quorum,
@@ -218,6 +219,16 @@ public final class StoppedHost implements AutoCloseable {
      */
     public boolean isDisabled() {
         return records.isDisabled();
+    }
+
+    /**
+     * Returns why a replica was quarantined, or its state found damaged, while it ran; empty if neither is recorded.
+     *
+     * @throws FlotillaException.UnknownGroup if this host has no replica of the group
+     * @since 0.8
+     */
+    public Optional<String> failure(long groupId) {
+        return records.failure(groupId);
     }
 
     /** Returns the size of the log store. */

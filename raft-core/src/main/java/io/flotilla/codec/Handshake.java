@@ -94,8 +94,8 @@ public record Handshake(
     /** Feature: reports on each accepted connection that bytes arrive, and expects that on each dialled one. */
     public static final long PROGRESS_REPORTS = 1L << 28;
 
-    /** Feature of a client: accepts a further handshake when the server's cluster id changes. */
-    public static final long CLUSTER_UPDATES = 1L << 30;
+    /** Feature: keeps a cluster id. A client also accepts a further handshake when the server's id changes. */
+    public static final long CLUSTER_IDS = 1L << 30;
 
     /** Flag of a server, for its clients: it belongs to no cluster yet. */
     public static final long UNASSIGNED = 1L << 31;

@@ -65,7 +65,12 @@ final class ClusterFence {
     private @Nullable String admit(Handshake remote) {
         boolean known = incarnations.latestStoreOf(remote.hostId()) == remote.storeIncarnation();
         return guard.admit(
-                new ClusterGuard.Peer(remote.hostId(), remote.cluster(), !remote.wasNeverAMember(), known),
+                new ClusterGuard.Peer(
+                        remote.hostId(),
+                        remote.cluster(),
+                        !remote.wasNeverAMember(),
+                        known,
+                        (remote.features() & Handshake.CLUSTER_IDS) != 0),
                 ownGroups.getAsBoolean());
     }
 }

@@ -78,6 +78,7 @@ final class InboundDispatcher implements TransportListener {
                         | Handshake.HOST_CALLS
                         | Handshake.RESTORING_ACKS
                         | Handshake.PROGRESS_REPORTS
+                        | (fence == null ? 0 : Handshake.CLUSTER_IDS)
                         | engine.livenessFeatures()
                         | engine.recentFeatures()
                         | engine.incarnations().ownFeatures()

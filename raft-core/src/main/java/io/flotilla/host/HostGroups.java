@@ -336,6 +336,11 @@ public final class HostGroups implements Groups {
     }
 
     @Override
+    public CompletableFuture<Boolean> verifyState(long groupId, String hostId, Duration timeout) {
+        return catchIntoFuture(() -> rebuilds.verifyState(groupId, hostId, timeout));
+    }
+
+    @Override
     public CompletableFuture<LeaderInfo> findLeader(long groupId, Duration timeout) {
         return calls.findLeader(groupId, timeout);
     }

@@ -42,7 +42,7 @@ final class RecoverCommand extends Action {
             }
             return refuse(
                     plan,
-                    "each repaired group loses the acknowledged writes after its last index, and a group that only"
+                    "each listed group loses the acknowledged writes that its chosen log lacks, and a group that only"
                             + " other servers had is lost whole. Servers other than " + plan.survivors()
                             + " can return only with empty directories, so check that no survivor is missing");
         }
@@ -59,7 +59,9 @@ final class RecoverCommand extends Action {
     private static List<Object> describe(RecoveryPlan plan) {
         Table table = new Table("GROUP", "STEP", "FROM", "LAST TERM", "LAST INDEX", "DISCARD ON", "NOTE");
         for (RecoveryPlan.Group group : plan.groups()) {
-            if (group.step() != Step.KEEP || !group.discards().isEmpty()) {
+            if (group.step() != Step.KEEP
+                    || !group.discards().isEmpty()
+                    || !group.note().isEmpty()) {
                 boolean usable = group.step() != Step.UNRECOVERABLE;
                 table.row(
                         label(group.id()),
@@ -71,10 +73,12 @@ final class RecoverCommand extends Action {
                         group.note());
             }
         }
+        long split = count(plan, Step.CHOOSE);
         return List.of(
                 "Plan " + plan.cluster() + ": survivors " + plan.survivors() + ", lost " + plan.lost(),
-                count(plan, Step.KEEP) + " groups keep their majority, " + count(plan, Step.REPAIR)
-                        + " are repaired, and " + count(plan, Step.UNRECOVERABLE) + " have no usable copy.",
+                count(plan, Step.KEEP) + " groups keep their majority, " + count(plan, Step.REPAIR) + " are repaired, "
+                        + (split == 0 ? "" : split + " give up one of two histories, ") + "and "
+                        + count(plan, Step.UNRECOVERABLE) + " have no usable copy.",
                 "",
                 table,
                 "");

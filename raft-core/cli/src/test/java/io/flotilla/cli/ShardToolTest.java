@@ -9,6 +9,8 @@ import io.flotilla.StoppedHost;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.rocksdb.WriteView;
+import io.flotilla.server.Inspection;
+import io.flotilla.server.RecoveryPlan;
 import io.flotilla.server.ServerSettings;
 import io.flotilla.server.StoppedServer;
 import io.flotilla.server.TestCluster;
@@ -26,8 +28,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -191,17 +195,78 @@ class ShardToolTest {
         }
     }
 
-    private void start(TestCluster cluster, String... ids) {
-        for (String id : ids) {
-            ServerSettings settings = cluster.settings(id).build();
-            RocksDbStores own = new RocksDbStores(settings.stateDirectory(), 16 << 20);
-            stores.add(own);
-            cluster.adjust = builder -> builder.groups(0)
-                    .host(config -> config.applicationVersion(1))
-                    .extension(new ShardServer(new ShardService(own, Values::new, 1), (request, key) -> {}));
-            cluster.start(settings);
+    @Test
+    void copyIsKeptUntilTheChosenStateIsVerified(@TempDir Path root) throws IOException {
+        long group = Shards.MAP_GROUP + 1;
+        List<String> survivors = List.of("a", "b");
+        byte[] value = new byte[200_000];
+        new Random(1).nextBytes(value);
+        try (TestCluster cluster = new TestCluster(root, "damaged", "a", "b", "c", "d")) {
+            cluster.replicas = 4;
+            start(cluster, "a", "b", "c", "d");
+            Shards shards = Shards.of(cluster.client());
+            IntStream.range(0, 10)
+                    .forEach(i -> shards.propose(keyOf(i), value, TIMEOUT).join());
+            await().atMost(TIMEOUT)
+                    .until(() ->
+                            cluster.admin().check(group, TIMEOUT).failures().isEmpty());
+            cluster.stopAtOnce(survivors);
+            start(cluster, "a", "b"); // RocksDB turns its WAL into table files
+            cluster.stopAtOnce(List.of("a", "b", "c", "d"));
+            List.of("c", "d").forEach(cluster::wipe);
+
+            String chosen = recover(cluster, survivors, group).server();
+            try (Stream<Path> files = Files.walk(cluster.directory(chosen))) {
+                List<Path> tables = files.filter(file -> file.toString().matches(".*/" + group + "-.*sst"))
+                        .toList();
+                assertThat(tables).isNotEmpty();
+                for (Path table : tables) {
+                    byte[] bytes = Files.readAllBytes(table);
+                    bytes[bytes.length / 2] = 0;
+                    bytes[bytes.length / 2 + 1] = 0;
+                    Files.write(table, bytes);
+                }
+            }
+            survivors.forEach(id -> launch(cluster, id));
+            await().atMost(TIMEOUT)
+                    .until(
+                            () -> cluster.server(chosen).health().problems(),
+                            problems -> problems.toString().matches("(?s).*(damaged state|quarantined).*"));
+            cluster.stopAtOnce(survivors);
+
+            assertThat(recover(cluster, survivors, group).discards()).containsExactly(chosen);
+            start(cluster, "a", "b", "c", "d");
+            assertThat(IntStream.range(0, 10))
+                    .allSatisfy(i -> assertThat(
+                                    shards.read(keyOf(i), new byte[0], TIMEOUT).join())
+                            .isEqualTo(value));
         }
+    }
+
+    private static RecoveryPlan.Group recover(TestCluster cluster, List<String> survivors, long group) {
+        List<Inspection> files = cluster.inspect(survivors);
+        List<RecoveryPlan> plans = survivors.stream()
+                .map(id -> StoppedServer.recover(cluster.settings(id).build(), files))
+                .toList();
+        return plans.get(0).groups().stream()
+                .filter(each -> each.id() == group)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private void start(TestCluster cluster, String... ids) {
+        List.of(ids).forEach(id -> launch(cluster, id));
         List.of(ids).forEach(id -> cluster.server(id).ready(TIMEOUT).join());
+    }
+
+    private void launch(TestCluster cluster, String id) {
+        ServerSettings settings = cluster.settings(id).build();
+        RocksDbStores own = new RocksDbStores(settings.stateDirectory(), 16 << 20);
+        stores.add(own);
+        cluster.adjust = builder -> builder.groups(0)
+                .host(config -> config.applicationVersion(1))
+                .extension(new ShardServer(new ShardService(own, Values::new, 1), (request, key) -> {}));
+        cluster.start(settings);
     }
 
     private static byte[] keyOf(int number) {

@@ -167,7 +167,9 @@ public record Inspection(
                 quorums,
                 members.isWitness(log.replicaId()),
                 superseded,
-                LocalRecovery.isAlone(log) ? "" : Objects.requireNonNullElse(log.obstacle(), ""));
+                host.failure(log.groupId())
+                        .map(reason -> "the replica has failed: " + reason)
+                        .orElse(LocalRecovery.isAlone(log) ? "" : Objects.requireNonNullElse(log.obstacle(), "")));
     }
 
     private static Voter voter(long replicaId, Membership members) {

@@ -71,8 +71,8 @@ record LocalRecovery(NodeHost host, ServerIdentity identity) {
     }
 
     /**
-     * Deletes each superseded copy whose group has a leader. That leader has the chosen log, because this server
-     * reaches only servers with the same plan, on which all other copies are stopped.
+     * Deletes each superseded copy whose group has a leader with a verified state. That leader has the chosen log,
+     * because this server reaches only servers with the same plan, on which all other copies are stopped.
      */
     void discardSuperseded() {
         Recovery part = identity.record().recovery();
@@ -121,14 +121,15 @@ record LocalRecovery(NodeHost host, ServerIdentity identity) {
         return part == null || part.discards().isEmpty()
                 ? List.of()
                 : List.of(
-                        part.discards().size() + " copies stay stopped until their repaired groups answer; run flotilla"
-                                + " recover on all survivors, and start them. If one is lost, inspect and recover the others again");
+                        part.discards().size()
+                                + " copies stay stopped until their repaired groups are verified; run flotilla"
+                                + " recover on all survivors, and start them. If one is lost or has a damaged state, inspect and recover again");
     }
 
     private CompletableFuture<Boolean> discardIfReplaced(long group) {
         return host.groups()
                 .findLeader(group, ASK)
-                .thenApply(leader -> true)
+                .thenCompose(leader -> host.groups().verifyState(group, leader.hostId(), ASK))
                 .exceptionallyCompose(
                         silent -> host.groups().state(group, ASK).thenApply(state -> state == GroupState.DESTROYED))
                 .thenCompose(replaced -> replaced

@@ -20,6 +20,8 @@ public record RecoveryPlan(String cluster, List<String> survivors, List<String> 
         KEEP,
         /** It continues from the newest usable log, and loses the writes that this log lacks. */
         REPAIR,
+        /** An earlier repair has split its history. It continues as repaired, and loses the writes of the other side. */
+        CHOOSE,
         /** No survivor has a usable copy. The group stays unavailable, and its copies are kept. */
         UNRECOVERABLE
     }
@@ -30,7 +32,7 @@ public record RecoveryPlan(String cluster, List<String> survivors, List<String> 
      * @param server the survivor with the newest usable log; empty if there is none
      * @param lastTerm the term of that log's last entry, or 0
      * @param lastIndex its index, or 0
-     * @param discards the survivors whose copies are deleted once the group answers
+     * @param discards the survivors whose copies are deleted once the group's leader has verified its state
      * @param note names the copies that are unusable, or may have writes that the chosen log lacks; otherwise empty
      */
     public record Group(

@@ -36,10 +36,15 @@ final class RecoveryPlanner {
     private static final Comparator<Copy> BY_LOG =
             Comparator.<Copy>comparingLong(copy -> copy.log.lastTerm()).thenComparingLong(copy -> copy.log.lastIndex());
 
-    private record Copy(String server, long store, Replica log) {
+    /** @param missedRecovery whether its server lacks a plan that another survivor has */
+    private record Copy(String server, long store, boolean missedRecovery, Replica log) {
         /** Why the group cannot continue from this copy alone; empty if it can. */
         String flaw() {
             return log.problem().isEmpty() ? log.obstacle() : log.problem();
+        }
+
+        boolean isUsable() {
+            return flaw().isEmpty();
         }
 
         boolean is(Inspection.Voter voter) {
@@ -65,9 +70,12 @@ final class RecoveryPlanner {
         SortedMap<Long, List<Copy>> copies = new TreeMap<>();
         Set<String> lost = new TreeSet<>();
         for (Inspection each : survivors) {
+            boolean missed = survivors.stream()
+                    .anyMatch(other -> !other.cluster().equals(each.cluster())
+                            && !ClusterId.parse(each.cluster()).supersedes(ClusterId.parse(other.cluster())));
             for (Replica log : each.replicas()) {
                 copies.computeIfAbsent(log.group(), id -> new ArrayList<>())
-                        .add(new Copy(each.server(), each.store(), log));
+                        .add(new Copy(each.server(), each.store(), missed, log));
                 lost.addAll(log.members());
             }
         }
@@ -120,11 +128,18 @@ final class RecoveryPlanner {
                 current.stream().filter(copy -> copy.log.problem().isEmpty()).toList();
         Optional<Copy> electable =
                 voting.stream().filter(copy -> canWin(copy, voting)).max(BY_LOG);
-        if (electable.isPresent()) {
-            return continuing(Step.KEEP, electable.get(), current, copies);
+        // A superseded copy is kept for the case that the chosen one fails.
+        boolean fallsBack = voting.stream().noneMatch(Copy::isUsable)
+                && copies.stream().anyMatch(copy -> copy.log.superseded() && copy.isUsable());
+        // An earlier plan may have continued the group elsewhere, so the majority that has missed it proves nothing.
+        boolean outdated = voting.stream().allMatch(Copy::missedRecovery)
+                && electable.filter(Copy::isUsable).isPresent();
+        if (electable.isPresent() && !fallsBack && !outdated) {
+            boolean split = copies.stream().anyMatch(copy -> !copy.sharesHistory(newest));
+            return continuing(split ? Step.CHOOSE : Step.KEEP, electable.get(), current, copies);
         }
         return copies.stream()
-                .filter(copy -> copy.flaw().isEmpty())
+                .filter(Copy::isUsable)
                 .max(BY_LOG)
                 .map(chosen -> continuing(Step.REPAIR, chosen, List.of(chosen), copies))
                 .orElseGet(() -> new RecoveryPlan.Group(
@@ -152,16 +167,21 @@ final class RecoveryPlanner {
     private static RecoveryPlan.Group continuing(Step step, Copy chosen, List<Copy> kept, List<Copy> all) {
         List<String> discards = new ArrayList<>();
         List<String> notes = new ArrayList<>();
+        if (chosen.missedRecovery) {
+            notes.add(chosen.server + " has missed a recovery, so it lacks any writes since then");
+        }
         for (Copy copy : all) {
             if (kept.contains(copy)) {
                 continue;
             }
             discards.add(copy.server);
-            if (BY_LOG.compare(copy, chosen) > 0 && !copy.flaw().isEmpty()) {
+            if (BY_LOG.compare(copy, chosen) > 0 && !copy.isUsable()) {
                 notes.add("the newer log of " + copy.server + " is given up: " + copy.flaw());
             } else if (!copy.sharesHistory(chosen)) {
-                notes.add("a repair separates the log of " + copy.server
-                        + " from this one, so its own writes are given up");
+                notes.add("a repair separates the log of " + copy.server + " (term " + copy.log.lastTerm() + ", index "
+                        + copy.log.lastIndex()
+                        + ") from this one, so its own writes are given up; to keep those instead, discard the group on "
+                        + chosen.server + ", and inspect again");
             }
         }
         return new RecoveryPlan.Group(

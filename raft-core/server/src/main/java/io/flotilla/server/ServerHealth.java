@@ -55,10 +55,10 @@ final class ServerHealth {
         return new HostHealth(
                 host.live(),
                 host.ready() && serves,
-                server.withGroupNames(problems),
+                server.forOperator(problems),
                 host.breakdown(),
                 host.unreadyGroups(),
-                server.withGroupNames(host.missingReplicas()));
+                server.forOperator(host.missingReplicas()));
     }
 
     List<String> warnings() {

@@ -134,6 +134,9 @@ final class ServerIdentity implements ClusterGuard {
         ClusterId theirs = peer.cluster();
         if (own == null) {
             return theirs == null || isMemberWithoutId(peer, theirs) ? null : describeMissingId(settings.id(), theirs);
+        } else if (own.generation() > 0 && !peer.guarded()) {
+            return "server " + peer.hostId() + " cannot store the id of the recovered cluster " + own
+                    + "; upgrade it to release 0.8";
         } else if (theirs == null) {
             return !peer.hasGroups() || isMemberWithoutId(peer, own) ? null : describeMissingId(peer.hostId(), own);
         } else if (own.equals(theirs)) {

@@ -49,9 +49,12 @@ record ServerParts(
         return names;
     }
 
-    /** Replaces the ids of system groups in the engine's messages, which know no names. */
-    List<String> withGroupNames(List<String> lines) {
+    /** Puts the names of system groups, and the tool's commands, into the engine's messages. */
+    List<String> forOperator(List<String> lines) {
         List<String> named = new ArrayList<>(lines);
+        named.replaceAll(line -> line.replace(
+                "lost groups with Groups.forceDestroy",
+                "lost groups with flotilla abandon or flotilla shards --accept-loss"));
         systemGroups().forEach((id, name) -> {
             Pattern mention = Pattern.compile("(group |\\[)" + id + "\\b");
             named.replaceAll(line -> mention.matcher(line).replaceAll("$1" + Matcher.quoteReplacement(name)));

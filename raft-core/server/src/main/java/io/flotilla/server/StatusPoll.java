@@ -79,7 +79,7 @@ record StatusPoll(ServerParts server, LocalReport local) {
                 config == null ? 0 : plannedMoves(config, found.view),
                 required,
                 servers,
-                server.withGroupNames(problems(config, found, servers)),
+                server.forOperator(problems(config, found, servers)),
                 Objects.toString(server.identity().id(), ""),
                 found.system.stream()
                         .map(group -> new ClusterStatus.SystemGroup(nameOf(group), statusOf(group, found.view)))
@@ -248,12 +248,7 @@ record StatusPoll(ServerParts server, LocalReport local) {
             problems.add(server.id() + " reaches no other server, so this status may show only its own isolation");
         }
         for (ClusterStatus.Server each : down) {
-            problems.add(
-                    isUp.test(each.id())
-                            ? "host " + each.id() + " is up, but does not answer as a server; upgrade it if this lasts"
-                            : "server " + each.id() + " is down or unreachable"
-                                    + (each.replicas() == 0 ? "" : ", with " + each.replicas() + " replicas")
-                                    + "; start it, with an empty directory if its disk is lost, or remove it");
+            problems.add(describeDown(each, isUp.test(each.id())));
         }
         problems.addAll(unobserved(found.view, servers));
         if (config != null && found.registry == null) {
@@ -262,13 +257,15 @@ record StatusPoll(ServerParts server, LocalReport local) {
                             + " this status; bring back the servers that are down, or see flotilla recover if their disks are lost");
         }
         for (ClusterView.Group group : found.system) {
-            if (ReservedGroups.contains(group.groupId()) && GroupCondition.LOST_QUORUM.holds(group, found.view, isUp)) {
-                problems.add("the system group " + nameOf(group) + " has lost its majority with its disks; "
-                        + remedy(GroupCondition.LOST_QUORUM));
+            for (GroupCondition condition : GroupCondition.values()) {
+                if (!isGone(group, config, found) && condition.holds(group, found.view, isUp)) {
+                    problems.add("the system group " + nameOf(group) + " has " + nounOf(condition) + "; "
+                            + remedy(condition));
+                }
             }
         }
         List<ClusterView.Group> existing = found.groups.stream()
-                .filter(group -> !isGone(group, config, found))
+                .filter(group -> !isGone(group, config, found) && !found.system.contains(group))
                 .toList();
         problems.addAll(new LostGroups(server)
                 .describe(Stream.concat(found.system.stream(), found.groups.stream())
@@ -301,12 +298,32 @@ record StatusPoll(ServerParts server, LocalReport local) {
                 .toList();
     }
 
+    private static String describeDown(ClusterStatus.Server down, boolean answersAsHost) {
+        if (answersAsHost) {
+            return "host " + down.id() + " is up, but does not answer as a server; upgrade it if this lasts";
+        }
+        return "server " + down.id() + " is down or unreachable"
+                + (down.leaving()
+                        ? ", and is being removed"
+                        : ", unless a warning says that it is refused; start it, with an empty directory if its disk is lost, or remove it");
+    }
+
     /** Whether a group has existed, and all servers have answered without a replica of it. */
     private static boolean isGone(ClusterView.Group group, @Nullable PlacementConfig config, Found found) {
         return config != null
                 && group.replicas().isEmpty()
                 && (found.registry == null || found.registry.get(group.groupId()) == GroupState.ACTIVE)
                 && LostGroups.isNowhere(group.groupId(), config, found.view);
+    }
+
+    private static String nounOf(GroupCondition condition) {
+        return switch (condition) {
+            case ELECTING, NO_QUORUM -> "no leader";
+            case LOST_QUORUM -> "lost its majority with its disks";
+            case QUARANTINED -> "a quarantined replica";
+            case MISSING_REPLICA, LOST_REPLICA -> "a missing replica";
+            case LAGGING -> "a lagging replica";
+        };
     }
 
     private static String remedy(GroupCondition condition) {

@@ -40,7 +40,7 @@ final class AcknowledgedCounts {
     synchronized void onForced(RecoveryPlan plan, Map<Long, Long> replicated) {
         repairs++;
         plan.groups().stream()
-                .filter(group -> group.step() == Step.REPAIR)
+                .filter(group -> group.step() != Step.KEEP)
                 .forEach(group -> highest.replace(group.id(), replicated.getOrDefault(group.id(), 0L)));
     }
 

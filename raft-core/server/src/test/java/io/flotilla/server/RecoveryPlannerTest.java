@@ -43,7 +43,7 @@ class RecoveryPlannerTest {
     @Test
     void copyFromBeforeAnEarlierRepairIsDiscardedAndNamed() {
         RecoveryPlan.Group group = decide(log("d", REPAIRED_TERM, 9, "d"), log("e", 3, 20, "abcde"));
-        assertDecision(group, Step.KEEP, "d", "e");
+        assertDecision(group, Step.CHOOSE, "d", "e");
         assertThat(group.note()).contains("log of e");
     }
 
@@ -54,6 +54,31 @@ class RecoveryPlannerTest {
         assertDecision(group, Step.REPAIR, "d", "e");
         assertThat(group.note()).contains("the newer log of e is given up: bad checksum");
         assertDecision(decide(replica(1, "d", 3, 9, "bad checksum", 7, "ade"), damaged), Step.UNRECOVERABLE, "");
+    }
+
+    @Test
+    void supersededCopyReplacesAChosenOneThatHasFailed() {
+        assertDecision(
+                decide(
+                        marked(log("d", REPAIRED_TERM, 9, "d"), false, "failed"),
+                        marked(log("e", 3, 8, "abcde"), true, "")),
+                Step.REPAIR,
+                "e",
+                "d");
+        assertDecision(
+                decide(marked(log("d", 3, 9, "ade"), false, "failed"), marked(log("e", 3, 8, "ade"), false, "failed")),
+                Step.KEEP,
+                "d");
+    }
+
+    @Test
+    void majorityThatHasMissedARecoveryIsRepaired() {
+        Inspection recovered = server("e", CLUSTER + "-1-" + CLUSTER, replica(2, "e", 3, 9, "", 7, "e"));
+        List<RecoveryPlan.Group> groups = RecoveryPlanner.plan(
+                        List.of(server("d", CLUSTER, log("d", 3, 9, "d")), recovered))
+                .groups();
+        assertThat(groups.get(0).note()).contains("d has missed a recovery");
+        assertThat(groups).extracting(RecoveryPlan.Group::step).startsWith(Step.REPAIR, Step.KEEP);
     }
 
     @Test
@@ -153,5 +178,22 @@ class RecoveryPlannerTest {
                 false,
                 false,
                 "");
+    }
+
+    private static Inspection.Replica marked(Inspection.Replica log, boolean superseded, String obstacle) {
+        return new Inspection.Replica(
+                log.group(),
+                log.lastTerm(),
+                log.lastIndex(),
+                1,
+                log.members(),
+                "",
+                log.replicaId(),
+                log.uid(),
+                log.history(),
+                log.quorums(),
+                false,
+                superseded,
+                obstacle);
     }
 }

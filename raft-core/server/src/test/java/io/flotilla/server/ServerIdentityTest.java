@@ -32,6 +32,9 @@ class ServerIdentityTest {
         "a, true, a1c, true, true, a, own has data from before the recovery",
         "a1c, true, a, true, true, a1c, peer has data from before the recovery",
         "a1c, false, a, false, true, a1c,",
+        "a, true, 0.7, false, false, a,",
+        "a1c, true, 0.7, false, false, a1c, upgrade it",
+        "a1c, true, -, false, false, a1c,",
         "a1c, true, a1d, true, true, a1c, different plans"
     })
     void handshake(
@@ -49,7 +52,8 @@ class ServerIdentityTest {
         ServerIdentity identity =
                 new ServerIdentity(settings, (before == null ? record : record.withCluster(before)).write(settings));
 
-        String answer = identity.admit(new ClusterGuard.Peer("peer", id(peer), peerGroups, known), ownGroups);
+        String answer = identity.admit(
+                new ClusterGuard.Peer("peer", id(peer), peerGroups, known, !peer.equals("0.7")), ownGroups);
 
         assertThat(Objects.requireNonNullElse(answer, "accepted"))
                 .contains(Objects.requireNonNullElse(refusal, "accepted"));
@@ -61,7 +65,7 @@ class ServerIdentityTest {
 
     private static @Nullable ClusterId id(String text) {
         String base = text.substring(0, 1).repeat(16);
-        return text.equals("-")
+        return text.matches("-|0.7")
                 ? null
                 : ClusterId.parse(
                         text.length() == 1

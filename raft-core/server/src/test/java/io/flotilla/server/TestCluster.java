@@ -56,6 +56,8 @@ public final class TestCluster implements AutoCloseable {
 
     public ServerSettings.BootstrapMode bootstrap = ServerSettings.BootstrapMode.AUTO;
 
+    public int replicas = 3;
+
     private final Path root;
     private final String deployment;
     private final List<String> members;
@@ -101,6 +103,7 @@ public final class TestCluster implements AutoCloseable {
                 .id(id)
                 .listenAddress(address(id))
                 .bootstrap(bootstrap)
+                .replicas(replicas)
                 .initialMembers(initial);
     }
 

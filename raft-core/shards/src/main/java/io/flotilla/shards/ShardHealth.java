@@ -79,7 +79,7 @@ final class ShardHealth {
 
     List<String> pendingWork() {
         return localMap()
-                .filter(map -> !map.isSettled())
+                .filter(map -> !map.isSettled() && !map.needsReconciliation())
                 .map(map -> map.isNew()
                         ? "the first shards are being created"
                         : "the shards are being resized to " + map.wanted + " groups; see flotilla shards")

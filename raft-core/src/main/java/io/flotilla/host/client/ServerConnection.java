@@ -225,8 +225,8 @@ final class ServerConnection {
 
     private void sendHandshake(@Nullable String certified) {
         certifiedHostId = certified;
-        byte[] hello = ClientProtocol.handshake(
-                client.config.deployment(), client.config.name(), Handshake.CLUSTER_UPDATES, null);
+        byte[] hello =
+                ClientProtocol.handshake(client.config.deployment(), client.config.name(), Handshake.CLUSTER_IDS, null);
         client.parts.reset(true);
         client.parts.add(hello, 0, hello.length);
         channel.send(client.parts);

@@ -250,7 +250,7 @@ final class GatewayConnection implements ClientChannel.Listener {
                 client = requests.accept(hello, certifiedName);
                 memory.assignTo(client);
                 AnnouncedCluster cluster = gateway.cluster();
-                announced = (hello.features() & Handshake.CLUSTER_UPDATES) == 0 ? null : cluster;
+                announced = (hello.features() & Handshake.CLUSTER_IDS) == 0 ? null : cluster;
                 send(requests.handshake(cluster));
                 return;
             }

@@ -5,6 +5,8 @@ import io.flotilla.config.GroupConfig;
 import io.flotilla.engine.identity.RecordKeys;
 import io.flotilla.spi.WriteBatch;
 import java.util.Collection;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Reads and writes single metadata records for {@link io.flotilla.StoppedHost}. Not thread safe. */
 public record OfflineRecords(StoredHost host) {
@@ -23,6 +25,16 @@ public record OfflineRecords(StoredHost host) {
 
     public long groupUid(long groupId) {
         return host.groupRecord(groupId).groupUid();
+    }
+
+    public Optional<String> failure(long groupId) {
+        long replicaId = host.groupRecord(groupId).replicaId();
+        return Stream.of(RecordKeys.quarantineKey(groupId), RecordKeys.damageKey(groupId))
+                .filter(host.records::containsKey)
+                .map(key -> host.record(key, StoredRecord.QuarantineRecord.class))
+                .filter(mark -> mark.replicaId() == replicaId)
+                .map(StoredRecord.QuarantineRecord::reason)
+                .findFirst();
     }
 
     public void configure(Collection<GroupConfig> replicas) {

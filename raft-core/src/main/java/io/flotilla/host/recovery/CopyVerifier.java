@@ -99,6 +99,11 @@ public final class CopyVerifier {
         return askInTurn(hosts, hostId -> calls.call(hostId, GROUP_SERVICE, groupId, timeout), true);
     }
 
+    /** As {@link #askHosts}, for one host. Fails if it is too old to verify. */
+    static CompletableFuture<Boolean> askHost(HostCallRouter calls, long groupId, String hostId, Duration timeout) {
+        return calls.call(hostId, GROUP_SERVICE, groupId, timeout);
+    }
+
     /** One at a time, because a snapshot can stall or quarantine a replica. */
     private static <T> CompletableFuture<Boolean> askInTurn(
             List<T> voters, Function<T, CompletableFuture<Boolean>> ask, boolean ifAllAreOlder) {

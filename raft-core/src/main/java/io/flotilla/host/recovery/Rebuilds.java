@@ -341,4 +341,9 @@ public final class Rebuilds {
                             : () -> caller.future.completeExceptionally(failure));
         }
     }
+
+    /** Implements {@link io.flotilla.Groups#verifyState}. */
+    public CompletableFuture<Boolean> verifyState(long groupId, String hostId, Duration timeout) {
+        return CopyVerifier.askHost(host.hostCalls(), groupId, hostId, timeout);
+    }
 }

@@ -82,7 +82,7 @@ class MachineErrorTest {
                     .extracting(ILoggingEvent::getFormattedMessage)
                     .satisfiesExactly(
                             first -> assertThat(first).startsWith("[1:1] is quarantined: state machine failed"),
-                            second -> assertThat(second).startsWith("[2:1] is disabled"));
+                            second -> assertThat(second).startsWith("[2:1] is quarantined"));
             assertThat(log.troubles().get(0).getThrowableProxy().getClassName())
                     .isEqualTo(StackOverflowError.class.getName());
             assertThat(log.troubles().get(1).getThrowableProxy())
