@@ -495,6 +495,25 @@ public interface Groups {
     }
 
     /**
+     * As {@link #exportSnapshot}, but makes no copy: the state of a directory is read from its checkpoint. The caller
+     * closes the result. Blocks.
+     *
+     * @since 0.8
+     */
+    default OpenSnapshot openSnapshot(long groupId) {
+        throw new UnsupportedOperationException();
+    }
+
+    /**
+     * Returns the commands that have quarantined local replicas until their next start. Does not block.
+     *
+     * @since 0.8
+     */
+    default List<CommandFailure> commandFailures() {
+        return List.of();
+    }
+
+    /**
      * Returns whether this host has an active voter of the group. A voter that is joining, installing a snapshot or
      * disabled does not count.
      */

@@ -17,6 +17,7 @@ import java.util.List;
  * @param unreadyGroups the groups whose running replica keeps the host from being ready, in ascending order
  * @param missingReplicas those of the problems that name replicas which groups wait for: they have not started yet, are
  *     being rebuilt or replaced, or were lost with a disk
+ * @param readyApartFromGroups whether it would be ready without the replicas of {@code unreadyGroups}
  */
 public record HostHealth(
         boolean live,
@@ -24,7 +25,19 @@ public record HostHealth(
         List<String> problems,
         String breakdown,
         List<Long> unreadyGroups,
-        List<String> missingReplicas) {
+        List<String> missingReplicas,
+        boolean readyApartFromGroups) {
+    /** Creates an instance whose {@code readyApartFromGroups} is {@code ready}. */
+    public HostHealth(
+            boolean live,
+            boolean ready,
+            List<String> problems,
+            String breakdown,
+            List<Long> unreadyGroups,
+            List<String> missingReplicas) {
+        this(live, ready, problems, breakdown, unreadyGroups, missingReplicas, ready);
+    }
+
     /** Creates an instance without missing replicas. */
     public HostHealth(boolean live, boolean ready, List<String> problems, String breakdown, List<Long> unreadyGroups) {
         this(live, ready, problems, breakdown, unreadyGroups, List.of());

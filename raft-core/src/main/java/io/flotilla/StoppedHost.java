@@ -119,6 +119,27 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
+     * Reads a whole export, and checks it as {@link #importSnapshot} does.
+     *
+     * @throws FlotillaException.BadSnapshot if it is corrupt, truncated, not a snapshot, or from a newer release
+     * @since 0.8
+     */
+    public static SnapshotInfo verifySnapshot(Path file) {
+        return OfflineImport.verify(file);
+    }
+
+    /**
+     * Checks that the disks have room to import all these exports, and to unpack the largest. If the state directory
+     * has a directory {@code imports}, on-disk states wait there for their first start, and not on the log's disk.
+     *
+     * @throws FlotillaException.SnapshotFailed with the missing space
+     * @since 0.8
+     */
+    public void requireRoomFor(Collection<Path> files) {
+        imports.requireRoom(files);
+    }
+
+    /**
      * As {@link #importSnapshot}, from a state that the application supplies, such as one from its own backup. The
      * group starts with a {@linkplain LeaderInfo#repairCount repair count} of 1.
      */

@@ -1,12 +1,14 @@
 package io.flotilla.host;
 
 import io.flotilla.ClusterGuard;
+import io.flotilla.CommandFailure;
 import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.GroupState;
 import io.flotilla.Groups;
 import io.flotilla.LeaderInfo;
+import io.flotilla.OpenSnapshot;
 import io.flotilla.RecordedReplica;
 import io.flotilla.SnapshotInfo;
 import io.flotilla.config.GroupConfig;
@@ -57,6 +59,7 @@ import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Groups}. */
@@ -458,6 +461,20 @@ public final class HostGroups implements Groups {
         EngineThreads.requireNonEngineThread("exportSnapshot");
         lifecycle.requireOpen();
         return SnapshotExport.export(engine, requests, groupId, file);
+    }
+
+    @Override
+    public OpenSnapshot openSnapshot(long groupId) {
+        EngineThreads.requireNonEngineThread("openSnapshot");
+        lifecycle.requireOpen();
+        return SnapshotExport.open(engine, requests, groupId);
+    }
+
+    @Override
+    public List<CommandFailure> commandFailures() {
+        return replicas.all().stream()
+                .flatMap(handle -> Stream.ofNullable(handle.commandFailure()))
+                .toList();
     }
 
     @Override

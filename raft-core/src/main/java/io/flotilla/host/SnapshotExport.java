@@ -1,6 +1,7 @@
 package io.flotilla.host;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.OpenSnapshot;
 import io.flotilla.SnapshotInfo;
 import io.flotilla.codec.StoredRecord.SnapshotRecord;
 import io.flotilla.config.Limits;
@@ -11,6 +12,7 @@ import io.flotilla.request.ReadRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.SnapshotRequest;
 import io.flotilla.snapshot.CorruptSnapshotException;
+import io.flotilla.snapshot.DiskSpace;
 import io.flotilla.snapshot.FileSnapshotStorage;
 import io.flotilla.snapshot.SnapshotReader;
 import io.flotilla.spi.SnapshotStorage;
@@ -20,6 +22,7 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 
 /** Copies snapshots out of a host's storage. */
 public final class SnapshotExport {
@@ -30,8 +33,24 @@ public final class SnapshotExport {
 
     private SnapshotExport() {}
 
-    /** Brings the replica up to date if a quorum is reachable, takes a snapshot and copies it to a file. Blocks. */
+    /** Copies what {@link #open} returns to a file, which is unchanged after a failure. Blocks. */
     public static SnapshotInfo export(Engine engine, RequestIntake requests, long groupId, Path target) {
+        try (OpenSnapshot snapshot = open(engine, requests, groupId)) {
+            DiskSpace.requireAll(Map.of(target, snapshot.info().bytes()));
+            try (NewFile copy = FileSnapshotStorage.newFile(target)) {
+                for (long position = 0; position < snapshot.info().bytes(); position += PART_BYTES) {
+                    copy.write(snapshot.read(position, PART_BYTES));
+                }
+                copy.commit();
+            }
+            return snapshot.info();
+        } catch (IOException e) {
+            throw new FlotillaException.SnapshotFailed("group " + groupId + " snapshot cannot be exported: " + e, e);
+        }
+    }
+
+    /** Brings the replica up to date if a quorum is reachable, takes a snapshot and verifies it. Blocks. */
+    public static OpenSnapshot open(Engine engine, RequestIntake requests, long groupId) {
         requests.requireFullReplica(groupId);
         boolean linearizable = catchUp(engine, requests, groupId);
         ReplicaHandle handle = requests.requireMember(groupId);
@@ -43,11 +62,11 @@ public final class SnapshotExport {
         handle.beginExport();
         try {
             for (int attempt = 1; ; attempt++) {
-                // A repeated request finds the damage that the copy has met, and takes a new snapshot.
+                // A repeated request finds the damage that the verification has met, and takes a new snapshot.
                 Duration timeout = Limits.MAX_TIMEOUT;
                 engine.await(requests.submit(new SnapshotRequest(groupId, timeout.toNanos(), false)), timeout);
                 try {
-                    return copyNewest(engine.snapshots(), requests.requireMember(groupId), target, linearizable);
+                    return openNewest(engine.snapshots(), requests.requireMember(groupId), linearizable);
                 } catch (IOException e) {
                     if (attempt == 2
                             || !(e instanceof CorruptSnapshotException || e instanceof FileNotFoundException)) {
@@ -87,19 +106,22 @@ public final class SnapshotExport {
         }
     }
 
-    /**
-     * Copies the newest snapshot of a replica, which must have one. Blocks.
-     *
-     * @throws IOException if it is damaged or cannot be copied; {@code target} is then unchanged
-     */
-    private static SnapshotInfo copyNewest(
-            SnapshotStorage storage, ReplicaHandle handle, Path target, boolean linearizable) throws IOException {
+    /** Opens the newest snapshot of a replica, which must have one. Throws if it is damaged. Blocks. */
+    private static OpenSnapshot openNewest(SnapshotStorage storage, ReplicaHandle handle, boolean linearizable)
+            throws IOException {
         SnapshotRecord record = handle.snapshot();
         while (record != null) {
-            try (StoredFile file = storage.open(record.name())) {
-                new SnapshotReader(file).verify();
-                copy(file, target);
-                return new SnapshotInfo(record.groupId(), record.index(), record.term(), file.length(), linearizable);
+            try {
+                StoredFile file = storage.open(record.name());
+                try {
+                    new SnapshotReader(file).verify();
+                } catch (IOException | RuntimeException e) {
+                    file.close();
+                    throw e;
+                }
+                return new Opened(
+                        file,
+                        new SnapshotInfo(record.groupId(), record.index(), record.term(), file.length(), linearizable));
             } catch (FileNotFoundException e) {
                 SnapshotRecord newer = handle.snapshot();
                 if (record.equals(newer)) {
@@ -111,16 +133,48 @@ public final class SnapshotExport {
         throw new FlotillaException.SnapshotFailed(handle.key() + " was replaced during the export; try again", null);
     }
 
-    private static void copy(StoredFile file, Path target) throws IOException {
-        byte[] part = new byte[PART_BYTES];
-        try (NewFile copy = FileSnapshotStorage.newFile(target)) {
-            long position = 0;
-            for (int read = file.read(0, part, 0, part.length); read > 0; ) {
-                copy.write(part, 0, read);
-                position += read;
-                read = file.read(position, part, 0, part.length);
+    private static final class Opened implements OpenSnapshot {
+        private final StoredFile file;
+        private final SnapshotInfo info;
+        private boolean closed;
+
+        Opened(StoredFile file, SnapshotInfo info) {
+            this.file = file;
+            this.info = info;
+        }
+
+        @Override
+        public SnapshotInfo info() {
+            return info;
+        }
+
+        @Override
+        public synchronized byte[] read(long position, int length) throws IOException {
+            if (position < 0 || length < 0) {
+                throw new FlotillaException.InvalidRequest(
+                        "position and length must not be negative, but are " + position + " and " + length);
             }
-            copy.commit();
+            if (closed) {
+                throw new IOException("the snapshot is closed");
+            }
+            byte[] bytes = new byte[(int) Math.max(0, Math.min(length, info.bytes() - position))];
+            for (int done = 0; done < bytes.length; ) {
+                int count = file.read(position + done, bytes, done, bytes.length - done);
+                if (count <= 0) {
+                    throw new CorruptSnapshotException(
+                            "the snapshot ends at " + (position + done) + " of " + info.bytes() + " bytes");
+                }
+                done += count;
+            }
+            return bytes;
+        }
+
+        @Override
+        public synchronized void close() throws IOException {
+            if (!closed) {
+                closed = true;
+                file.close();
+            }
         }
     }
 }

@@ -12,6 +12,7 @@ import io.flotilla.request.ProposalBatch;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.rsm.RunReader;
 import io.flotilla.rsm.SyncPoint;
+import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.StorageFullException;
 import java.util.ArrayList;
 import java.util.List;
@@ -157,6 +158,10 @@ public final class ApplyTask implements ReplicaMachine.Results {
 
     /** The quarantine reason for a task that has failed. */
     String describeFailure() {
+        if (failure instanceof CommandFailedException thrown) {
+            return "state machine failed at or after index " + low + ": " + thrown.getMessage()
+                    + "; the next start tries again";
+        }
         String where = leaderEvent != null ? "in " + leaderEvent : "at or after index " + low;
         return failure instanceof CorruptBlockException corrupt
                 ? "the log is corrupt " + where + ": " + corrupt.getMessage()

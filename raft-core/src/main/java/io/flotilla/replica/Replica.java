@@ -17,6 +17,7 @@ import io.flotilla.request.ReadRequest;
 import io.flotilla.request.ReadyRequest;
 import io.flotilla.request.Request;
 import io.flotilla.request.TransferRequest;
+import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.StateMachineKind;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -322,7 +323,9 @@ public final class Replica extends Scheduled {
         if (cause != null) {
             String reason = task.describeFailure();
             // A start rebuilds an in-memory state from the snapshot and the log, so such a failure must not outlast it.
-            boolean durable = isOnDisk() || task.foundCorruptBlock();
+            // Nor must one that has left the state on disk as it was.
+            boolean durable = (isOnDisk() && !(cause instanceof CommandFailedException)) || task.foundCorruptBlock();
+            handle.publishCommandFailure(cause, durable);
             feed.onFailed(task);
             quarantine(reason, cause, durable);
             stopLeadingIfDisabled();

@@ -1,5 +1,6 @@
 package io.flotilla.replica;
 
+import io.flotilla.CommandFailure;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.LeaderInfo;
@@ -18,6 +19,7 @@ import io.flotilla.request.RequestMemory;
 import io.flotilla.rsm.ReplicaMachine;
 import io.flotilla.rsm.SkippedEntries;
 import io.flotilla.spi.LogSize;
+import io.flotilla.statemachine.CommandFailedException;
 import java.util.SortedMap;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import java.util.function.LongConsumer;
@@ -49,6 +51,8 @@ public final class ReplicaHandle {
 
     /** An immutable value that is replaced on each change. */
     private volatile ReplicaStatus status;
+
+    private volatile @Nullable CommandFailure commandFailure;
     /**
      * The log indexes are outside {@link #status}, because they change with every write, and a new record would
      * allocate 256 bytes. They are written in the order last, commit, first, and read in the opposite order, so every
@@ -216,6 +220,20 @@ public final class ReplicaHandle {
     /** Keeps the newest snapshot's file until {@link #endExport}. Any thread may call it. */
     public synchronized void beginExport() {
         exports++;
+    }
+
+    /** Null unless the state machine has thrown on a command, and the next start tries it again. */
+    public @Nullable CommandFailure commandFailure() {
+        return commandFailure;
+    }
+
+    void publishCommandFailure(Throwable cause, boolean durable) {
+        long index = machine().failedIndex();
+        if (index > 0 && !durable) {
+            String detail = cause instanceof CommandFailedException known ? known.detail() : cause.toString();
+            commandFailure = new CommandFailure(
+                    key().groupId(), index, detail.substring(0, Math.min(detail.length(), Limits.MAX_REASON_BYTES)));
+        }
     }
 
     public synchronized void endExport() {

@@ -134,6 +134,11 @@ final class BlockCommands implements CommandBatch, Command {
         return onCommand;
     }
 
+    /** The index of the current command; 0 if there is none. */
+    long reachedIndex() {
+        return onCommand ? cursor.index() : 0;
+    }
+
     /** Makes {@link #next} throw. Call before the first command is read. */
     void withhold() {
         withheld = true;

@@ -102,6 +102,8 @@ public final class ReplicaMachine {
     /** Whether applying has thrown, so that the state may be half updated. */
     private volatile boolean failed;
 
+    private volatile long failedIndex;
+
     private final BatchReading reading = new BatchReading();
     private final StateDamage damage = new StateDamage();
 
@@ -383,6 +385,7 @@ public final class ReplicaMachine {
                 execute(commands, isTimer(blocks.get(0)));
             } catch (Throwable e) {
                 failed = true;
+                failedIndex = commands.reachedIndex();
                 throw e;
             } finally {
                 busy = false;
@@ -661,6 +664,11 @@ public final class ReplicaMachine {
         if (users.decrementAndGet() == 0) {
             released.complete(null);
         }
+    }
+
+    /** The command that a failed update had reached; 0 if none has failed. Thread safe. */
+    public long failedIndex() {
+        return failedIndex;
     }
 
     /** Whether an update has failed, so that lookups are refused. Thread safe. */

@@ -1,5 +1,6 @@
 package io.flotilla.snapshot;
 
+import io.flotilla.statemachine.PrivateFiles;
 import io.flotilla.statemachine.SnapshotFiles;
 import java.io.Closeable;
 import java.io.IOException;
@@ -48,7 +49,7 @@ final class AddedFiles implements SnapshotFiles, Closeable {
         }
         ids.addLong(fileId);
         try {
-            Files.createDirectories(directory);
+            PrivateFiles.createDirectories(directory);
             Files.write(metadataOf(fileId), metadata);
             linkOrCopy(file, contentOf(fileId));
             meter.add(1 + metadata.length);

@@ -5,7 +5,10 @@ import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,6 +108,24 @@ public final class DiskSpace {
         DiskUsage usage = snapshotDirectory == null ? null : DiskUsage.of(snapshotDirectory);
         if (snapshotDirectory != null && usage != null) {
             require(snapshotDirectory, usage.freeBytes(), moreBytes, usage.floorBytes(writtenBytes));
+        }
+    }
+
+    /** Checks that all these directories, which may share disks, can grow by their bytes. Blocks. */
+    public static void requireAll(Map<Path, Long> bytes) throws IOException {
+        Map<FileStore, Long> byDisk = new LinkedHashMap<>();
+        Map<Path, DiskUsage> disks = new TreeMap<>();
+        bytes.forEach((path, more) -> {
+            DiskUsage usage = DiskUsage.of(path);
+            if (usage != null) {
+                disks.put(path, usage);
+                byDisk.merge(usage.disk(), more, Long::sum);
+            }
+        });
+        for (Map.Entry<Path, DiskUsage> each : disks.entrySet()) {
+            DiskUsage usage = each.getValue();
+            long sum = byDisk.getOrDefault(usage.disk(), 0L);
+            require(each.getKey(), usage.freeBytes(), sum, usage.floorBytes(sum));
         }
     }
 

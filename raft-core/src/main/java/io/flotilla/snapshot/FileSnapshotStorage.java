@@ -5,6 +5,8 @@ import io.flotilla.config.NodeHostConfig;
 import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.SnapshotStorage.NewFile;
 import io.flotilla.spi.SnapshotStorage.StoredFile;
+import io.flotilla.statemachine.PrivateFiles;
+import io.flotilla.statemachine.StateMachineKind;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -13,9 +15,9 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Stores snapshots in a directory, which is created on first use. A file is written under a temporary name, synced and
@@ -25,9 +27,16 @@ public final class FileSnapshotStorage implements SnapshotStorage {
     private static final String UNFINISHED = ".part";
 
     private final Path directory;
+    /** Holds the imported states of on-disk state machines until their first start; null if there is none. */
+    private final @Nullable FileSnapshotStorage imports;
 
     /** Opens the storage, and deletes the unfinished files of an earlier process. Blocks. */
     public FileSnapshotStorage(Path directory) throws IOException {
+        this(directory, null);
+    }
+
+    private FileSnapshotStorage(Path directory, @Nullable FileSnapshotStorage imports) throws IOException {
+        this.imports = imports;
         this.directory = directory;
         for (String name : list()) {
             if (name.endsWith(UNFINISHED)) {
@@ -36,13 +45,27 @@ public final class FileSnapshotStorage implements SnapshotStorage {
         }
     }
 
-    Path directory() {
+    public Path directory() {
         return directory;
+    }
+
+    /** Where an import of this kind is written. An in-memory state keeps its snapshot, so that is not staged. */
+    public FileSnapshotStorage forImport(int kindCode) {
+        return imports != null && kindCode == StateMachineKind.ON_DISK.code() ? imports : this;
+    }
+
+    private Path find(String name) {
+        Path own = directory.resolve(name);
+        return imports != null && !Files.exists(own) && Files.exists(imports.find(name)) ? imports.find(name) : own;
     }
 
     @Override
     public List<String> names() throws IOException {
-        return list().stream().filter(name -> !name.endsWith(UNFINISHED)).toList();
+        return Stream.concat(list().stream(), imports == null ? Stream.empty() : imports.list().stream())
+                .filter(name -> !name.endsWith(UNFINISHED))
+                .distinct()
+                .sorted()
+                .toList();
     }
 
     /**
@@ -85,7 +108,7 @@ public final class FileSnapshotStorage implements SnapshotStorage {
     @Override
     public NewFile create(String name) throws IOException {
         if (!Files.isDirectory(directory)) {
-            Files.createDirectories(directory);
+            PrivateFiles.createDirectories(directory);
             DurableFiles.syncDirectory(directory.toAbsolutePath().getParent());
         }
         return new Writing(directory.resolve(name));
@@ -93,12 +116,15 @@ public final class FileSnapshotStorage implements SnapshotStorage {
 
     @Override
     public StoredFile open(String name) throws IOException {
-        return openFile(directory.resolve(name));
+        return openFile(find(name));
     }
 
     @Override
     public void delete(String name) throws IOException {
         Files.deleteIfExists(directory.resolve(name));
+        if (imports != null) {
+            imports.delete(name);
+        }
     }
 
     private static final class Writing extends NewFile {
@@ -119,11 +145,7 @@ public final class FileSnapshotStorage implements SnapshotStorage {
         Writing(Path finished) throws IOException {
             this.finished = finished.toAbsolutePath();
             this.unfinished = this.finished.resolveSibling(finished.getFileName() + UNFINISHED);
-            this.channel = FileChannel.open(
-                    unfinished,
-                    StandardOpenOption.CREATE,
-                    StandardOpenOption.TRUNCATE_EXISTING,
-                    StandardOpenOption.WRITE);
+            this.channel = PrivateFiles.newFile(unfinished);
         }
 
         @Override
@@ -195,7 +217,10 @@ public final class FileSnapshotStorage implements SnapshotStorage {
         }
         Path directory = config.directory().resolve("snapshots");
         try {
-            return new FileSnapshotStorage(directory);
+            Path state = config.stateDirectory();
+            Path imports = state == null ? null : state.resolve("imports");
+            return new FileSnapshotStorage(
+                    directory, imports != null && Files.isDirectory(imports) ? new FileSnapshotStorage(imports) : null);
         } catch (IOException e) {
             throw new FlotillaException.BadDirectory("the snapshots in " + directory + " cannot be used: " + e, e);
         }

@@ -1,6 +1,7 @@
 package io.flotilla.snapshot;
 
 import io.flotilla.spi.SnapshotStorage.StoredFile;
+import io.flotilla.statemachine.PrivateFiles;
 import io.flotilla.statemachine.SnapshotFile;
 import java.io.IOException;
 import java.io.InputStream;
@@ -151,7 +152,7 @@ public final class SnapshotReader {
                 throw new CorruptSnapshotException("an added file has no id");
             }
             long id = ByteBuffer.wrap(head).order(ByteOrder.LITTLE_ENDIAN).getLong();
-            Files.createDirectories(directory);
+            PrivateFiles.createDirectories(directory);
             Path target = directory.resolve("file-" + Long.toUnsignedString(id));
             try (OutputStream out = Files.newOutputStream(target)) {
                 new Section().transferTo(out);

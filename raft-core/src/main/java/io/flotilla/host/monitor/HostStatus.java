@@ -68,15 +68,15 @@ public final class HostStatus {
                 && engine.pendingWriteAgeMs() < TimeUnit.NANOSECONDS.toMillis(Timings.STORE_STALL_NS)
                 && lifecycle.failures().openFailures().isEmpty()
                 && lifecycle.slots.describePendingJoins(copies::isPlaced).isEmpty()
-                && missing.isEmpty()
-                && unready.isEmpty();
+                && missing.isEmpty();
         return new HostHealth(
                 live,
-                ready,
+                ready && unready.isEmpty(),
                 problems(missing, unready),
                 Objects.requireNonNullElse(engine.fatalFailure(), ""),
                 unready,
-                missing);
+                missing,
+                ready);
     }
 
     private List<String> missingReplicas() {

@@ -24,6 +24,7 @@ import io.flotilla.spi.SnapshotStorage;
 import io.flotilla.spi.WriteBatch;
 import io.flotilla.spi.WriteBatch.RecordWrite;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.Map;
 import java.util.function.Function;
 
@@ -40,6 +41,17 @@ public final class OfflineImport {
                 founding,
                 storage -> SnapshotImport.copy(
                         file, storage, host.config.deployment(), founding, founding.foundingMembership(), false));
+    }
+
+    public static SnapshotInfo verify(Path file) {
+        return SnapshotImport.verify(file);
+    }
+
+    public void requireRoom(Collection<Path> files) {
+        host.requireOpen();
+        if (FileSnapshotStorage.of(host.config) instanceof FileSnapshotStorage storage) {
+            SnapshotImport.requireRoom(files, storage, host.config.stateDirectory());
+        }
     }
 
     public SnapshotInfo importState(GroupConfig founding, InitialData data) {

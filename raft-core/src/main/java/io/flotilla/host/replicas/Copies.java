@@ -118,6 +118,13 @@ public record Copies(
         List<String> lines = new ArrayList<>();
         groups.entrySet().stream().limit(MAX_LINES).forEach(group -> {
             Shortage shortage = group.getValue();
+            ReplicaHandle own = replicas.get(group.getKey());
+            if (own == null || own.status().hasFailed()) {
+                // It hears nothing from its group, so the others may have failed in the same way.
+                lines.add("group " + group.getKey()
+                        + " has no working copy on this host; check those on its other hosts before you stop one");
+                return;
+            }
             lines.add("group " + group.getKey() + " has only " + shortage.copies + " of " + shortage.wanted
                     + " copies; "
                     + (shortage.hasWitness

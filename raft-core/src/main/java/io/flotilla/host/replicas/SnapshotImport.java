@@ -1,6 +1,7 @@
 package io.flotilla.host.replicas;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.SnapshotInfo;
 import io.flotilla.codec.GroupUid;
 import io.flotilla.codec.RecordCodec;
 import io.flotilla.codec.StoredRecord;
@@ -18,6 +19,7 @@ import io.flotilla.model.MembershipEntry;
 import io.flotilla.model.ReplicaKey;
 import io.flotilla.raft.Repair;
 import io.flotilla.replica.ReplicaHandle;
+import io.flotilla.snapshot.DiskSpace;
 import io.flotilla.snapshot.FileSnapshotStorage;
 import io.flotilla.snapshot.SnapshotHeader;
 import io.flotilla.snapshot.SnapshotReader;
@@ -29,7 +31,11 @@ import io.flotilla.spi.WriteBatch;
 import io.flotilla.statemachine.StateMachineKind;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An exported snapshot copied into a host's storage to bootstrap a group. It has the original state, with the identity
@@ -68,6 +74,41 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
             return write(header, writer -> writer.finishAs(reader), storage, deployment, founding, members);
         } catch (IOException e) {
             throw unreadableError(file, e);
+        }
+    }
+
+    /** Checks {@code file} as an import does. Blocks. */
+    public static SnapshotInfo verify(Path file) {
+        try (StoredFile source = FileSnapshotStorage.openFile(file)) {
+            SnapshotReader reader = new SnapshotReader(source);
+            reader.verify();
+            SnapshotHeader header = reader.header();
+            return new SnapshotInfo(header.groupId(), header.index(), header.term(), source.length());
+        } catch (IOException e) {
+            throw unreadableError(file, e);
+        }
+    }
+
+    /** Throws unless the disks hold a copy of each file, and the largest on-disk state once more. Blocks. */
+    public static void requireRoom(Collection<Path> files, FileSnapshotStorage storage, @Nullable Path stateDirectory) {
+        Map<Path, Long> needed = new TreeMap<>();
+        long unpackedBytes = 0;
+        for (Path file : files) {
+            try (StoredFile source = FileSnapshotStorage.openFile(file)) {
+                int kind = new SnapshotReader(source).header().kindCode();
+                needed.merge(storage.forImport(kind).directory(), source.length(), Long::sum);
+                unpackedBytes = Math.max(unpackedBytes, kind == StateMachineKind.ON_DISK.code() ? source.length() : 0);
+            } catch (IOException e) {
+                throw unreadableError(file, e);
+            }
+        }
+        if (stateDirectory != null && unpackedBytes > 0) {
+            needed.merge(stateDirectory, unpackedBytes, Long::sum);
+        }
+        try {
+            DiskSpace.requireAll(needed);
+        } catch (IOException e) {
+            throw new FlotillaException.SnapshotFailed("cannot import: " + e.getMessage(), e);
         }
     }
 
@@ -150,7 +191,9 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
                 + (was.kindCode() == StateMachineKind.ON_DISK.code() ? SnapshotRecord.TRANSFER_SUFFIX : "");
         long length;
         long checksum;
-        try (NewFile copy = storage.create(name)) {
+        SnapshotStorage target =
+                storage instanceof FileSnapshotStorage files ? files.forImport(was.kindCode()) : storage;
+        try (NewFile copy = target.create(name)) {
             SnapshotWriter writer = new SnapshotWriter(copy, header);
             length = body.finish(writer);
             checksum = writer.checksum();

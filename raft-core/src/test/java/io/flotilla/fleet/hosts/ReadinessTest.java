@@ -215,7 +215,7 @@ class ReadinessTest {
         fleet.stage.runFor(2_000);
 
         assertThat(fleet.host(3).info().underReplicatedGroups()).isOne();
-        assertThat(fleet.host(3).status()).contains("group 1 has only 2 of 3 copies");
+        assertThat(fleet.host(3).status()).contains("group 1 has no working copy on this host");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.flotilla.statemachine.directory;
 
+import io.flotilla.statemachine.PrivateFiles;
 import java.io.IOException;
 import java.nio.channels.AsynchronousFileChannel;
 import java.nio.file.DirectoryIteratorException;
@@ -31,7 +32,7 @@ public final class Directories {
             if (!Files.isDirectory(parent)) {
                 createDurably(parent);
             }
-            Files.createDirectories(directory);
+            PrivateFiles.createDirectories(directory);
             sync(parent);
         }
     }
