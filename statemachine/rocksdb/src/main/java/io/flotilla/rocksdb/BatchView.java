@@ -1,6 +1,7 @@
 package io.flotilla.rocksdb;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -15,13 +16,18 @@ import org.rocksdb.WriteOptions;
 final class BatchView extends View implements WriteView {
     private final WriteBatchWithIndex writes = new WriteBatchWithIndex(true);
     private final RocksDB db;
+    private final Garbage garbage;
+    // These reach the garbage with the commit, or a compaction could run before their deletes.
+    private final List<Garbage.Span> deleted = new ArrayList<>();
+    private final List<Garbage.Span> requested = new ArrayList<>();
     private long writeCount;
     private long writtenBytes;
     private boolean committed;
 
-    BatchView(RocksDB db, Path directory, EmptyStarts emptyStarts, HotKey hotKey) {
+    BatchView(RocksDB db, Path directory, EmptyStarts emptyStarts, HotKey hotKey, Garbage garbage) {
         super(directory, emptyStarts, hotKey, db.getLatestSequenceNumber() + 1);
         this.db = db;
+        this.garbage = garbage;
     }
 
     @Override
@@ -63,6 +69,28 @@ final class BatchView extends View implements WriteView {
     @Override
     public void delete(byte[] key) {
         requireUsable();
+        int weight = garbage.nextWeight();
+        if (weight > 0) {
+            byte[] stored = Keys.stored(key);
+            long bytes = weight * sizeOf(stored);
+            if (bytes > 0) {
+                deleted.add(new Garbage.Span(stored, stored, bytes));
+            }
+        }
+        remove(key);
+    }
+
+    /** A delete needs no read, so one that fails must not fail the batch. */
+    private long sizeOf(byte[] storedKey) {
+        try {
+            int length = db.get(reads, storedKey, new byte[0]);
+            return length < 0 ? 0 : (long) storedKey.length + length;
+        } catch (RocksDBException e) {
+            return 0;
+        }
+    }
+
+    private void remove(byte[] key) {
         byte[] stored = Keys.stored(key);
         writeCount++;
         writtenBytes += key.length;
@@ -76,9 +104,25 @@ final class BatchView extends View implements WriteView {
 
     @Override
     public int deleteRange(byte[] from, byte @Nullable [] to, int limit) {
-        List<byte[]> keys = collect(from, to, limit, (key, cursor) -> Keys.fromStored(key));
-        keys.forEach(this::delete);
+        long[] bytes = {0};
+        List<byte[]> keys = collect(from, to, limit, (key, cursor) -> {
+            bytes[0] += (long) key.length + cursor.valueLength();
+            return Keys.fromStored(key);
+        });
+        keys.forEach(this::remove);
+        if (!keys.isEmpty()) {
+            deleted.add(new Garbage.Span(Keys.stored(keys.get(0)), Keys.stored(keys.get(keys.size() - 1)), bytes[0]));
+        }
         return keys.size();
+    }
+
+    @Override
+    public void reclaim(byte[] from, byte @Nullable [] to) {
+        requireUsable();
+        Garbage.Span range = new Garbage.Span(Keys.stored(from), Keys.storedBound(to), 0);
+        if (Keys.isBefore(range.low(), range.high())) {
+            requested.add(range);
+        }
     }
 
     /** Stores the writes and {@code progress} atomically. */
@@ -88,6 +132,8 @@ final class BatchView extends View implements WriteView {
             progress.addTo(writes);
             db.write(options, writes);
             committed = true;
+            deleted.forEach(garbage::add);
+            requested.forEach(garbage::request);
         } catch (RocksDBException e) {
             throw fail(e);
         }

@@ -16,6 +16,9 @@ import org.rocksdb.WalFileType;
  * keep on disk for the whole transfer. The OPTIONS file is left out: it has no checksum, and opening does not read it.
  */
 final class Checkpoints {
+    /** A copy leaves this much to the other groups, whose writes would fail on a full disk. */
+    private static final long KEPT_BYTES = 8 << 20;
+
     private Checkpoints() {}
 
     /** No write may run, and the WAL must be flushed. Background flushes and compactions may continue. */
@@ -50,6 +53,11 @@ final class Checkpoints {
     }
 
     private static void copy(Path source, Path target, long length) throws IOException {
+        long freeBytes = source.toFile().getUsableSpace();
+        if (source.toFile().getTotalSpace() > 0 && freeBytes < length + Math.min(length, KEPT_BYTES)) {
+            throw new IOException("not enough disk space: a checkpoint copies " + length + " bytes of " + source
+                    + ", and " + freeBytes + " are free; free space");
+        }
         try (FileChannel in = FileChannel.open(source);
                 FileChannel out = FileChannel.open(target, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
             for (long position = 0; position < length; ) {

@@ -70,6 +70,11 @@ final class Cursor implements AutoCloseable {
         return iterator.value();
     }
 
+    /** As {@link #value}, without the copy. */
+    int valueLength() {
+        return iterator.value(new byte[0]);
+    }
+
     private byte @Nullable [] position() throws RocksDBException {
         writeCount = view.writeCount();
         iterator.status();

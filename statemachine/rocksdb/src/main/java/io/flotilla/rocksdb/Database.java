@@ -38,6 +38,8 @@ final class Database implements AutoCloseable {
     private final WalSequence walSequence;
     private final EmptyStarts emptyStarts = new EmptyStarts();
     private final HotKey hotKey = new HotKey();
+    private final Reclaimer reclaimer;
+    private final Object reclaiming = new Object();
     private final List<String> warnings;
     private final long arenaBlockBytes;
     private final long fullMemtableBytes;
@@ -52,8 +54,8 @@ final class Database implements AutoCloseable {
     private volatile boolean closing;
     /** Whether a flush has failed since the last write. */
     private volatile boolean unflushable;
-    /** Guarded by {@code this}. */
-    private boolean damaged;
+    /** Changes under the lock of {@code this}. */
+    private volatile boolean damaged;
 
     /** Takes over {@code options}, even if it throws. */
     Database(CheckedOptions options, Path directory) throws IOException {
@@ -69,6 +71,7 @@ final class Database implements AutoCloseable {
             throw e;
         }
         this.unsynced = new WriteOptions();
+        this.reclaimer = new Reclaimer(db, directory.toFile()::getUsableSpace);
         // RocksDB applies the same minimum and the same default.
         this.fullMemtableBytes = Math.max(64 << 10, options.writeBufferSize());
         this.arenaBlockBytes =
@@ -150,6 +153,7 @@ final class Database implements AutoCloseable {
                         .setDisableAutoCompactions(value || options.disableAutoCompactions())
                         .build());
                 damaged = value;
+                reclaimer.setCancelled(value || closing);
             }
         } catch (RocksDBException e) {
             // the caller reports the damage, and the next one tries again
@@ -157,7 +161,7 @@ final class Database implements AutoCloseable {
     }
 
     BatchView newBatch() {
-        return new BatchView(db, directory, emptyStarts, hotKey);
+        return new BatchView(db, directory, emptyStarts, hotKey, reclaimer.garbage);
     }
 
     /** Stores a batch's writes and its progress atomically. */
@@ -237,6 +241,26 @@ final class Database implements AutoCloseable {
         }
     }
 
+    /** Runs the {@link Reclaimer}, unless compactions are off. It may overlap any other call. Blocks. */
+    void reclaim() {
+        if (!inUse.readLock().tryLock()) {
+            return;
+        }
+        try {
+            synchronized (reclaiming) {
+                if (!closing && !damaged && !options.disableAutoCompactions()) {
+                    reclaimer.run();
+                }
+            }
+        } catch (
+                RocksDBException
+                        e) { // it was cancelled, or RocksDB reports the failure to the next write, as for its own
+                             // compactions
+        } finally {
+            inUse.readLock().unlock();
+        }
+    }
+
     void checkpoint(Path target) throws IOException {
         try {
             Checkpoints.create(db, directory, target);
@@ -276,8 +300,10 @@ final class Database implements AutoCloseable {
     @Override
     public void close() {
         closing = true;
+        reclaimer.setCancelled(true);
         inUse.writeLock().lock();
         try (walSequence;
+                reclaimer;
                 options;
                 unsynced) {
             hashViews.forEach(SnapshotView::release);

@@ -2,6 +2,7 @@ package io.flotilla.rocksdb;
 
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -77,6 +78,10 @@ final class MemtableLimit {
     /** Adds up a figure of all open databases. */
     long sum(ToLongFunction<Database> figure) {
         return shares.stream().map(share -> share.database).mapToLong(figure).sum();
+    }
+
+    List<Database> databases() {
+        return shares.stream().map(share -> share.database).toList();
     }
 
     long waitedNs() {

@@ -96,4 +96,21 @@ public interface ReadView {
         }
         return null;
     }
+
+    /**
+     * Returns the uncompressed size of the keys and values in {@code [from, to)}. In an update, and in a partition,
+     * it reads the whole range and is exact. Elsewhere it reads about 1 MiB and estimates the rest, so replicas may
+     * differ.
+     *
+     * @param to null for no upper bound
+     * @since 0.8
+     */
+    default long estimateBytes(byte[] from, byte @Nullable [] to) {
+        long[] bytes = {0};
+        scan(from, to, (key, value) -> {
+            bytes[0] += (long) key.length + value.length;
+            return true;
+        });
+        return bytes[0];
+    }
 }

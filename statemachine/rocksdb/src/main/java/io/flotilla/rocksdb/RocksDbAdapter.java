@@ -3,6 +3,7 @@ package io.flotilla.rocksdb;
 import io.flotilla.StateHash;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.CommandBatch;
+import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.DamagedStateException;
 import io.flotilla.statemachine.DirectoryStateMachine;
 import io.flotilla.statemachine.LeaderAware;
@@ -74,11 +75,23 @@ class RocksDbAdapter implements DirectoryStateMachine {
             View.Call<Result, Exception> update = () -> machine.update(batch.command(), view);
             while (batch.next()) {
                 timeMs = batch.command().timeMs();
-                batch.result(view.guard(update));
+                batch.result(run(view, update));
             }
             commit(view, batch.lastIndex());
         } finally {
             view.release();
+        }
+    }
+
+    /** Tells the application's failures, after which the database is as before the batch, from those of the storage. */
+    private static Result run(BatchView view, View.Call<Result, Exception> call) {
+        try {
+            return view.guard(call);
+        } catch (CommandFailedException | DamagedStateException e) {
+            throw e;
+        } catch (Throwable e) { // user code may throw anything
+            view.requireUsable();
+            throw new CommandFailedException("", e);
         }
     }
 
@@ -191,7 +204,7 @@ class RocksDbAdapter implements DirectoryStateMachine {
         BatchView view = database().newBatch();
         try {
             timeMs = timer.timeMs();
-            view.guard(() -> {
+            run(view, () -> {
                 timed().onTimer(timer, view);
                 return Result.NONE;
             });

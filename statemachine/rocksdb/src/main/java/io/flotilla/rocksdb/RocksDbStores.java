@@ -5,6 +5,9 @@ import io.flotilla.statemachine.StateMachineFactory;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.Objects;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
@@ -44,6 +47,7 @@ public final class RocksDbStores implements AutoCloseable {
     /** Each database buffers this much of its WAL, outside the memory limit. */
     private static final long FILE_BUFFER_BYTES = 64 << 10;
 
+    private static final long RECLAIM_SECONDS = 5;
     private static final int MAX_OPEN_FILES = 256;
     private static final int BLOOM_BITS_PER_KEY = 10;
     private static final long INFO_LOG_BYTES = 1 << 20;
@@ -56,6 +60,7 @@ public final class RocksDbStores implements AutoCloseable {
     private final MemtableLimit memtableLimit;
     private final Filter filter;
     private final Statistics statistics;
+    private final ScheduledExecutorService reclaimer;
     private boolean closed;
 
     /**
@@ -96,6 +101,18 @@ public final class RocksDbStores implements AutoCloseable {
         this.filter = new BloomFilter(BLOOM_BITS_PER_KEY);
         this.statistics =
                 new Statistics(EnumSet.complementOf(EnumSet.of(HistogramType.FLUSH_TIME))); // times only flushes
+        this.reclaimer = Executors.newSingleThreadScheduledExecutor(task -> {
+            Thread thread = new Thread(task, "rocksdb-reclaimer");
+            thread.setDaemon(true);
+            return thread;
+        });
+        var unused =
+                reclaimer.scheduleWithFixedDelay(this::reclaim, RECLAIM_SECONDS, RECLAIM_SECONDS, TimeUnit.SECONDS);
+    }
+
+    /** One database at a time, so that these compactions need little spare disk and one core. Blocks. */
+    void reclaim() {
+        memtableLimit.databases().forEach(Database::reclaim);
     }
 
     /** Returns the factory for state machines that {@code maker} makes, each with a database of its own. */
@@ -218,6 +235,7 @@ public final class RocksDbStores implements AutoCloseable {
     @Override
     public synchronized void close() {
         closed = true;
+        reclaimer.shutdown();
         memtables.close();
         filter.close();
         statistics.close();

@@ -6,6 +6,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -15,6 +17,8 @@ import org.rocksdb.Snapshot;
 
 /** The state between two batches, which later updates do not change. */
 final class SnapshotView extends View {
+    private static final int SAMPLE_BYTES = 1 << 20;
+
     private final RocksDB db;
     private final Snapshot snapshot;
 
@@ -39,6 +43,36 @@ final class SnapshotView extends View {
     @Override
     long writeCount() {
         return 0;
+    }
+
+    /** RocksDB also counts replaced values, so the sample tells which share of its figure is live. */
+    @Override
+    public long estimateBytes(byte[] from, byte @Nullable [] to) {
+        long[] bytes = {0};
+        List<byte[]> rest = new ArrayList<>();
+        scan(from, to, (key, value) -> {
+            if (bytes[0] >= SAMPLE_BYTES) {
+                rest.add(Keys.stored(key));
+                return false;
+            }
+            bytes[0] += (long) key.length + value.length;
+            return true;
+        });
+        if (rest.isEmpty()) {
+            return bytes[0];
+        }
+        try {
+            Sizes sizes = Sizes.of(db);
+            double live = Math.min(1, bytes[0] / Math.max(1, sizes.between(firstKey(from, to), rest.get(0))));
+            return bytes[0] + (long) (live * sizes.between(rest.get(0), Keys.storedBound(to)));
+        } catch (RocksDBException e) {
+            throw fail(e);
+        }
+    }
+
+    /** The deleted keys before it are no part of the sample. */
+    private byte[] firstKey(byte[] from, byte @Nullable [] to) {
+        return collect(from, to, 1, (key, cursor) -> key).get(0);
     }
 
     /**

@@ -29,4 +29,13 @@ public interface WriteView extends ReadView {
         entries.forEach(entry -> delete(entry.key()));
         return entries.size();
     }
+
+    /**
+     * Asks for a compaction of {@code [from, to)} in the background, after this batch. It changes no key, and a restart
+     * may forget it. Deletes that free most of a file need no such call.
+     *
+     * @param to null for no upper bound
+     * @since 0.8
+     */
+    default void reclaim(byte[] from, byte @Nullable [] to) {}
 }

@@ -1,0 +1,93 @@
+package io.flotilla.rocksdb;
+
+import static io.flotilla.rocksdb.Replica.key;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.rocksdb.RocksDB;
+
+/** Space comes back after deletes, and is estimated without compression. */
+@Tag("slow")
+class SpaceTest extends Replicas {
+    private static final int LARGE = 100_000;
+
+    @Test
+    void fewDeletesOfLargeValuesFreeTheirFile() throws Exception {
+        RocksDbStores stores = stores(options -> {});
+        Replica first = open(stores, "a");
+        first.fill(100, 5_000, 10);
+        first.fill(0, 30, LARGE);
+        Replica replica = reopen(stores, first);
+        replica.update(store -> LongStream.range(0, 30).forEach(number -> store.delete(key(number))));
+        stores.reclaim();
+        assertThat(stores.metric(RocksDbMetric.DISK_BYTES)).isLessThan(500_000);
+        assertThat(replica.count()).isEqualTo(4_900);
+    }
+
+    @Test
+    void smallShareIsCompactedOnlyOnRequest() throws Exception {
+        RocksDbStores stores = stores(options -> {});
+        Replica replica = withDeletes(stores, 15);
+        stores.reclaim();
+        assertThat(stores.metric(RocksDbMetric.DISK_BYTES)).isGreaterThan(60.0 * LARGE);
+        replica.update(store -> store.reclaim(key(0), key(15)));
+        stores.reclaim();
+        assertThat(stores.metric(RocksDbMetric.DISK_BYTES)).isLessThan(46.0 * LARGE);
+    }
+
+    @Test
+    void deletesBeforeARestartAreFound() throws Exception {
+        RocksDbStores stores = stores(options -> {});
+        reopen(stores, withDeletes(stableStores(), 50));
+        stores.reclaim();
+        assertThat(stores.metric(RocksDbMetric.DISK_BYTES)).isLessThan(11.0 * LARGE);
+    }
+
+    @Test
+    void disabledCompactionsStayOff() throws Exception {
+        RocksDbStores stores = stableStores();
+        withDeletes(stores, 50);
+        stores.reclaim();
+        assertThat(stores.metric(RocksDbMetric.DISK_BYTES)).isGreaterThan(60.0 * LARGE);
+    }
+
+    @Test
+    void compactionWaitsForRoom() throws Exception {
+        withDeletes(stableStores(), 50).close();
+        AtomicLong freeBytes = new AtomicLong(LARGE);
+        try (var db = RocksDB.open(root.resolve("a").toString());
+                Reclaimer reclaimer = new Reclaimer(db, freeBytes::get)) {
+            reclaimer.run();
+            assertThat(db.getLiveFilesMetaData()).hasSize(2);
+            freeBytes.set(1L << 30);
+            reclaimer.run();
+            assertThat(db.getLiveFilesMetaData()).hasSize(1);
+        }
+    }
+
+    @Test
+    void estimateIgnoresCompressionAndReplacedValues() throws Exception {
+        RocksDbStores stores = stableStores();
+        Replica replica = open(stores, "a");
+        for (int round = 0; round < 3; round++) {
+            replica.update(
+                    store -> LongStream.range(0, 1_000).forEach(number -> store.put(key(number), new byte[10_000])));
+            replica = reopen(stores, replica);
+        }
+        assertThat(replica.<Long>read(store -> store.estimateBytes(new byte[0], null)))
+                .isBetween(5_000_000L, 20_000_000L);
+        assertThat(replica.<Long>read(store -> store.estimateBytes(key(0), key(2))))
+                .isEqualTo(20_016);
+    }
+
+    private Replica withDeletes(RocksDbStores stores, int count) throws Exception {
+        Replica first = open(stores, "a");
+        first.fill(0, 60, LARGE);
+        Replica replica = reopen(stores, first);
+        replica.update(store -> store.deleteRange(key(0), null, count));
+        return replica;
+    }
+}
