@@ -4,6 +4,7 @@ import static io.flotilla.ClientAccess.Role.ADMIN;
 import static io.flotilla.ClientAccess.Role.READER;
 
 import io.flotilla.ClientAccess;
+import io.flotilla.CommandFailure;
 import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
@@ -61,6 +62,10 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
     static final AdminCall<Done> CONTINUE_BACKUP = of("continue-backup", ADMIN, Done.class);
     /** {@code texts} are the tokens of the plan. */
     static final AdminCall<Finished> FINISH_BACKUP = of("finish-backup", ADMIN, Finished.class);
+    /** {@code texts} are the tokens of the plan. */
+    static final AdminCall<Done> ABORT_BACKUP = of("abort-backup", ADMIN, Done.class);
+    /** The answer may contain users' data. */
+    static final AdminCall<Failures> FAILURES = of("command-failures", ADMIN, Failures.class);
     /** Takes {@link Request#ofExport}. Repeat it until the export is done. */
     static final AdminCall<Export> EXPORT = of("export", ADMIN, Export.class);
     /** Takes {@link Request#ofChunk}. */
@@ -142,6 +147,8 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
     }
 
     record Done() {}
+
+    record Failures(List<CommandFailure> commands) {}
 
     /** @param ask the initial member that creates the cluster's id, if the caller must ask that one; otherwise empty */
     record Init(boolean created, String ask) {}

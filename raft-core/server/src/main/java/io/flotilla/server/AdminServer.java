@@ -35,6 +35,7 @@ final class AdminServer {
     private final StatusPoll status;
     private final LocalRepairs repairs;
     private final Exports exports;
+    private final StoppedGroups stopped;
     private final Removals removals;
     private final GroupConflicts conflicts;
 
@@ -49,6 +50,7 @@ final class AdminServer {
         this.readers = new StatusCalls(server, status);
         this.repairs = new LocalRepairs(server);
         this.exports = new Exports(server);
+        this.stopped = health.stopped;
         this.removals = new Removals(server);
         this.conflicts = new GroupConflicts(host);
     }
@@ -65,7 +67,7 @@ final class AdminServer {
         serveAsync(AdminCall.GROUP_STATE, request -> host.groups().state(request.groupId(), request.timeout()));
         serveAsync(
                 AdminCall.CHECK_STOP,
-                request -> host.checkStop(request.timeout()).thenApply(AdminCall.Reasons::new));
+                request -> stopped.checkStop(request.timeout()).thenApply(AdminCall.Reasons::new));
         serveAsync(AdminCall.DRAIN, request -> {
             report.setDraining(true);
             return host.drain(request.timeout()).thenApply(AdminCall.Ids::new);
@@ -82,7 +84,10 @@ final class AdminServer {
                 request -> conflicts
                         .requireNone(List.of(request.groupId()))
                         .thenCompose(none -> host.groups().checkConsistency(request.groupId(), request.timeout())));
-        serve(AdminCall.REBUILD, request -> repairs.rebuild(request.text()));
+        serve(AdminCall.REBUILD, request -> {
+            stopped.requireSource(request.text());
+            return repairs.rebuild(request.text());
+        });
         serve(
                 AdminCall.ABANDON,
                 request -> new LostGroups(server).abandon(request.groupId(), request.force(), request.timeout()));
@@ -94,6 +99,14 @@ final class AdminServer {
         serve(AdminCall.REQUIRE_VERSION, request -> requireVersion(request.version(), request.timeout()));
         serve(AdminCall.BEGIN_BACKUP, request -> beginBackup(request.timeout()));
         serve(AdminCall.CONTINUE_BACKUP, request -> continueBackup(request.texts(), request.timeout()));
+        serve(AdminCall.ABORT_BACKUP, request -> {
+            server.extensions().abortBackup(request.texts(), request.timeout());
+            return new Done();
+        });
+        serveAsync(
+                AdminCall.FAILURES,
+                request -> CompletableFuture.completedFuture(
+                        new AdminCall.Failures(host.groups().commandFailures())));
         serve(AdminCall.FINISH_BACKUP, request -> finishBackup(request.texts(), request.timeout()));
         serveAsync(AdminCall.EXPORT, request -> exports.export(request.text(), request.groupId(), request.timeout()));
         serve(AdminCall.READ_EXPORT, request -> exports.read(request.text(), request.offset()));
@@ -169,6 +182,12 @@ final class AdminServer {
         List<String> tokens = server.extensions().beginBackup(timeout);
         SortedMap<Long, GroupState> groups = Await.get(host.groups().listAll(timeout));
         groups.remove(ReservedGroups.SERVERS);
+        if (groups.containsValue(GroupState.FAILED)) {
+            LostGroups.requireNoFailedData(
+                    groups,
+                    server.readConfig(timeout),
+                    Await.get(host.placement().observe(timeout.dividedBy(2))));
+        }
         List<Long> live = new ArrayList<>();
         List<Long> destroyed = new ArrayList<>();
         groups.forEach((id, state) ->

@@ -3,11 +3,13 @@ package io.flotilla.server;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.Outcome;
+import io.flotilla.SnapshotInfo;
+import io.flotilla.StoppedHost;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
@@ -15,9 +17,11 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +50,13 @@ public record Backup(
     static final int FORMAT = 1;
     static final String MANIFEST = "manifest.json";
     static final String CHECKSUM = "manifest.sha256";
+    /** Enough for 250,000 groups. */
+    private static final int MAX_MANIFEST_BYTES = 64 << 20;
+
+    private static final int MAX_CHECKSUM_BYTES = 4096;
+
+    /** What the manifests of all formats share. */
+    record Format(int format) {}
 
     public Backup {
         Objects.requireNonNull(id, "id");
@@ -77,17 +88,24 @@ public record Backup(
             ProgressLines lines = new ProgressLines("verified", backup.groups.size(), progress);
             for (Group group : backup.groups) {
                 Path file = directory.resolve(group.file);
-                if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
-                    throw bad(directory, group.file + " is missing, or is a link", null);
+                if (Files.isSymbolicLink(file)) {
+                    throw refusal(
+                            directory, group.file + " is a link; copy the files themselves, as with cp -rL", null);
                 }
+                requireFile(directory, group.file);
                 if (Files.size(file) != group.bytes || !sha256(file).equals(group.sha256)) {
                     throw bad(directory, group.file + " does not have the size and checksum of the manifest", null);
+                }
+                try {
+                    verifyExport(file, group);
+                } catch (FlotillaException.BadSnapshot e) {
+                    throw bad(directory, String.valueOf(e.getMessage()), e);
                 }
                 lines.add(1, group.bytes);
             }
             return backup;
         } catch (IOException e) {
-            throw bad(directory, "it cannot be read: " + e, e);
+            throw refusal(directory, "it cannot be read: " + e + "; check its owner, permissions and disk", e);
         }
     }
 
@@ -98,6 +116,14 @@ public record Backup(
 
     static String fileOf(long groupId) {
         return "group-" + groupId + ".snapshot";
+    }
+
+    static FlotillaException mayHaveData(long failedGroup) {
+        return new FlotillaException.Unavailable(
+                Outcome.NOT_APPLIED,
+                "the creation of group " + failedGroup
+                        + " has failed, but it may have data, so a backup cannot omit it; start all servers, and then repair or destroy the group",
+                null);
     }
 
     static MessageDigest newDigest() {
@@ -115,23 +141,32 @@ public record Backup(
 
     private static Backup readManifest(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
-            throw new FlotillaException.BadSnapshot(directory + " is not a directory; name that of a backup", null);
+            throw new FlotillaException.BadSnapshot(
+                    directory + " is not a directory; name that of a backup, and unpack an archive first", null);
         }
-        if (!Files.isRegularFile(directory.resolve(MANIFEST))) {
-            throw bad(directory, "it has no " + MANIFEST + ", so it was interrupted or is no backup", null);
-        }
-        byte[] bytes = Files.readAllBytes(directory.resolve(MANIFEST));
-        if (!MessageDigest.isEqual(checksumOf(bytes), TextFile.readBytes(directory.resolve(CHECKSUM)))) {
+        byte[] bytes = read(directory, MANIFEST, MAX_MANIFEST_BYTES);
+        // Only the digest counts, because tools differ in the rest of the line.
+        String line = new String(read(directory, CHECKSUM, MAX_CHECKSUM_BYTES), UTF_8).toLowerCase(Locale.ROOT);
+        if (!line.contains(HexFormat.of().formatHex(newDigest().digest(bytes)))) {
+            if (new String(bytes, UTF_8).contains("\r\n")) {
+                throw refusal(
+                        directory,
+                        "a copy has changed the line ends of " + MANIFEST + "; copy it in binary mode",
+                        null);
+            }
             throw bad(directory, MANIFEST + " does not match " + CHECKSUM, null);
         }
-        Backup backup;
-        try {
-            backup = Json.decode(bytes, Backup.class);
-        } catch (FlotillaException e) {
-            throw bad(directory, String.valueOf(e.getMessage()), e);
+        int format = decode(directory, bytes, Format.class).format;
+        if (format != FORMAT) {
+            throw refusal(
+                    directory,
+                    "it has format " + format + ", and this release reads " + FORMAT
+                            + "; use the release that wrote it",
+                    null);
         }
-        if (backup.format != FORMAT || backup.replicas < 1) {
-            throw bad(directory, "it has format " + backup.format + ", and this release reads " + FORMAT, null);
+        Backup backup = decode(directory, bytes, Backup.class);
+        if (backup.replicas < 1) {
+            throw bad(directory, "it has " + backup.replicas + " replicas", null);
         }
         Set<Long> ids = new HashSet<>(backup.destroyedGroups);
         for (Group group : backup.groups) {
@@ -140,6 +175,52 @@ public record Backup(
             }
         }
         return backup;
+    }
+
+    private static <T> T decode(Path directory, byte[] manifest, Class<T> type) {
+        try {
+            return Json.decode(manifest, type);
+        } catch (FlotillaException e) {
+            throw bad(directory, String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    /** Checks the export's own checksums, which are older than the manifest's. Throws {@code BadSnapshot}. */
+    static void verifyExport(Path file, Group group) {
+        SnapshotInfo found = StoppedHost.verifySnapshot(file);
+        if (found.groupId() != group.id || found.index() != group.index) {
+            throw new FlotillaException.BadSnapshot(
+                    group.file + " has group " + found.groupId() + " at index " + found.index() + ", not group "
+                            + group.id + " at " + group.index,
+                    null);
+        }
+    }
+
+    private static byte[] read(Path directory, String name, int maxBytes) throws IOException {
+        requireFile(directory, name);
+        long size = Files.size(directory.resolve(name));
+        if (size > maxBytes) {
+            throw bad(directory, name + " has " + size + " bytes, and the limit is " + maxBytes, null);
+        }
+        return Files.readAllBytes(directory.resolve(name));
+    }
+
+    private static void requireFile(Path directory, String name) throws IOException {
+        if (Files.isRegularFile(directory.resolve(name))) {
+            return;
+        }
+        for (String other : SyncedFiles.namesIn(directory)) {
+            if (other.matches(Pattern.quote(name) + "\\.(gz|bz2|xz|zst|lz4|zip)")) {
+                throw refusal(directory, "it has " + other + " in place of " + name + "; decompress its files", null);
+            } else if (name.equals(MANIFEST)
+                    && Files.isRegularFile(directory.resolve(other).resolve(name))) {
+                throw refusal(
+                        directory, "it has no " + name + ", but " + other + " in it has; name that directory", null);
+            }
+        }
+        throw name.equals(MANIFEST)
+                ? bad(directory, "it has no " + MANIFEST + ", so it was interrupted or is no backup", null)
+                : refusal(directory, name + " is missing; copy it from the original", null);
     }
 
     private static String sha256(Path file) throws IOException {
@@ -154,5 +235,11 @@ public record Backup(
         return new FlotillaException.BadSnapshot(
                 Json.printable("the backup in " + directory + " is unusable: " + problem + "; use another backup"),
                 cause);
+    }
+
+    /** For a backup whose data may be intact. */
+    private static FlotillaException refusal(Path directory, String problemAndRemedy, @Nullable Throwable cause) {
+        return new FlotillaException.BadSnapshot(
+                Json.printable("cannot use the backup in " + directory + ": " + problemAndRemedy), cause);
     }
 }

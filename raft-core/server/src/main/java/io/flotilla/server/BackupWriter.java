@@ -2,9 +2,6 @@ package io.flotilla.server;
 
 import static io.flotilla.server.AdminCaller.ATTEMPT;
 import static io.flotilla.server.AdminCaller.retry;
-import static java.nio.file.StandardOpenOption.CREATE;
-import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
-import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
@@ -13,8 +10,10 @@ import io.flotilla.server.AdminCall.BackupPlan;
 import io.flotilla.server.AdminCall.Request;
 import io.flotilla.server.AdminCaller.Deadline;
 import io.flotilla.spi.LockFile;
+import io.flotilla.statemachine.PrivateFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -23,10 +22,12 @@ import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -48,6 +49,7 @@ final class BackupWriter {
             "(group--?[0-9]+\\.snapshot|manifest\\.sha256|" + MARKER + "|manifest\\.json\\.tmp)(\\.tmp)?";
     private static final int GROUPS_AT_ONCE = 3;
     private static final int CHUNKS_IN_FLIGHT = 3;
+    private static final long KEPT_BYTES = 256 << 20;
     private static final Duration GIVE_UP = Duration.ofMinutes(1);
     private static final Duration PAUSE = Duration.ofMillis(500);
     private static final long CONTINUE_SECONDS = 10;
@@ -81,25 +83,41 @@ final class BackupWriter {
             requireUnused();
             String startedAt = Instant.now().toString();
             BackupPlan plan = retry(soon(), () -> caller.onAny(AdminCall.BEGIN_BACKUP, Request.NONE, ATTEMPT));
-            SyncedFiles.createDirectories(directory);
-            try (LockFile lock = LockFile.tryLock(directory.resolve(MARKER))) {
-                if (lock == null) {
-                    throw new FlotillaException.BadDirectory("another backup is writing to " + directory, null);
-                }
-                for (String leftover : requireUnused()) {
-                    if (!leftover.equals(MARKER)) {
-                        Files.delete(directory.resolve(leftover));
-                    }
-                }
-                Backup backup = take(plan, startedAt);
-                byte[] manifest = Json.encodeForFile(backup);
-                SyncedFiles.write(directory.resolve(Backup.CHECKSUM), Backup.checksumOf(manifest));
-                SyncedFiles.write(directory.resolve(Backup.MANIFEST), manifest);
-                Files.delete(directory.resolve(MARKER));
-                return backup;
+            try {
+                return write(plan, startedAt);
+            } catch (IOException | RuntimeException e) {
+                // Without an answer, as from release 0.7, the extensions notice the silence.
+                caller.onAny(AdminCall.ABORT_BACKUP, tokensOf(plan), Duration.ofSeconds(3))
+                        .exceptionally(failure -> new AdminCall.Done())
+                        .join();
+                throw e;
             }
         } catch (IOException e) {
             throw cannotWrite(e);
+        }
+    }
+
+    private static Request tokensOf(BackupPlan plan) {
+        return new Request("", 1, 0, 0, "", plan.tokens(), false);
+    }
+
+    private Backup write(BackupPlan plan, String startedAt) throws IOException {
+        SyncedFiles.createDirectories(directory);
+        try (LockFile lock = LockFile.tryLock(directory.resolve(MARKER))) {
+            if (lock == null) {
+                throw new FlotillaException.BadDirectory("another backup is writing to " + directory, null);
+            }
+            for (String leftover : requireUnused()) {
+                if (!leftover.equals(MARKER)) {
+                    Files.delete(directory.resolve(leftover));
+                }
+            }
+            Backup backup = take(plan, startedAt);
+            byte[] manifest = Json.encodeForFile(backup);
+            SyncedFiles.write(directory.resolve(Backup.CHECKSUM), Backup.checksumOf(manifest));
+            SyncedFiles.write(directory.resolve(Backup.MANIFEST), manifest);
+            Files.delete(directory.resolve(MARKER));
+            return backup;
         }
     }
 
@@ -116,9 +134,10 @@ final class BackupWriter {
     private Backup take(BackupPlan plan, String startedAt) {
         ProgressLines progress = new ProgressLines("copied", plan.groups().size(), lines);
         refreshView();
+        requireNoReplicas(plan.destroyed());
         List<Backup.Group> copied = new ArrayList<>();
         List<Long> destroyed = new ArrayList<>(plan.destroyed());
-        Request tokens = new Request("", 1, 0, 0, "", plan.tokens(), false);
+        Request tokens = tokensOf(plan);
         ThreadFactory daemons = task -> {
             Thread thread = new Thread(task, "flotilla-backup");
             thread.setDaemon(true);
@@ -173,7 +192,9 @@ final class BackupWriter {
     /** Tries the group's servers in turn. Returns null if the group was destroyed meanwhile. */
     private Backup.@Nullable Group copy(long groupId, ProgressLines progress) {
         Deadline giveUp = null;
+        Set<String> said = new HashSet<>();
         for (int round = 0; ; round++) {
+            requireNotQuarantined(groupId);
             List<String> servers = serversOf(groupId);
             String problem = "no server that answers has a working replica";
             if (!servers.isEmpty()) {
@@ -195,7 +216,9 @@ final class BackupWriter {
                 throw new FlotillaException.Unavailable(
                         Outcome.NOT_APPLIED, "the backup failed at group " + groupId + ": " + problem, null);
             }
-            progress.say("group " + groupId + " is tried again: " + problem);
+            if (said.add(problem.replaceAll("[0-9]+", ""))) {
+                progress.say("waiting up to a minute for group " + groupId + ": " + problem);
+            }
             Await.pause(PAUSE);
             refreshView();
         }
@@ -207,8 +230,13 @@ final class BackupWriter {
             AdminCall.Export export = awaitExport(server, groupId, name, progress);
             String file = Backup.fileOf(groupId);
             String sha256 = download(server, name, export.bytes(), directory.resolve(file), progress);
+            Backup.Group group = new Backup.Group(groupId, export.index(), file, export.bytes(), sha256);
+            Backup.verifyExport(directory.resolve(file), group);
             progress.add(1, 0);
-            return new Backup.Group(groupId, export.index(), file, export.bytes(), sha256);
+            return group;
+        } catch (FlotillaException.BadSnapshot e) {
+            throw new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED, "the export from server " + server + " is damaged: " + e.getMessage(), e);
         } catch (IOException e) {
             throw cannotWrite(e);
         } finally {
@@ -242,8 +270,15 @@ final class BackupWriter {
             throws IOException {
         MessageDigest digest = Backup.newDigest();
         Queue<CompletableFuture<byte[]>> chunks = new ArrayDeque<>();
-        try (FileChannel out = FileChannel.open(file, CREATE, WRITE, TRUNCATE_EXISTING)) {
+        try (FileChannel out = PrivateFiles.newFile(file)) {
+            FileStore disk = Files.getFileStore(file);
+            long keptBytes = Math.min(KEPT_BYTES, disk.getTotalSpace() / 20);
             for (long asked = 0, written = 0; written < bytes; ) {
+                // The disk may be a server's, and other groups are copied to it meanwhile.
+                if (keptBytes > 0 && disk.getUsableSpace() - keptBytes < bytes - written) {
+                    throw new IOException(file.getFileName() + " needs " + (bytes - written) + " more bytes, "
+                            + disk.getUsableSpace() + " are free, and " + keptBytes + " must stay free");
+                }
                 for (; asked < bytes && chunks.size() < CHUNKS_IN_FLIGHT; asked += Exports.CHUNK_BYTES) {
                     chunks.add(read(server, name, asked));
                 }
@@ -287,6 +322,28 @@ final class BackupWriter {
         return replicas.stream().map(GroupStatus.Replica::server).toList();
     }
 
+    /** A server of release 0.7 lists a failed group as destroyed, although it may have data. */
+    private synchronized void requireNoReplicas(List<Long> destroyed) {
+        for (long id : destroyed) {
+            GroupStatus group = view.get(id);
+            if (group != null && !group.replicas().isEmpty() && !isDestroyed(id)) {
+                throw Backup.mayHaveData(id);
+            }
+        }
+    }
+
+    /** A quarantine does not end by itself, so waiting is of no use. */
+    private synchronized void requireNotQuarantined(long groupId) {
+        GroupStatus group = view.get(groupId);
+        if (group != null && group.isStoppedByQuarantine()) {
+            throw new FlotillaException.Unavailable(
+                    Outcome.NOT_APPLIED,
+                    "the backup failed at group " + groupId
+                            + ": too many of its replicas are quarantined; flotilla status gives the cause and the remedy",
+                    null);
+        }
+    }
+
     private synchronized void refreshView() {
         if (view.isEmpty() || System.nanoTime() - viewNs > VIEW_AGE_NS) {
             List<GroupStatus> found = groups.get();
@@ -298,7 +355,7 @@ final class BackupWriter {
 
     private boolean isDestroyed(long groupId) {
         return Await.get(caller.onAny(AdminCall.GROUP_STATE, Request.ofGroup(groupId), ATTEMPT)
-                .handle((state, failure) -> state == GroupState.DESTROYED || state == GroupState.FAILED));
+                .handle((state, failure) -> state == GroupState.DESTROYED));
     }
 
     private void requireTimeLeft() {

@@ -5,6 +5,7 @@ import static io.flotilla.server.AdminCaller.retry;
 import static io.flotilla.server.AdminCaller.watch;
 
 import io.flotilla.ClusterClient;
+import io.flotilla.CommandFailure;
 import io.flotilla.ConsistencyReport;
 import io.flotilla.FlotillaException;
 import io.flotilla.Outcome;
@@ -37,6 +38,7 @@ import java.util.function.Supplier;
  * @since 0.7
  */
 public final class ClusterAdmin {
+    private static final int MAX_FAILURES = 20;
     private static final Duration POLL = Duration.ofMillis(500);
     private static final Duration CHECK_STOP = Duration.ofSeconds(5);
     /** A change is not offered for longer, so that it does not begin long after the operator has moved on. */
@@ -92,9 +94,31 @@ public final class ClusterAdmin {
 
     /**
      * Returns what the servers that answer know. It needs no quorum, and wakes none of the application's groups. If the
-     * first server reaches only a minority, the status of one that reaches more is returned.
+     * first server reaches only a minority, the status of one that reaches more is returned. For an administrator,
+     * the problems also name the key and the exception of each command that has quarantined a replica.
      */
     public ClusterStatus status(Duration timeout) {
+        ClusterStatus status = widestStatus(timeout);
+        // The servers share one status among all readers, so users' data needs a call of its own.
+        List<CompletableFuture<List<CommandFailure>>> asked = status.servers().stream()
+                .filter(server -> server.report().problems().stream()
+                        .anyMatch(line -> line.contains("quarantined") || line.contains("more problems")))
+                .map(server -> caller.on(server.id(), AdminCall.FAILURES, Request.NONE, Duration.ofSeconds(2))
+                        .thenApply(AdminCall.Failures::commands)
+                        .exceptionally(refused -> List.of()))
+                .toList();
+        for (CommandFailure failure : asked.stream()
+                .flatMap(answer -> Await.get(answer).stream())
+                .distinct()
+                .limit(MAX_FAILURES)
+                .toList()) {
+            status = status.withProblem("group " + failure.groupId() + " failed on the command at index "
+                    + failure.index() + ": " + failure.detail());
+        }
+        return status;
+    }
+
+    private ClusterStatus widestStatus(Duration timeout) {
         Deadline deadline = Deadline.after(timeout);
         ClusterStatus status = retry(deadline, () -> caller.onAny(AdminCall.STATUS, Request.NONE, deadline.attempt()));
         if (2 * countUp(status) > status.servers().size()) {

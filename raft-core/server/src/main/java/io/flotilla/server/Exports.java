@@ -1,14 +1,16 @@
 package io.flotilla.server;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.OpenSnapshot;
 import io.flotilla.Outcome;
-import io.flotilla.SnapshotInfo;
+import io.flotilla.StateInfo;
+import io.flotilla.statemachine.OpenFiles;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -17,26 +19,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The exports that a backup is reading from this server. Each is a file in {@code exports}, which is deleted when its
- * caller ends it or has not asked for a while. Thread safe.
+ * The exports that a backup is reading from this server. Each is read in place, and is closed when its caller ends it
+ * or has not asked for a while, or when the disk needs the files that it keeps. Thread safe.
  */
 final class Exports {
     static final int CHUNK_BYTES = 512 << 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(Exports.class);
     private static final int MAX_EXPORTS = 4;
+    /** The verification of a checkpoint opens its files. */
+    private static final int DESCRIPTORS = 256;
+
     private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(30);
     /** An export that has not begun its snapshot fails by itself within this time if its replica is stuck. */
     private static final long STUCK_NS = TimeUnit.SECONDS.toNanos(30);
 
     private static final class Export {
-        final CompletableFuture<SnapshotInfo> result = new CompletableFuture<>();
+        final CompletableFuture<OpenSnapshot> result = new CompletableFuture<>();
         final long startedNs = System.nanoTime();
         volatile long usedNs = System.nanoTime();
     }
 
     private final ServerParts server;
-    private final Path directory;
+
     /** One thread for each export, and one that ends the idle ones. */
     private final ScheduledThreadPoolExecutor threads;
     /** Guarded by itself. */
@@ -44,7 +49,7 @@ final class Exports {
 
     Exports(ServerParts server) {
         this.server = server;
-        this.directory = server.settings().directory().resolve("exports");
+        Path directory = server.settings().directory().resolve("exports"); // release 0.7 has copied them there
         this.threads = new ScheduledThreadPoolExecutor(MAX_EXPORTS + 1, task -> server.newThread("export", task));
         threads.setKeepAliveTime(10, TimeUnit.SECONDS);
         threads.allowCoreThreadTimeOut(true);
@@ -77,7 +82,8 @@ final class Exports {
             }
         }
         return export.result
-                .thenApply(info -> new AdminCall.Export(true, info.index(), info.bytes(), ""))
+                .thenApply(open -> new AdminCall.Export(
+                        true, open.info().index(), open.info().bytes(), ""))
                 .completeOnTimeout(
                         new AdminCall.Export(false, 0, 0, ""), timeout.toMillis() / 2, TimeUnit.MILLISECONDS);
     }
@@ -88,17 +94,13 @@ final class Exports {
         synchronized (exports) {
             export = exports.get(name);
         }
-        if (export == null || !export.result.isDone() || offset < 0) {
+        if (export == null || !export.result.isDone() || export.result.isCompletedExceptionally() || offset < 0) {
             throw new FlotillaException.Unavailable(
                     Outcome.NOT_APPLIED, "server " + server.id() + " no longer has the export", null);
         }
         export.usedNs = System.nanoTime();
-        try (RandomAccessFile file =
-                new RandomAccessFile(directory.resolve(name).toFile(), "r")) {
-            byte[] chunk = new byte[(int) Math.max(0, Math.min(CHUNK_BYTES, file.length() - offset))];
-            file.seek(offset);
-            file.readFully(chunk);
-            return chunk;
+        try {
+            return export.result.join().read(offset, CHUNK_BYTES);
         } catch (IOException e) {
             throw new FlotillaException.Unavailable(Outcome.NOT_APPLIED, "cannot read the export: " + e, e);
         }
@@ -118,6 +120,11 @@ final class Exports {
 
     void close() {
         threads.shutdownNow();
+        List<String> names;
+        synchronized (exports) {
+            names = List.copyOf(exports.keySet());
+        }
+        names.forEach(this::end);
     }
 
     private Export start(String name, long groupId) {
@@ -132,12 +139,18 @@ final class Exports {
 
     private void run(String name, long groupId, Export export) {
         try {
-            Files.createDirectories(directory);
-            SnapshotInfo info = server.host().exportSnapshot(groupId, directory.resolve(name));
-            if (!info.linearizable()) {
+            OpenFiles files = OpenFiles.measure();
+            for (String shortage : List.of(spaceShortage(), files.shortage(Math.min(DESCRIPTORS, files.limit() / 8)))) {
+                if (!shortage.isEmpty()) {
+                    throw new IOException(shortage);
+                }
+            }
+            OpenSnapshot snapshot = server.host().groups().openSnapshot(groupId);
+            if (!snapshot.info().linearizable()) {
+                snapshot.close();
                 throw new FlotillaException.NoLeader(groupId);
             }
-            export.result.complete(info);
+            export.result.complete(snapshot);
         } catch (IOException | RuntimeException e) {
             export.result.completeExceptionally(new FlotillaException.Unavailable(
                     Outcome.NOT_APPLIED, "server " + server.id() + " cannot export it: " + e.getMessage(), e));
@@ -151,21 +164,40 @@ final class Exports {
                 return;
             }
         }
-        if (System.nanoTime() - export.usedNs > IDLE_NS) {
+        if (System.nanoTime() - export.usedNs > IDLE_NS
+                || (!export.result.isCompletedExceptionally()
+                        && !spaceShortage().isEmpty())) {
             delete(name);
         } else {
             var unused = threads.schedule(() -> endWhenIdle(name, export), 1, TimeUnit.SECONDS);
         }
     }
 
+    /** A disk that is low is a reason for a backup, so an export may use half of the reserve. */
+    private String spaceShortage() {
+        StateInfo disk = server.host().info().state();
+        return disk.freeBytes() < 0 || disk.freeBytes() >= disk.reserveBytes() / 2
+                ? ""
+                : "its state disk has " + disk.freeBytes() + " bytes free, and an export needs "
+                        + disk.reserveBytes() / 2 + "; free space";
+    }
+
     private void delete(String name) {
-        try {
-            Files.deleteIfExists(directory.resolve(name));
-        } catch (IOException e) {
-            LOG.warn("cannot delete the export {}: {}", directory.resolve(name), e.toString());
-        }
+        Export export;
         synchronized (exports) {
-            exports.remove(name);
+            export = exports.remove(name);
+        }
+        if (export != null) {
+            var unused = export.result.thenAccept(snapshot -> {
+                try {
+                    snapshot.close();
+                } catch (IOException e) {
+                    LOG.warn(
+                            "cannot close the export of group {}: {}",
+                            snapshot.info().groupId(),
+                            e.toString());
+                }
+            });
         }
     }
 }

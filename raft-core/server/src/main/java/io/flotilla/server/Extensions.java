@@ -81,6 +81,13 @@ record Extensions(List<ServerExtension> all) implements Layers {
         }
     }
 
+    @Override
+    public void abortBackup(List<String> tokens, Duration timeout) {
+        for (int i = 0; i < Math.min(tokens.size(), all.size()); i++) {
+            all.get(i).abortBackup(tokens.get(i), timeout);
+        }
+    }
+
     private List<String> lines(Function<ServerExtension, List<String>> question) {
         List<String> lines = new ArrayList<>();
         for (ServerExtension each : all) {

@@ -23,4 +23,14 @@ public record GroupStatus(long id, String leader, long term, long commitIndex, L
      * @param problem why it makes no progress, or that it is damaged; empty if nothing is known
      */
     public record Replica(String server, String state, String move, long lag, String problem) {}
+
+    /** Whether it has no leader, and its voters that are not quarantined are no majority. */
+    boolean isStoppedByQuarantine() {
+        List<Replica> voters =
+                replicas.stream().filter(each -> !each.move().equals("joining")).toList();
+        long quarantined = voters.stream()
+                .filter(each -> each.state().equals("quarantined"))
+                .count();
+        return leader.isEmpty() && quarantined > 0 && 2 * quarantined >= voters.size();
+    }
 }

@@ -33,4 +33,6 @@ interface Layers {
     void continueBackup(List<String> tokens, Duration timeout);
 
     void finishBackup(List<String> tokens, Duration timeout);
+
+    void abortBackup(List<String> tokens, Duration timeout);
 }

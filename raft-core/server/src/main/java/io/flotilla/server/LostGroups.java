@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.SortedMap;
 import java.util.TreeSet;
@@ -29,6 +30,17 @@ record LostGroups(ServerParts server) {
                             ? !stopped.contains(groupId) && stopped.size() < ClusterView.Host.MAX_STOPPED_GROUPS
                             : entry != null && entry.leaving();
                 });
+    }
+
+    /** Throws if a backup could not omit a failed group: it has no data only if no server has a replica of it. */
+    static void requireNoFailedData(Map<Long, GroupState> groups, PlacementConfig config, ClusterView view) {
+        groups.forEach((id, state) -> {
+            if (state == GroupState.FAILED
+                    && (view.groups().stream().anyMatch(group -> group.groupId() == id)
+                            || !isNowhere(id, config, view))) {
+                throw Backup.mayHaveData(id);
+            }
+        });
     }
 
     /** Describes the active groups of which no server has a replica. Blocks. */

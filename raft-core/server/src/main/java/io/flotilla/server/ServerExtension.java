@@ -110,4 +110,11 @@ public interface ServerExtension {
      * io.flotilla.FlotillaException} if the exports may not fit together; the backup then gets no manifest.
      */
     default void finishBackup(String begun, Duration timeout) {}
+
+    /**
+     * Called on any one server when a backup has failed, if its caller can still say so. An exception is ignored.
+     *
+     * @since 0.8
+     */
+    default void abortBackup(String begun, Duration timeout) {}
 }

@@ -23,6 +23,7 @@ final class ServerHealth {
 
     private static final int MAX_LOGGED = 20;
 
+    final StoppedGroups stopped;
     private final ServerParts server;
     private final ServerAgent agent;
     private final List<String> startWarnings;
@@ -33,12 +34,14 @@ final class ServerHealth {
 
     ServerHealth(ServerParts server, ServerAgent agent, List<String> startWarnings) {
         this.server = server;
+        this.stopped = new StoppedGroups(server);
         this.agent = agent;
         this.startWarnings = List.copyOf(startWarnings);
         this.logger = Executors.newSingleThreadScheduledExecutor(task -> server.newThread("health", task));
     }
 
     void start() {
+        var ignored = logger.scheduleWithFixedDelay(stopped::refresh, 0, 1, TimeUnit.SECONDS);
         var unused = logger.scheduleWithFixedDelay(this::logChanges, 0, LOG_INTERVAL_SECONDS, TimeUnit.SECONDS);
     }
 
@@ -54,11 +57,12 @@ final class ServerHealth {
         problems.addAll(host.problems());
         return new HostHealth(
                 host.live(),
-                host.ready() && serves,
+                stopped.isReady(host) && serves,
                 server.forOperator(problems),
                 host.breakdown(),
                 host.unreadyGroups(),
-                server.forOperator(host.missingReplicas()));
+                server.forOperator(host.missingReplicas()),
+                host.readyApartFromGroups() && serves);
     }
 
     List<String> warnings() {

@@ -272,11 +272,7 @@ record StatusPoll(ServerParts server, LocalReport local) {
                         .filter(group -> isGone(group, config, found))
                         .map(ClusterView.Group::groupId)
                         .toList()));
-        for (GroupCondition condition : GroupCondition.values()) {
-            condition
-                    .describe(existing, found.view, isUp)
-                    .ifPresent(text -> problems.add(text + "; " + remedy(condition)));
-        }
+        problems.addAll(conditions(existing, found.view, isUp));
         String obstacle = MoveProgress.obstacle(found.view);
         if (!obstacle.isEmpty()) {
             problems.add("a move is waiting: " + obstacle);
@@ -324,6 +320,31 @@ record StatusPoll(ServerParts server, LocalReport local) {
             case MISSING_REPLICA, LOST_REPLICA -> "a missing replica";
             case LAGGING -> "a lagging replica";
         };
+    }
+
+    /** Neither an election nor a rebuild helps a group that quarantines have stopped, so it gets only its own line. */
+    private static List<String> conditions(List<ClusterView.Group> groups, ClusterView view, Predicate<String> isUp) {
+        List<String> lines = new ArrayList<>();
+        Predicate<ClusterView.Group> stopped = group -> statusOf(group, view).isStoppedByQuarantine();
+        GroupCondition.QUARANTINED
+                .describe(only(stopped, groups), view, isUp)
+                .ifPresent(
+                        text -> lines.add(
+                                text
+                                        + "; too few others are left, so they serve nothing. If a command threw, restart the servers one by one with a build that handles it. If a quarantine remains, fix the cause in that server's log, and run flotilla resume"));
+        List<ClusterView.Group> others = only(stopped.negate(), groups);
+        for (GroupCondition condition : GroupCondition.values()) {
+            condition.describe(others, view, isUp).ifPresent(text -> lines.add(text + "; " + remedy(condition)));
+        }
+        return lines;
+    }
+
+    /** Replaces the other groups by ones in no condition, so that they still count towards the total. */
+    private static List<ClusterView.Group> only(Predicate<ClusterView.Group> wanted, List<ClusterView.Group> groups) {
+        return groups.stream()
+                .map(group ->
+                        wanted.test(group) ? group : new ClusterView.Group(group.groupId(), "any", 0, 0, 0, List.of()))
+                .toList();
     }
 
     private static String remedy(GroupCondition condition) {

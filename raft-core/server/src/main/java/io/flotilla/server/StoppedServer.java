@@ -7,6 +7,7 @@ import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.server.ServerRecord.Origin;
 import io.flotilla.spi.LockFile;
+import io.flotilla.statemachine.OpenFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,6 +30,8 @@ import org.jspecify.annotations.Nullable;
 public final class StoppedServer {
     /** Keeps a second restore out, also before the first has opened the log. */
     private static final String RESTORE_LOCK = "restore.lock";
+
+    private static final int RESTORE_DESCRIPTORS = 32;
 
     private StoppedServer() {}
 
@@ -163,6 +166,10 @@ public final class StoppedServer {
             throw new FlotillaException.InvalidRequest("server " + settings.id() + " is not in initial.members "
                     + members + "; restore on those, and let this one join afterwards");
         }
+        String shortage = OpenFiles.measure().shortage(RESTORE_DESCRIPTORS);
+        if (!shortage.isEmpty()) {
+            throw new FlotillaException.SnapshotFailed("cannot restore: " + shortage, null);
+        }
         readEarlierRestore(settings);
         Backup backup = Backup.verify(directory, progress);
         if (backup.deployment().equals(settings.deployment())) {
@@ -198,7 +205,8 @@ public final class StoppedServer {
     }
 
     private static void fill(
-            ServerSettings settings, List<String> members, Backup backup, Path directory, Consumer<String> progress) {
+            ServerSettings settings, List<String> members, Backup backup, Path directory, Consumer<String> progress)
+            throws IOException {
         // A server or another restore may have used the directory during the verification, which can take hours.
         ServerRecord record = readEarlierRestore(settings);
         var restore = new ServerRecord.Restore(
@@ -217,6 +225,7 @@ public final class StoppedServer {
         }
         if (record == null || record.origin() == Origin.RESTORING) {
             ServerRecord.of(settings, Origin.RESTORING, restore).write(settings);
+            SyncedFiles.createDirectories(settings.stateDirectory().resolve("imports"));
             try (StoppedHost host = StoppedHost.open(settings.hostConfig().build())) {
                 importGroups(host, settings.id(), members, backup, directory, progress);
                 ServerRecord.of(settings, Origin.RESTORED, restore.into(host.storeIncarnation()))
@@ -243,6 +252,9 @@ public final class StoppedServer {
                 }
             });
         }
+        host.requireRoomFor(own.keySet().stream()
+                .map(group -> directory.resolve(group.file()))
+                .toList());
         ProgressLines progress = new ProgressLines("imported", own.size(), lines);
         own.forEach((group, config) -> {
             host.importSnapshot(config, directory.resolve(group.file()));

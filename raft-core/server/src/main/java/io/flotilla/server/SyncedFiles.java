@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.flotilla.statemachine.PrivateFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -42,7 +43,7 @@ final class SyncedFiles {
     static void createDirectories(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             createDirectories(Objects.requireNonNull(directory.toAbsolutePath().getParent()));
-            Files.createDirectories(directory);
+            PrivateFiles.createDirectories(directory);
             syncParent(directory);
         }
     }

@@ -11,13 +11,19 @@ import io.flotilla.GroupState;
 import io.flotilla.Outcome;
 import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
+import io.flotilla.placement.ClusterView;
+import io.flotilla.placement.PlacementConfig;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
@@ -95,7 +101,7 @@ class BackupTest {
             assertThat(admin.backup(backup, TIMEOUT, line -> {})).isEqualTo(Backup.verify(backup, line -> {}));
             assertThatThrownBy(() -> admin.backup(backup, TIMEOUT, line -> {}))
                     .hasMessageContaining("overwrites nothing");
-            assertThat(alone.directory("a").resolve("exports")).isEmptyDirectory();
+            assertThat(alone.directory("a").resolve("exports")).doesNotExist();
         }
     }
 
@@ -191,6 +197,79 @@ class BackupTest {
                 released.complete(true);
             }
         }
+    }
+
+    @Test
+    @Tag("slow")
+    void refusalOfACopyNamesItsCause() throws IOException {
+        Backup taken = takeBackup();
+        TestCluster next = new TestCluster(root, "new");
+        Path checksum = backup.resolve(Backup.CHECKSUM);
+        Path manifest = backup.resolve(Backup.MANIFEST);
+        Files.writeString(
+                checksum, Files.readString(checksum).replace("  ", " *").replace("\n", "\r\n"));
+        assertThat(Backup.verify(backup, line -> {})).isEqualTo(taken);
+        assertThatThrownBy(() -> Backup.verify(root, line -> {})).hasMessageContaining("name that directory");
+
+        Path file = backup.resolve(Backup.fileOf(1));
+        flipBit(file);
+        Files.writeString(
+                manifest,
+                Files.readString(manifest)
+                        .replace(
+                                taken.groups().get(0).sha256(),
+                                HexFormat.of().formatHex(Backup.newDigest().digest(Files.readAllBytes(file)))));
+        Files.write(checksum, Backup.checksumOf(Files.readAllBytes(manifest)));
+        assertRefused(next, "cannot be imported");
+
+        Files.write(checksum, new byte[5_000]);
+        assertRefused(next, "has 5000 bytes");
+        Files.move(manifest, backup.resolve("manifest.json.gz"));
+        assertRefused(next, "decompress its files");
+    }
+
+    @Test
+    @Tag("slow")
+    void exportThatIsDamagedWhileItIsReadIsTakenAgain() {
+        AtomicBoolean damaged = new AtomicBoolean();
+        List<String> lines = new CopyOnWriteArrayList<>();
+        try (TestCluster alone = new TestCluster(root, "old")) {
+            Path snapshots = alone.directory("a").resolve("snapshots");
+            alone.adjust = builder -> builder.groups(1).access(request -> {
+                if (request.service().endsWith("read-export") && !damaged.getAndSet(true)) {
+                    try {
+                        for (String name : SyncedFiles.namesIn(snapshots)) {
+                            flipBit(snapshots.resolve(name));
+                        }
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                }
+            });
+            alone.startReady("a").write(1);
+            assertThat(alone.admin().backup(backup, TIMEOUT, lines::add)).isEqualTo(Backup.verify(backup, line -> {}));
+            assertThat(lines).anyMatch(line -> line.contains("the export from server a is damaged"));
+        }
+    }
+
+    @Test
+    void failedGroupIsOmittedOnlyIfNoServerCanHaveIt() {
+        var failed = Map.of(7L, GroupState.FAILED);
+        PlacementConfig config = PlacementConfig.ofRegistry(1, Map.of("a", new PlacementConfig.Host("", "", false)));
+        var up = new TreeMap<>(Map.of("a", ClusterView.Host.UP));
+        LostGroups.requireNoFailedData(failed, config, new ClusterView(up, List.of()));
+        for (ClusterView view : List.of(
+                new ClusterView(new TreeMap<>(), List.of()),
+                new ClusterView(up, List.of(new ClusterView.Group(7, "", 1, 1, 1, List.of()))))) {
+            assertThatThrownBy(() -> LostGroups.requireNoFailedData(failed, config, view))
+                    .hasMessageContaining("may have data");
+        }
+    }
+
+    private static void flipBit(Path file) throws IOException {
+        byte[] bytes = Files.readAllBytes(file);
+        bytes[bytes.length / 2] ^= 1;
+        Files.write(file, bytes);
     }
 
     private Backup takeBackup() {
