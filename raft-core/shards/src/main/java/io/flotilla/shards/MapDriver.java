@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +32,7 @@ final class MapDriver {
     private final NodeHost host;
     private final ShardCalls calls;
     private final Registry registry;
+    private final Room room;
     private final ShardLimits limits;
     private final ShardScheduler scheduler;
     private final int firstGroups;
@@ -49,6 +51,7 @@ final class MapDriver {
         this.calls = new ShardCalls(host, limits.step());
         this.registry = new Registry(host, calls);
         this.limits = limits;
+        this.room = new Room(scheduler);
         this.scheduler = scheduler;
         this.firstGroups = firstGroups;
         this.requiredVersion = requiredVersion;
@@ -80,14 +83,26 @@ final class MapDriver {
             if (next == null && emptied.isEmpty()) {
                 return removeRetired(map);
             }
-            return calls.change(map, changed -> {
+            return requireRoom(map, next)
+                    .thenCompose(any -> calls.change(map, changed -> {
                         changed.retire(emptied);
                         if (next != null) {
                             start(changed, next);
                         }
-                    })
+                    }))
                     .thenApply(any -> 0L);
         });
+    }
+
+    /** Runs before the map lists a new group, because even its retirement would then create it. */
+    private CompletableFuture<?> requireRoom(ShardMap map, @Nullable Move next) {
+        return next == null || next.target() <= map.lastGroup
+                ? completedFuture(true)
+                : room.forNewGroup(host).thenAccept(shortage -> {
+                    if (!shortage.isEmpty()) {
+                        throw ShardCalls.waiting(shortage);
+                    }
+                });
     }
 
     private void logPhase(ShardMap map) {

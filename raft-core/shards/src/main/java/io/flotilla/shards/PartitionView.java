@@ -74,5 +74,10 @@ class PartitionView implements ReadView {
         public int deleteRange(byte[] from, byte @Nullable [] to, int limit) {
             return writes.deleteRange(stored(from), end(to), limit);
         }
+
+        @Override
+        public void reclaim(byte[] from, byte @Nullable [] to) {
+            writes.reclaim(stored(from), end(to));
+        }
     }
 }

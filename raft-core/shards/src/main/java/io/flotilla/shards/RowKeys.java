@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
+import java.util.HexFormat;
 
 /**
  * The keys in a group's store. A row's is the byte 1, the hash (u32), the length of the routing key (u8), the routing
@@ -61,6 +62,19 @@ final class RowKeys {
 
     static byte[] routingKeyOf(byte[] rowKey) {
         return Arrays.copyOfRange(rowKey, START_BYTES + 1, START_BYTES + 1 + Byte.toUnsignedInt(rowKey[START_BYTES]));
+    }
+
+    /** A routing key in quotes, with each byte that is not printable ASCII in hexadecimal. */
+    static String describe(byte[] routingKey) {
+        StringBuilder text = new StringBuilder("\"");
+        for (byte each : routingKey) {
+            if (each >= ' ' && each <= '~' && each != '"' && each != '\\') {
+                text.append((char) each);
+            } else {
+                text.append("\\x").append(HexFormat.of().toHexDigits(each));
+            }
+        }
+        return text.append('"').toString();
     }
 
     private static MessageDigest newDigest() {

@@ -80,7 +80,7 @@ record ShardCalls(GroupCaller caller, Duration timeout) {
         return new FlotillaException.Unavailable(Outcome.NOT_APPLIED, reason, null);
     }
 
-    private static byte[] open(long group, byte @Nullable [] answer) {
+    static byte[] open(long group, byte @Nullable [] answer) {
         byte[] data = Envelope.isRefusal(answer) ? null : Envelope.open(answer);
         if (data == null) {
             throw waiting("the state of group " + group + " has changed meanwhile");

@@ -6,7 +6,7 @@ import java.time.Duration;
 /**
  * The sizes and times of moves. Only tests change them.
  *
- * @param pageBytes the rows that stop being served at once, and the most bytes of one command
+ * @param pageBytes the most bytes of one command; the rows of {@link Pace} pages stop being served at once
  * @param partitionBytes the largest partition that moves
  * @param step the timeout of one call
  * @param destroyAfterMs how long a retired group keeps its sessions, for retries

@@ -5,10 +5,13 @@ import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.shards.ShardStatus.Range;
 import io.flotilla.statemachine.Command;
+import io.flotilla.statemachine.CommandFailedException;
+import io.flotilla.statemachine.DamagedStateException;
 import io.flotilla.statemachine.LeaderAware;
 import io.flotilla.statemachine.Result;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.IntSupplier;
@@ -16,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The state machine of a group with partitions. It checks ownership when a command or a query runs. */
 final class ShardMachine implements RocksDbStateMachine, LeaderAware {
-    private static final int SAMPLE_BYTES = 1 << 20;
+    private static final int MEASURED_RANGES = 8;
+    private static final int EXACT_BYTES = 1 << 20;
 
     /** A stored state, so that it is decoded only when it has changed. */
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
@@ -84,7 +88,7 @@ final class ShardMachine implements RocksDbStateMachine, LeaderAware {
         registration.stop();
     }
 
-    private Result updatePartition(Wire.Reader in, Command command, WriteView store) throws Exception {
+    private Result updatePartition(Wire.Reader in, Command command, WriteView store) {
         Envelope.Header header = Envelope.readHeader(in);
         byte[] key = header.key();
         long hash = RowKeys.hash(key);
@@ -95,15 +99,25 @@ final class ShardMachine implements RocksDbStateMachine, LeaderAware {
         }
         WriteView partition = new PartitionView.Writable(store, RowKeys.prefix(hash, key));
         long revision = command.index() + state.revisionOffset;
-        Result result = application.update(
-                new PartitionCommand(key, in.rest(), revision, command.applicationVersion()), partition);
-        return result.data() == null ? result : new Result(result.value(), Envelope.answer(result.data()));
+        try {
+            Result result = application.update(
+                    new PartitionCommand(key, in.rest(), revision, command.applicationVersion()), partition);
+            return result.data() == null ? result : new Result(result.value(), Envelope.answer(result.data()));
+        } catch (DamagedStateException e) {
+            throw e;
+        } catch (Throwable e) { // user code may throw anything
+            throw new CommandFailedException("key " + RowKeys.describe(key), e);
+        }
     }
 
     private Result apply(Step step, Command command, WriteView store) {
         ShardState state = ShardState.decode(store.get(RowKeys.state()));
         state.repairs = Envelope.repairsOf(command.term());
+        boolean giving = state.role == ShardState.Role.SOURCE && state.purged < state.high;
         step.apply(state, command, store);
+        if (giving && state.purged == state.high && state.low < state.high) {
+            store.reclaim(RowKeys.start(state.low), RowKeys.start(state.high));
+        }
         byte[] encoded = state.encode();
         store.put(RowKeys.state(), encoded);
         task.wake();
@@ -157,25 +171,20 @@ final class ShardMachine implements RocksDbStateMachine, LeaderAware {
                 : Envelope.refusal();
     }
 
-    /** Hashes are uniform, so the first rows tell the size of all. */
+    /** Hashes are uniform, so the widest ranges tell the size of all. */
     private Report report(ReadView store) {
         ShardState state = current(store);
-        long[] bytes = {0};
+        long bytes = 0;
         long sampled = 0;
-        for (Range range : state.owned.of(Ranges.IN)) {
-            long[] end = {range.to()};
-            store.scan(RowKeys.start(range.from()), RowKeys.start(range.to()), (key, value) -> {
-                bytes[0] += (long) key.length + value.length;
-                end[0] = bytes[0] > SAMPLE_BYTES ? RowKeys.hashOf(key) + 1 : range.to();
-                return bytes[0] <= SAMPLE_BYTES;
-            });
-            sampled += end[0] - range.from();
-            if (bytes[0] > SAMPLE_BYTES) {
-                break;
-            }
+        List<Range> ranges = new ArrayList<>(state.owned.of(Ranges.IN));
+        ranges.sort(Comparator.comparingLong(range -> range.from() - range.to()));
+        for (int i = 0; i < ranges.size() && (i < MEASURED_RANGES || bytes < EXACT_BYTES); i++) {
+            Range range = ranges.get(i);
+            bytes += store.estimateBytes(RowKeys.start(range.from()), RowKeys.start(range.to()));
+            sampled += range.to() - range.from();
         }
         double scale = state.owned.sizeOf(Ranges.IN) / (double) Math.max(1, sampled);
-        return new Report(state.encode(), (long) (bytes[0] * scale), task.obstacle());
+        return new Report(state.encode(), (long) (bytes * scale), task.obstacle());
     }
 
     private ShardState current(ReadView store) {

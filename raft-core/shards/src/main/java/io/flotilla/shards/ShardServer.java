@@ -121,6 +121,11 @@ public final class ShardServer implements ServerExtension {
         await(service.finishBackup(Long.parseLong(begun), timeout));
     }
 
+    @Override
+    public void abortBackup(String begun, Duration timeout) {
+        finishBackup(begun, timeout);
+    }
+
     /** Until then, the cluster may not know the groups of a restore. */
     private void createMapWhenReady(ClusterServer server) {
         var unused = server.ready(READY_WAIT).whenComplete((ready, failure) -> {

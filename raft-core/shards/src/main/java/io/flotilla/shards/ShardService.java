@@ -28,6 +28,9 @@ public final class ShardService implements AutoCloseable {
 
     final ShardHealth health = new ShardHealth(this::host);
 
+    /** Tests replace it before the start. */
+    volatile Room.Gauge gauge = Room::measure;
+
     private final int firstGroups;
     private volatile Consumer<Meters> storeMeters = none -> {};
     private final ShardScheduler scheduler;
@@ -71,11 +74,7 @@ public final class ShardService implements AutoCloseable {
                 ? new MapMachine(health.watch(group, new LeaderTask(scheduler, mapRounds())), () -> repairsOf(group))
                 : new ShardMachine(
                         health.inspect(Objects.requireNonNull(machines.get(), "the supplier returned null")),
-                        health.watch(
-                                group,
-                                new LeaderTask(
-                                        scheduler,
-                                        () -> new SourceDriver(host(), calls(limits.step()), limits, group).round())),
+                        health.watch(group, new LeaderTask(scheduler, sourceRounds(group))),
                         new LeaderTask(scheduler, () -> new Registration(calls(limits.step()), group).round()),
                         () -> repairsOf(group)));
     }
@@ -201,6 +200,7 @@ public final class ShardService implements AutoCloseable {
     void attach(NodeHost openHost) {
         Tombstones.serve(Objects.requireNonNull(openHost, "host"));
         RouteSurvey.serve(openHost, scheduler);
+        Room.serve(openHost, gauge);
         host = openHost;
     }
 
@@ -242,6 +242,12 @@ public final class ShardService implements AutoCloseable {
                 return driver.round();
             }
         };
+    }
+
+    private Supplier<CompletableFuture<Long>> sourceRounds(long group) {
+        Room room = new Room(scheduler);
+        Pace pace = new Pace();
+        return () -> new SourceDriver(host(), calls(limits.step()), limits, group, scheduler, room, pace).round();
     }
 
     private ShardCalls calls(Duration timeout) {

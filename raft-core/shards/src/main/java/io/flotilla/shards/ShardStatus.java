@@ -45,7 +45,7 @@ public record ShardStatus(
      *
      * @param ranges what it serves; if it does not answer, what it had after its last move
      * @param share their part of all hashes, from 0 to 1
-     * @param bytes its keys and values, estimated from a sample of 1 MiB; -1 if it does not answer
+     * @param bytes the estimated size of its keys and values, uncompressed; -1 if it does not answer
      */
     public record Group(long id, List<Range> ranges, double share, long bytes) {
         public Group {

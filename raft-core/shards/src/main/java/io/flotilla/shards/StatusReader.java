@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds a {@link ShardStatus} from the map and from the groups that answer. */
 final class StatusReader {
+    private static final int NAMED_HASHES = 20;
+    private static final int KEYS_PER_HASH = 4;
+
     private record Answer(@Nullable ShardState state, long bytes, String problem) {}
 
     private StatusReader() {}
@@ -27,15 +30,46 @@ final class StatusReader {
                                     : new Answer(null, -1, "it does not answer: " + ShardCalls.describe(failure))));
         }
         return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
-                .thenApply(done -> {
+                .thenCombine(namesLeftBehind(calls, map), (done, names) -> {
                     Map<Long, Answer> answers = new TreeMap<>();
                     asked.forEach((id, answer) -> answers.put(id, answer.join()));
-                    return build(map, mapReport.obstacle(), answers);
+                    return build(map, problemsOf(map, mapReport.obstacle(), names), answers);
                 });
     }
 
-    private static ShardStatus build(ShardMap map, String obstacle, Map<Long, Answer> answers) {
-        List<String> problems = problemsOf(map, obstacle);
+    /** Reads the keys as a listing does, so a caller that may not list keys learns none. */
+    private static CompletableFuture<List<String>> namesLeftBehind(ShardCalls calls, ShardMap map) {
+        List<CompletableFuture<List<String>>> asked = map.leftBehind.stream()
+                .limit(NAMED_HASHES)
+                .map(hash -> calls.query(
+                                map.routes.at(hash),
+                                new Wire.Writer(Envelope.LIST)
+                                        .bytes(RowKeys.start(hash))
+                                        .number(KEYS_PER_HASH)
+                                        .toBytes())
+                        .thenApply(page -> namesIn(page, hash))
+                        .exceptionally(refused -> List.of()))
+                .toList();
+        return CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new))
+                .thenApply(done ->
+                        asked.stream().flatMap(names -> names.join().stream()).toList());
+    }
+
+    private static List<String> namesIn(byte[] page, long hash) {
+        Wire.Reader in = new Wire.Reader(page);
+        in.unsignedByte();
+        in.bytes();
+        List<String> names = new ArrayList<>();
+        while (in.hasMore()) {
+            byte[] key = in.bytes();
+            if (RowKeys.hash(key) == hash) {
+                names.add(RowKeys.describe(key));
+            }
+        }
+        return names;
+    }
+
+    private static ShardStatus build(ShardMap map, List<String> problems, Map<Long, Answer> answers) {
         List<ShardStatus.Group> groups = new ArrayList<>();
         boolean settled = map.isSettled();
         for (Map.Entry<Long, Answer> each : answers.entrySet()) {
@@ -75,7 +109,7 @@ final class StatusReader {
                 problems);
     }
 
-    private static List<String> problemsOf(ShardMap map, String obstacle) {
+    private static List<String> problemsOf(ShardMap map, String obstacle, List<String> tooLarge) {
         List<String> problems = new ArrayList<>();
         if (!map.lost().isEmpty()) {
             problems.add(
@@ -86,10 +120,14 @@ final class StatusReader {
             problems.add("the groups are being reconciled, which needs all of them");
         }
         if (map.suspension != 0 && !map.isSettled()) {
-            problems.add("a backup suspends the moves");
+            problems.add("the moves wait until a backup ends; if it was interrupted, they continue within a minute");
         }
         if (!map.leftBehind.isEmpty()) {
-            problems.add(map.leftBehind.size() + " partitions are too large to move; shrink them, and resize again");
+            problems.add(map.leftBehind.size() + " partitions are too large to move; shrink them, and resize again"
+                    + (tooLarge.isEmpty()
+                            ? ""
+                            : ": " + String.join(", ", tooLarge)
+                                    + (tooLarge.size() < map.leftBehind.size() ? ", ..." : "")));
         }
         if (!obstacle.isEmpty()) {
             problems.add("the map's leader waits: " + obstacle);

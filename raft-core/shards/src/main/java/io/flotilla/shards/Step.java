@@ -4,6 +4,9 @@ import io.flotilla.rocksdb.WriteView;
 import io.flotilla.shards.ShardState.Role;
 import io.flotilla.shards.ShardStatus.Range;
 import io.flotilla.statemachine.Command;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
 
 /**
  * A command that changes a {@link ShardState}. Each names its move and the cursor that it expects, and otherwise does
@@ -151,6 +154,19 @@ sealed interface Step {
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     record Take(long move, Range range, int offset, boolean last, long revision, byte[] piece) implements Step {
         static final int KIND = 20;
+
+        /** Cuts this, which must have all given rows, into the next 1 to {@code count} pieces from an offset. */
+        List<Take> split(int from, int pieceBytes, int count) {
+            List<Take> pieces = new ArrayList<>();
+            int start = from;
+            do {
+                int end = Math.min(piece.length, start + pieceBytes);
+                pieces.add(new Take(
+                        move, range, start, end == piece.length, revision, Arrays.copyOfRange(piece, start, end)));
+                start = end;
+            } while (start < piece.length && pieces.size() < count);
+            return pieces;
+        }
 
         @Override
         public void apply(ShardState state, Command command, WriteView store) {

@@ -13,7 +13,7 @@
  *   <li><b>State machines:</b> {@code MapMachine}, {@code ShardMachine}, {@code Step}, {@code Pages},
  *       {@code PartitionMachine}, {@code PartitionCommand}, {@code PartitionView}.
  *   <li><b>Drivers, which run on leaders:</b> {@code LeaderTask}, {@code MapDriver}, {@code SourceDriver},
- *       {@code ShardLimits}.
+ *       {@code Pace}, {@code Room}, {@code ShardLimits}.
  *   <li><b>Repair:</b> {@code Reconciliation}, {@code Census}, {@code Registry}, {@code Registration},
  *       {@code Survivors}, {@code Tombstones}.
  *   <li><b>Server and access control:</b> {@code ShardServer}, {@code ShardService}, {@code ShardAccess},

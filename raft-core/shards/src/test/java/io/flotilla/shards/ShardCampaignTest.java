@@ -45,6 +45,7 @@ class ShardCampaignTest {
                     .containsKeys("uncommitted creation", "missing target", "forgotten host", "read after a repair")
                     .containsKeys(
                             "lasting TWO_CRASHES", "lasting FULL_DISK", "lasting STALLED_DISK", "lasting PARTITION")
+                    .containsKeys("move without room", "thrown command")
                     .doesNotContainValue(0);
         }
     }
@@ -56,7 +57,9 @@ class ShardCampaignTest {
 
         System.out.println(ROCKSDB_SEEDS + " seeds on RocksDB reached " + reached);
         if (ROCKSDB_SEEDS >= 5) {
-            assertThat(reached).containsKeys("hot key", "crash", "partition", "replica move", "repair", "hung update");
+            assertThat(reached)
+                    .containsKeys(
+                            "hot key", "crash", "partition", "replica move", "repair", "hung update", "thrown command");
         }
     }
 

@@ -25,6 +25,7 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 
@@ -59,6 +60,10 @@ final class ShardRun {
     private boolean faults = true;
     private String hungHost = "";
     private long hungGroup;
+    /** Whether the application has its bug. */
+    private boolean buggy;
+    /** The group and index of the command that meets it; empty until one does. */
+    private String fatalCommand = "";
 
     ShardRun(long seed, Mistake mistake) {
         this.seed = seed;
@@ -127,6 +132,8 @@ final class ShardRun {
             workload.checkCalls();
             checkHotKey();
         }
+        fillDisks();
+        throwUntilFixed();
         faults = false;
         heal();
         int groups = 1 + random.nextInt(5);
@@ -167,6 +174,53 @@ final class ShardRun {
         }
     }
 
+    /** One log's disk fills during a resize, and then all state disks run low. The resize waits, but no key does. */
+    private void fillDisks() {
+        heal();
+        var unused = cluster.on("h1").startResize(1 + random.nextInt(6), SHORT);
+        String full = pick(HOSTS);
+        stage.runFor(random.nextInt(300));
+        stage.disk(full).setFull(true);
+        stage.runFor(random.nextInt(1_000));
+        cluster.lowDisks.addAll(HOSTS);
+        stage.runFor(random.nextInt(1_000));
+        stage.disk(full).setFull(false);
+        NodeHost freed = stage.host(full);
+        assertThat(stage.runUntil(() -> !freed.status().contains("log store is full"), TIMEOUT.toMillis()))
+                .as("a host notices free space")
+                .isTrue();
+        checkAllKeys("state on low disks");
+        if (cluster.await(cluster.on("h1").status(TIMEOUT))
+                .problems()
+                .toString()
+                .contains("no space")) {
+            count("move without room");
+        }
+        cluster.lowDisks.clear();
+    }
+
+    /** A command throws during a resize. A rolling restart with the fix needs no other call. */
+    private void throwUntilFixed() {
+        buggy = true;
+        stage.runFor(500 + random.nextInt(3_000));
+        buggy = false;
+        for (String id : HOSTS) {
+            cluster.crash(id);
+            start(id);
+            stage.runFor(random.nextInt(500));
+        }
+        checkAllKeys("state after the fix");
+    }
+
+    private void checkAllKeys(String what) {
+        long startMs = stage.nowMs();
+        Shards shards = cluster.on("h1");
+        Map<String, CompletableFuture<byte[]>> reads = new TreeMap<>();
+        Workload.KEYS.forEach(key -> reads.put(
+                key, shards.read(Lists.bytes(key), new byte[0], TIMEOUT).thenApply(Objects::requireNonNull)));
+        reads.forEach((key, read) -> workload.checkList(key, new String(cluster.await(read), UTF_8), startMs, what));
+    }
+
     private void operate() {
         if (faults) {
             workload.operate(pick(List.copyOf(routers.values())));
@@ -191,6 +245,15 @@ final class ShardRun {
             count("hung update");
         }
         byte[] bytes = command.copyBytes();
+        if (buggy && bytes[0] == Envelope.USER) {
+            String place = group + "/" + command.index();
+            fatalCommand = fatalCommand.isEmpty() ? place : fatalCommand;
+            if (fatalCommand.equals(place)) {
+                update.call(); // its writes must not last
+                count("thrown command");
+                throw new IllegalStateException("a bug");
+            }
+        }
         boolean step = bytes[0] != Envelope.USER
                 && bytes[0] != Envelope.RESIZE
                 && bytes[0] != Envelope.ACCEPT_LOSS

@@ -21,11 +21,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 
 /** Four simulated hosts with a sharded {@link Lists}, in small pages. */
 final class ShardStage {
@@ -43,6 +46,11 @@ final class ShardStage {
     ClientAccess clients = ClientAccess.writers("web").admins("ops");
     KeyAccess keys = (request, key) -> {};
     int applicationVersion;
+    ShardLimits limits = LIMITS;
+    /** The hosts whose state disk is low. */
+    final Set<String> lowDisks = new TreeSet<>();
+    /** The hosts that have no descriptors to spare. */
+    final Set<String> fewDescriptors = new TreeSet<>();
     /** Ends {@link #awaitSettled} early. A planted mistake can stop a move for good, which takes long to simulate. */
     BooleanSupplier abandoned = () -> false;
 
@@ -55,14 +63,17 @@ final class ShardStage {
 
     /** @param mayHang whether {@link #around} may call {@link Stage#block}, which slows the simulation down */
     ShardStage(long seed, int firstGroups, boolean mayHang) {
+        this(seed, firstGroups, shape -> shape.with(Setting.UPDATE_US, mayHang ? 1 : 0));
+    }
+
+    ShardStage(long seed, int firstGroups, UnaryOperator<Shape> adjust) {
         Shape shape = Shape.plain()
                 .with(Setting.HOSTS, HOSTS.size())
                 .with(Setting.TCP, 0)
                 .with(Setting.CPU_US, 0)
                 .with(Setting.DISK_US, 1)
-                .with(Setting.NET_US, 150)
-                .with(Setting.UPDATE_US, mayHang ? 1 : 0);
-        stage = new Stage(shape, seed, EngineConfig.DEFAULT, InternalLimits.PRODUCTION);
+                .with(Setting.NET_US, 150);
+        stage = new Stage(adjust.apply(shape), seed, EngineConfig.DEFAULT, InternalLimits.PRODUCTION);
         services = (id, time) -> new ShardService(
                 maker -> factory(
                         id,
@@ -75,7 +86,7 @@ final class ShardStage {
                 Lists::new,
                 firstGroups,
                 time,
-                LIMITS);
+                limits);
         stage.configure((id, config) -> config.placement(true)
                 .applicationVersion(applicationVersion)
                 .resolver(service(id)::factory)
@@ -113,6 +124,9 @@ final class ShardStage {
     void start(String id) {
         ShardService[] own = new ShardService[1];
         own[0] = services.apply(id, schedulerWhile(() -> Objects.equals(running.get(id), own[0])));
+        own[0].gauge = (host, bytes, descriptors) -> bytes > 0 && lowDisks.contains(id)
+                ? "no space"
+                : descriptors > 0 && fewDescriptors.contains(id) ? "no descriptors" : "";
         running.put(id, own[0]);
         NodeHost host = stage.start(id);
         own[0].start(host);

@@ -227,7 +227,9 @@ class ShardsTest {
             cluster.stage.runFor(2_000);
             cluster.await(service.continueBackup(TIMEOUT));
         }
-        assertThat(cluster.await(shards.status(TIMEOUT)).problems()).containsExactly("a backup suspends the moves");
+        assertThat(cluster.await(shards.status(TIMEOUT)).problems())
+                .containsExactly(
+                        "the moves wait until a backup ends; if it was interrupted, they continue within a minute");
         cluster.await(service.finishBackup(token, TIMEOUT));
         cluster.await(resize);
 

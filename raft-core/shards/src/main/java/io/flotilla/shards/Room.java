@@ -1,0 +1,114 @@
+package io.flotilla.shards;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.NodeHost;
+import io.flotilla.StateInfo;
+import io.flotilla.placement.PlacementConfig;
+import io.flotilla.statemachine.OpenFiles;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Stream;
+
+/**
+ * Asks servers whether they can spare what a move needs. One that does not answer, or runs release 0.7, does not hold
+ * the move up. Thread safe.
+ */
+final class Room {
+    static final String SERVICE = "shards.room";
+
+    private static final int FORMAT = 1;
+    private static final int GROUP_DESCRIPTORS = 16;
+    private static final Duration ASK = Duration.ofSeconds(1);
+    private static final long SKIP_SILENT_MS = 10_000;
+
+    /** What one server has. It must not block. */
+    interface Gauge {
+        /** Says what is missing; empty if nothing is. */
+        String shortage(NodeHost host, long bytes, int descriptors);
+    }
+
+    private final ShardScheduler scheduler;
+    /** When each server has last failed to answer. Otherwise one that is down would delay every step. */
+    private final Map<String, Long> silentMs = new ConcurrentSkipListMap<>();
+
+    Room(ShardScheduler scheduler) {
+        this.scheduler = scheduler;
+    }
+
+    static void serve(NodeHost host, Gauge gauge) {
+        host.calls().register(SERVICE, request -> {
+            Wire.Reader in = new Wire.Reader(request);
+            Wire.require(in.unsignedByte() == FORMAT, "it has a newer format");
+            return CompletableFuture.completedFuture(
+                    gauge.shortage(host, in.number(), in.count()).getBytes(UTF_8));
+        });
+    }
+
+    /** The {@link Gauge} of a real server. */
+    static String measure(NodeHost host, long bytes, int descriptors) {
+        String files = descriptors == 0 ? "" : shortage(OpenFiles.measure(), descriptors);
+        return files.isEmpty() && bytes > 0 ? shortage(host.info().state(), bytes) : files;
+    }
+
+    /** A quarter stays free, for clients and for the files that the groups open as they grow. */
+    static String shortage(OpenFiles files, int descriptors) {
+        return files.shortage(descriptors + files.limit() / 4);
+    }
+
+    static String shortage(StateInfo disk, long bytes) {
+        return disk.freeBytes() < 0 || disk.freeBytes() - disk.reserveBytes() >= bytes
+                ? ""
+                : "its state disk has " + disk.freeBytes() + " bytes free, and needs " + (disk.reserveBytes() + bytes)
+                        + "; free space";
+    }
+
+    /** What keeps a group from being created; empty if nothing does. Placement may choose any server that stays. */
+    CompletableFuture<String> forNewGroup(NodeHost host) {
+        PlacementConfig config = host.placement().cached();
+        Stream<String> servers = config == null
+                ? Stream.empty()
+                : config.hosts().entrySet().stream()
+                        .filter(each -> !each.getValue().leaving())
+                        .map(Map.Entry::getKey);
+        return ask(host, servers, 0, GROUP_DESCRIPTORS, "another group");
+    }
+
+    /** What keeps a group from taking these bytes, which it stores as pieces and as rows; empty if nothing does. */
+    CompletableFuture<String> forRows(NodeHost host, long group, long bytes, Duration timeout) {
+        return host.groups()
+                .membership(group, timeout)
+                .thenCompose(entry -> ask(
+                        host,
+                        entry.membership().members().values().stream()
+                                .filter(member -> !member.witness())
+                                .map(member -> member.hostId()),
+                        2 * bytes,
+                        0,
+                        "more keys"));
+    }
+
+    private CompletableFuture<String> ask(
+            NodeHost host, Stream<String> servers, long bytes, int descriptors, String what) {
+        silentMs.values().removeIf(sinceMs -> scheduler.nowMs() - sinceMs > SKIP_SILENT_MS);
+        byte[] request =
+                new Wire.Writer(FORMAT).number(bytes).number(descriptors).toBytes();
+        return servers.sorted()
+                .filter(id -> !silentMs.containsKey(id))
+                .map(id -> host.calls().call(id, SERVICE, request, ASK).handle((answer, failure) -> {
+                    if (failure != null && ShardCalls.cause(failure) instanceof FlotillaException.DeadlineExceeded) {
+                        silentMs.put(id, scheduler.nowMs());
+                    }
+                    return failure != null || answer.length == 0
+                            ? ""
+                            : "server " + id + " has no room for " + what + ": " + new String(answer, UTF_8)
+                                    + ", or resize back";
+                }))
+                .reduce(
+                        CompletableFuture.completedFuture(""),
+                        (one, other) -> one.thenCombine(other, (first, second) -> first.isEmpty() ? second : first));
+    }
+}

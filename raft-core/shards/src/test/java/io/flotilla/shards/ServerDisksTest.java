@@ -1,0 +1,159 @@
+package io.flotilla.shards;
+
+import static io.flotilla.shards.ShardStage.TIMEOUT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.ClusterClient;
+import io.flotilla.rocksdb.ReadView;
+import io.flotilla.rocksdb.RocksDbStores;
+import io.flotilla.rocksdb.WriteView;
+import io.flotilla.server.ClusterAdmin;
+import io.flotilla.server.ClusterStatus;
+import io.flotilla.server.ServerSettings;
+import io.flotilla.server.StoppedServer;
+import io.flotilla.statemachine.Result;
+import io.flotilla.statemachine.testkit.SmallDisk;
+import io.flotilla.transport.NettyTransport;
+import io.flotilla.transport.NettyTransportConfig;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** One real server with shards in RocksDB. */
+@Tag("long")
+class ServerDisksTest {
+    private static final byte[] KEY = Lists.bytes("order-4711");
+
+    private final Path root;
+    private final Path backup;
+
+    ServerDisksTest(@TempDir Path root) {
+        this.root = root;
+        this.backup = root.resolve("backup");
+    }
+
+    @Test
+    void restoreStagesInTheStateDirectoryAndEverythingIsPrivate() throws IOException {
+        run(settings("old", root), Lists::new, (shards, admin) -> {
+            shards.propose(KEY, KEY, TIMEOUT).join();
+            admin.backup(backup, TIMEOUT, line -> {});
+        });
+        ServerSettings next = settings("new", root);
+        StoppedServer.restore(next, backup, line -> {});
+        assertThat(next.directory().resolve("snapshots")).doesNotExist();
+        assertThat(next.stateDirectory().resolve("imports")).isNotEmptyDirectory();
+        run(
+                next,
+                Lists::new,
+                (shards, admin) -> assertThat(
+                                shards.read(KEY, new byte[0], TIMEOUT).join())
+                        .isEqualTo(KEY));
+        for (Path each : List.of(
+                backup,
+                backup.resolve("group-1000000001.snapshot"),
+                root.resolve("old-state"),
+                next.directory(),
+                next.stateDirectory())) {
+            assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(each)))
+                    .as("%s", each)
+                    .endsWith("------");
+        }
+    }
+
+    @Test
+    void backupAndRestoreRefuseADiskWithoutRoom() throws Exception {
+        try (SmallDisk disk = SmallDisk.mount(root, 1)) {
+            run(settings("old", root), Lists::new, (shards, admin) -> {
+                byte[] value = new byte[600_000];
+                new SplittableRandom(1).nextBytes(value);
+                shards.propose(KEY, value, TIMEOUT).join();
+                shards.propose(KEY, value, TIMEOUT).join();
+                assertThatThrownBy(() -> admin.backup(disk.path().resolve("backup"), TIMEOUT, line -> {}))
+                        .hasMessageContaining("must stay free");
+                shards.startResize(2, TIMEOUT).join();
+                assertThat(shards.status(TIMEOUT).join().problems()).noneMatch(line -> line.contains("backup"));
+                admin.backup(backup, TIMEOUT, line -> {});
+            });
+            ServerSettings next = settings("new", disk.path());
+            assertThatThrownBy(() -> StoppedServer.restore(next, backup, line -> {}))
+                    .hasMessageContaining("not enough disk space");
+            assertThat(next.stateDirectory().resolve("imports")).isEmptyDirectory();
+        }
+    }
+
+    @Test
+    void commandThatThrowsIsNamedToAdministratorsAndIsAppliedOnceByTheFix() throws IOException {
+        CompletableFuture<Boolean> thrown = new CompletableFuture<>();
+        PartitionMachine faulty = new PartitionMachine() {
+            @Override
+            public Result update(PartitionCommand command, WriteView rows) {
+                new Lists().update(command, rows);
+                thrown.complete(true);
+                throw new ArithmeticException("secret");
+            }
+
+            @Override
+            public byte[] lookup(byte[] query, ReadView rows) {
+                return query;
+            }
+        };
+        ServerSettings settings = settings("old", root);
+        run(settings, () -> faulty, (shards, admin) -> {
+            var unused = shards.propose(KEY, KEY, TIMEOUT);
+            thrown.join();
+            ClusterStatus status = Stream.generate(() -> admin.status(TIMEOUT))
+                    .limit(1_000)
+                    .filter(each -> each.problems().toString().contains("secret"))
+                    .findFirst()
+                    .orElseThrow();
+            assertThat(status.problems()).anyMatch(line -> line.contains("key \"order-4711\""));
+            assertThat(status.servers().toString())
+                    .contains("ArithmeticException")
+                    .doesNotContain("order-4711", "secret");
+        });
+        run(
+                settings,
+                Lists::new,
+                (shards, admin) -> assertThat(
+                                shards.read(KEY, new byte[0], TIMEOUT).join())
+                        .isEqualTo(KEY));
+    }
+
+    private ServerSettings settings(String name, Path stateParent) throws IOException {
+        try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return ServerSettings.builder(root.resolve(name))
+                    .deployment(name)
+                    .id("a")
+                    .listenAddress("127.0.0.1:" + probe.getLocalPort())
+                    .stateDirectory(stateParent.resolve(name + "-state"))
+                    .build();
+        }
+    }
+
+    private static void run(
+            ServerSettings settings, Supplier<PartitionMachine> machines, BiConsumer<Shards, ClusterAdmin> test) {
+        try (var stores = new RocksDbStores(settings.stateDirectory(), 16 << 20);
+                var server = ShardServer.builder(settings, new ShardService(stores, machines, 1))
+                        .start();
+                var client = ClusterClient.connect(
+                        settings.deployment(),
+                        List.of(settings.listenAddress()),
+                        NettyTransport.factory(NettyTransportConfig.loopback()))) {
+            server.ready(TIMEOUT).join();
+            test.accept(Shards.of(client), ClusterAdmin.of(client));
+        }
+    }
+}
