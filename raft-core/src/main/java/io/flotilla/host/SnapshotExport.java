@@ -22,7 +22,7 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Map;
+import java.util.Collections;
 
 /** Copies snapshots out of a host's storage. */
 public final class SnapshotExport {
@@ -36,7 +36,8 @@ public final class SnapshotExport {
     /** Copies what {@link #open} returns to a file, which is unchanged after a failure. Blocks. */
     public static SnapshotInfo export(Engine engine, RequestIntake requests, long groupId, Path target) {
         try (OpenSnapshot snapshot = open(engine, requests, groupId)) {
-            DiskSpace.requireAll(Map.of(target, snapshot.info().bytes()));
+            DiskSpace.requireAll(
+                    Collections.singletonMap(target, snapshot.info().bytes()));
             try (NewFile copy = FileSnapshotStorage.newFile(target)) {
                 for (long position = 0; position < snapshot.info().bytes(); position += PART_BYTES) {
                     copy.write(snapshot.read(position, PART_BYTES));
