@@ -15,7 +15,7 @@ elif [ "${1:-}" = --sharded ] && [ $# = 1 ]; then
 elif [ "${1:-}" = --serve ] && [ $# = 2 ]; then
   main=DocumentsServer
 elif [ $# -gt 0 ]; then
-  echo "usage: examples/documents.sh [--sharded | --serve FILE | --benchmark [join] [files] [puts] [groups] [backup] [shards] [resize]]" >&2
+  echo "usage: examples/documents.sh [--sharded | --serve FILE | --benchmark [join] [files] [puts] [groups] [backup] [shards] [resize] [space] [limit]]" >&2
   exit 2
 fi
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"

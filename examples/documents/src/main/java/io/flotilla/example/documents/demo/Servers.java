@@ -66,6 +66,10 @@ public final class Servers implements AutoCloseable {
                         .start());
     }
 
+    public long pid(String id) {
+        return Objects.requireNonNull(running.get(id), id).pid();
+    }
+
     /** Sends SIGKILL and waits for the exit. */
     void kill(String id) {
         ChildJvm.kill(Objects.requireNonNull(running.remove(id), id));
