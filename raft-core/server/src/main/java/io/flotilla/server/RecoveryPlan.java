@@ -20,7 +20,9 @@ public record RecoveryPlan(String cluster, List<String> survivors, List<String> 
         KEEP,
         /** It continues from the newest usable log, and loses the writes that this log lacks. */
         REPAIR,
-        /** An earlier repair has split its history. It continues as repaired, and loses the writes of the other side. */
+        /**
+         * An earlier repair has split its history. It continues as repaired, and loses the writes of the other side.
+         */
         CHOOSE,
         /** No survivor has a usable copy. The group stays unavailable, and its copies are kept. */
         UNRECOVERABLE
