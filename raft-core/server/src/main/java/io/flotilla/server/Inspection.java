@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param format 1
  * @param cluster the text of its {@link ClusterId}; empty if it has none
+ * @param lastRanAs the id under which it last ran, which differs while it has a plan and has not started
  * @param store the incarnation of its log store
  * @param disabled whether a peer has found it rolled back, so that its replicas cannot run
  * @param replicas by group id
@@ -31,6 +33,7 @@ public record Inspection(
         int format,
         String deployment,
         String cluster,
+        String lastRanAs,
         String server,
         long store,
         boolean disabled,
@@ -110,10 +113,15 @@ public record Inspection(
                 .map(log -> describe(host, log, record != null && record.isSuperseded(log.groupId(), log.replicaId())))
                 .toList();
         String cluster = record == null ? "" : Objects.requireNonNullElse(record.cluster(), "");
+        String lastRanAs = Optional.ofNullable(record)
+                .map(ServerRecord::recovery)
+                .map(ServerRecord.Recovery::lastRanAs)
+                .orElse(cluster);
         return new Inspection(
                         FORMAT,
                         settings.deployment(),
                         cluster,
+                        lastRanAs,
                         settings.id(),
                         host.storeIncarnation(),
                         host.isDisabled(),
@@ -137,7 +145,7 @@ public record Inspection(
     }
 
     private Inspection withChecksum(String value) {
-        return new Inspection(format, deployment, cluster, server, store, disabled, replicas, value);
+        return new Inspection(format, deployment, cluster, lastRanAs, server, store, disabled, replicas, value);
     }
 
     private static Replica describe(StoppedHost host, RepairPlan log, boolean superseded) {

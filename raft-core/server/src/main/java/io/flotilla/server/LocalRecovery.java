@@ -63,7 +63,7 @@ record LocalRecovery(NodeHost host, ServerIdentity identity) {
                 record.cluster(),
                 due.size(),
                 discards.size());
-        return record.withRecovery(new Recovery(Map.of(), discards, part.survivors(), part.metadataRepairs()));
+        return record.withRecovery(new Recovery(Map.of(), discards, part.survivors(), part.metadataRepairs(), null));
     }
 
     static boolean isAlone(RepairPlan log) {
@@ -97,7 +97,7 @@ record LocalRecovery(NodeHost host, ServerIdentity identity) {
             }));
         }
         running.forEach(Await::get);
-        store(new Recovery(part.repairs(), rest, part.survivors(), part.metadataRepairs()));
+        store(new Recovery(part.repairs(), rest, part.survivors(), part.metadataRepairs(), null));
     }
 
     /**
@@ -111,7 +111,7 @@ record LocalRecovery(NodeHost host, ServerIdentity identity) {
                     <= part.metadataRepairs()) {
                 extensions.accept(part.survivors());
             }
-            store(new Recovery(part.repairs(), part.discards(), List.of(), part.metadataRepairs()));
+            store(new Recovery(part.repairs(), part.discards(), List.of(), part.metadataRepairs(), null));
         }
     }
 

@@ -36,7 +36,7 @@ final class RecoveryPlanner {
     private static final Comparator<Copy> BY_LOG =
             Comparator.<Copy>comparingLong(copy -> copy.log.lastTerm()).thenComparingLong(copy -> copy.log.lastIndex());
 
-    /** @param missedRecovery whether its server lacks a plan that another survivor has */
+    /** @param missedRecovery whether its server has not run under a plan that another survivor has run under */
     private record Copy(String server, long store, boolean missedRecovery, Replica log) {
         /** Why the group cannot continue from this copy alone; empty if it can. */
         String flaw() {
@@ -71,8 +71,8 @@ final class RecoveryPlanner {
         Set<String> lost = new TreeSet<>();
         for (Inspection each : survivors) {
             boolean missed = survivors.stream()
-                    .anyMatch(other -> !other.cluster().equals(each.cluster())
-                            && !ClusterId.parse(each.cluster()).supersedes(ClusterId.parse(other.cluster())));
+                    .anyMatch(other -> !other.lastRanAs().equals(each.lastRanAs())
+                            && !ClusterId.parse(each.lastRanAs()).supersedes(ClusterId.parse(other.lastRanAs())));
             for (Replica log : each.replicas()) {
                 copies.computeIfAbsent(log.group(), id -> new ArrayList<>())
                         .add(new Copy(each.server(), each.store(), missed, log));
@@ -110,7 +110,11 @@ final class RecoveryPlanner {
         RecoveryPlan.Group metadata = Objects.requireNonNull(groups.get(Placement.METADATA_GROUP));
         int before = new LeaderInfo(metadata.id(), 0, "", metadata.lastTerm()).repairCount();
         return new ServerRecord.Recovery(
-                repairs, discards, plan.survivors(), before + (metadata.step() == Step.REPAIR ? 1 : 0));
+                repairs,
+                discards,
+                plan.survivors(),
+                before + (metadata.step() == Step.REPAIR ? 1 : 0),
+                own.lastRanAs());
     }
 
     private static RecoveryPlan.Group decide(long id, List<Copy> copies) {
@@ -129,7 +133,7 @@ final class RecoveryPlanner {
         Optional<Copy> electable =
                 voting.stream().filter(copy -> canWin(copy, voting)).max(BY_LOG);
         // A superseded copy is kept for the case that the chosen one fails.
-        boolean fallsBack = voting.stream().noneMatch(Copy::isUsable)
+        boolean fallsBack = voting.stream().noneMatch(copy -> copy.isUsable() && canWin(copy, voting))
                 && copies.stream().anyMatch(copy -> copy.log.superseded() && copy.isUsable());
         // An earlier plan may have continued the group elsewhere, so the majority that has missed it proves nothing.
         boolean outdated = voting.stream().allMatch(Copy::missedRecovery)

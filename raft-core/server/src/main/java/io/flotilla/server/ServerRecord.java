@@ -92,9 +92,14 @@ record ServerRecord(
      * @param discards by group: the replicas that stay stopped until their group answers, and are then deleted
      * @param survivors empty once the extensions know them
      * @param metadataRepairs the metadata group's repair count under the plan
+     * @param lastRanAs the cluster id under which the server last ran; null once it has started under this plan
      */
     record Recovery(
-            Map<Long, LogEnd> repairs, Map<Long, LogEnd> discards, List<String> survivors, int metadataRepairs) {
+            Map<Long, LogEnd> repairs,
+            Map<Long, LogEnd> discards,
+            List<String> survivors,
+            int metadataRepairs,
+            @Nullable String lastRanAs) {
         Recovery {
             repairs = new TreeMap<>(repairs);
             discards = new TreeMap<>(discards);

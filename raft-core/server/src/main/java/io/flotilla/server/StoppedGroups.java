@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the groups that have no quorum because their replicas have thrown on one command. No other server could serve
+ * Finds the groups that have no quorum because their replicas have thrown on a command. No other server could serve
  * such a group, and the cure is a rolling restart, so it must neither make a server unready nor keep it from stopping.
  * Thread safe.
  *
@@ -32,7 +32,7 @@ final class StoppedGroups {
     /**
      * The voters of one group.
      *
-     * @param thrown the most that have thrown at the same index
+     * @param thrown those that have thrown, at any index, because a partial fix moves only some of them on
      * @param silent those whose server does not answer
      */
     record Voters(int all, int thrown, int silent) {
@@ -128,18 +128,16 @@ final class StoppedGroups {
     }
 
     static Voters count(long group, List<CompletableFuture<List<CommandFailure>>> answers) {
-        Map<Long, Integer> byIndex = new TreeMap<>();
+        int thrown = 0;
         int silent = 0;
         for (CompletableFuture<List<CommandFailure>> answer : answers) {
             if (answer.isCompletedExceptionally()) {
                 silent++;
-            } else {
-                answer.join().stream()
-                        .filter(each -> each.groupId() == group)
-                        .forEach(each -> byIndex.merge(each.index(), 1, Integer::sum));
+            } else if (answer.join().stream().anyMatch(each -> each.groupId() == group)) {
+                thrown++;
             }
         }
-        return new Voters(answers.size(), byIndex.values().stream().reduce(0, Math::max), silent);
+        return new Voters(answers.size(), thrown, silent);
     }
 
     /** A server of release 0.7 lacks the call, and counts as working. */

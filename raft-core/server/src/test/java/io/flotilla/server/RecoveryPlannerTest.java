@@ -58,6 +58,11 @@ class RecoveryPlannerTest {
 
     @Test
     void supersededCopyReplacesAChosenOneThatHasFailed() {
+        List<Inspection> withLearner = List.of(
+                server("a", CLUSTER, log("a", REPAIRED_TERM, 9, "d")),
+                server("d", CLUSTER, marked(log("d", REPAIRED_TERM, 9, "d"), false, "failed")),
+                server("e", CLUSTER, marked(log("e", 3, 8, "abcde"), true, "")));
+        assertDecision(RecoveryPlanner.plan(withLearner).groups().get(0), Step.REPAIR, "a", "d", "e");
         assertDecision(
                 decide(
                         marked(log("d", REPAIRED_TERM, 9, "d"), false, "failed"),
@@ -79,6 +84,12 @@ class RecoveryPlannerTest {
                 .groups();
         assertThat(groups.get(0).note()).contains("d has missed a recovery");
         assertThat(groups).extracting(RecoveryPlan.Group::step).startsWith(Step.REPAIR, Step.KEEP);
+
+        Inspection stale = server("d", CLUSTER, log("d", 3, 9, "d"));
+        Inspection unstarted = new Inspection(
+                        1, "orders", CLUSTER + "-2-" + CLUSTER, CLUSTER, "d", 5, false, stale.replicas(), "")
+                .sealed();
+        assertThat(RecoveryPlanner.plan(List.of(unstarted, recovered)).groups()).isEqualTo(groups);
     }
 
     @Test
@@ -101,8 +112,11 @@ class RecoveryPlannerTest {
         assertRefused("files of one cluster", d, server("e", "f".repeat(16), log("e", 3, 9, "ade")));
         assertRefused("has no cluster id", d, server("e", "", log("e", 3, 9, "ade")));
         assertRefused("2 conflicting groups", d, server("e", CLUSTER, replica(1, "e", 3, 9, "", 8, "ade")));
-        assertRefused("is disabled", new Inspection(1, "orders", CLUSTER, "d", 5, true, d.replicas(), "").sealed());
-        assertRefused("restore a backup", new Inspection(1, "orders", CLUSTER, "d", 5, false, List.of(), "").sealed());
+        assertRefused(
+                "is disabled", new Inspection(1, "orders", CLUSTER, CLUSTER, "d", 5, true, d.replicas(), "").sealed());
+        assertRefused(
+                "restore a backup",
+                new Inspection(1, "orders", CLUSTER, CLUSTER, "d", 5, false, List.of(), "").sealed());
     }
 
     @Test
@@ -147,7 +161,7 @@ class RecoveryPlannerTest {
                 log,
                 replica(ClusterServer.SERVER_GROUP, id, 2, 5, "", 7, "abcde"),
                 replica(Placement.METADATA_GROUP, id, 2, 5, "", 7, "abcde"));
-        return new Inspection(1, "orders", cluster, id, 5, false, all, "").sealed();
+        return new Inspection(1, "orders", cluster, cluster, id, 5, false, all, "").sealed();
     }
 
     private static Inspection.Replica log(String server, long term, long index, String... quorums) {

@@ -32,7 +32,7 @@ class ServerFormatsTest {
         String id = "0123456789abcdef";
         var stores = new ServerRecord.BootstrapStores(Map.of("a", 5L), 2);
         var recovery =
-                new ServerRecord.Recovery(Map.of(1L, new ServerRecord.LogEnd(2, 3, 4)), Map.of(), List.of("a"), 1);
+                new ServerRecord.Recovery(Map.of(1L, new ServerRecord.LogEnd(2, 3, 4)), Map.of(), List.of("a"), 1, id);
         var restore = new ServerRecord.Restore("b1", List.of("a"), 2, List.of(), "state", 5L);
         assertPinned(
                 new ServerRecord(2, "d", "a", ServerRecord.Origin.RESTORED, true, restore, id, stores, recovery), """
@@ -40,7 +40,7 @@ class ServerFormatsTest {
                 "members":["a"],"requiredVersion":2,"destroyedGroups":[],"stateDirectory":"state","store":5},\
                 "cluster":"0123456789abcdef","bootstrapStores":{"byServer":{"a":5},"requiredVersion":2},\
                 "recovery":{"repairs":{"1":{"replicaId":2,"term":3,"index":4}},"discards":{},"survivors":["a"],\
-                "metadataRepairs":1}}""");
+                "metadataRepairs":1,"lastRanAs":"0123456789abcdef"}}""");
         assertPinned(new ServiceState(4, true, "", 2, List.of(), id, 3L), """
                 {"firstGroups":4,"complete":true,"backupId":"","requiredVersion":2,"removed":[],\
                 "cluster":"0123456789abcdef","removedVersion":3}""");

@@ -17,12 +17,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 class StoppedGroupsTest {
     @Test
-    void groupIsStoppedOnlyIfFailuresAtOneIndexLeaveNoMajority() {
+    void groupIsStoppedOnlyIfFailuresLeaveNoMajority() {
         CompletableFuture<List<CommandFailure>> works = completedFuture(List.of());
         CompletableFuture<List<CommandFailure>> silent = CompletableFuture.failedFuture(new IllegalStateException());
         assertThat(StoppedGroups.count(1, List.of(threw(7), threw(7), works)).surelyLackQuorum())
                 .isTrue();
         assertThat(StoppedGroups.count(1, List.of(threw(7), threw(8), works)).lackQuorum())
+                .isTrue();
+        assertThat(StoppedGroups.count(1, List.of(threw(7), works, works)).lackQuorum())
                 .isFalse();
         assertThat(StoppedGroups.count(2, List.of(threw(7), silent, silent)).lackQuorum())
                 .isFalse();

@@ -3,6 +3,7 @@ package io.flotilla.shards;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupCaller;
 import io.flotilla.Outcome;
+import io.flotilla.config.Limits;
 import io.flotilla.statemachine.Result;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -61,7 +62,8 @@ final class Router {
     CompletableFuture<Result> send(long hash, byte[] request, boolean command, long timeoutMs) {
         Call call = new Call(hash, request, command, scheduler.nowMs() + timeoutMs);
         long group = routes.trustedOwner(hash);
-        if (ShardIds.isShard(group) && !isSearching(hash)) {
+        // A large request has a single attempt, which no outdated route may use up. So its owner is asked first.
+        if (ShardIds.isShard(group) && request.length <= Limits.MAX_PAYLOAD_BYTES && !isSearching(hash)) {
             call.send(group);
         } else {
             call.await(routes.likelyOwner(hash), null);

@@ -1,5 +1,6 @@
 package io.flotilla.shards;
 
+import io.flotilla.FlotillaException;
 import io.flotilla.GroupCaller;
 import io.flotilla.shards.ShardState.Role;
 import java.time.Duration;
@@ -16,12 +17,15 @@ final class Routes {
     static final long LATE_MS = 1_000;
 
     private static final long READ_MS = 3_000;
+    private static final long MAX_READ_MS = 16 * READ_MS;
 
     private final ShardScheduler scheduler;
     private final ShardCalls calls;
     /** The reads of states in flight, by group, which all waiting requests share. Guarded by {@code this}. */
     private final Map<Long, CompletableFuture<Hint>> reads = new HashMap<>();
 
+    /** By group: the timeout of its next read. It doubles after a timeout, because a read waits behind commands. */
+    private final Map<Long, Long> readMs = new ConcurrentHashMap<>();
     /** The last known repair count of each group. */
     private final Map<Long, Integer> repairs = new ConcurrentHashMap<>();
 
@@ -98,10 +102,18 @@ final class Routes {
                 return running;
             }
         }
+        long timeoutMs = readMs.getOrDefault(group, READ_MS);
         CompletableFuture<Hint> read = group == Shards.MAP_GROUP
                 ? calls.map().thenApply(this::onMap)
-                : calls.state(group).thenApply(state -> learn(group, state));
+                : new ShardCalls(calls.caller(), Duration.ofMillis(timeoutMs))
+                        .state(group)
+                        .thenApply(state -> learn(group, state));
         var unused = read.whenComplete((hint, failure) -> {
+            if (failure != null && ShardCalls.cause(failure) instanceof FlotillaException.DeadlineExceeded) {
+                readMs.put(group, Math.min(MAX_READ_MS, 2 * timeoutMs));
+            } else {
+                readMs.remove(group);
+            }
             synchronized (this) {
                 reads.remove(group);
             }
