@@ -129,7 +129,7 @@ public final class StoppedHost implements AutoCloseable {
     }
 
     /**
-     * Checks that the disks have room to import all these exports, and to unpack the largest. If the state directory
+     * Checks that the disks have room to import all these exports, and to unpack them. If the state directory
      * has a directory {@code imports}, on-disk states wait there for their first start, and not on the log's disk.
      *
      * @throws FlotillaException.SnapshotFailed with the missing space

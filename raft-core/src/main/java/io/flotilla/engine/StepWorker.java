@@ -52,6 +52,8 @@ public final class StepWorker implements EngineAgent {
     private final WorkerParts parts;
     private final Inbox inbox;
     private final Timers timers;
+    private long iterationNs = Long.MIN_VALUE;
+    private volatile long dueNs = Long.MAX_VALUE;
     private final ActiveReplicas groups;
     private final FrameDelivery frames;
     private final EventDelivery events;
@@ -127,6 +129,8 @@ public final class StepWorker implements EngineAgent {
 
     private int runIteration() {
         long nowNs = parts.context.clock().nanoTime();
+        iterationNs = nowNs;
+        dueNs = nowNs;
         timers.beginIteration(nowNs);
         parts.outbound.beginIteration();
         parts.admission.beginIteration(groups.awakeCount() + groups.suspendedCount());
@@ -223,7 +227,14 @@ public final class StepWorker implements EngineAgent {
 
     @Override
     public long nextDeadlineNs() {
-        return periodic.nextDeadlineNs();
+        long deadlineNs = periodic.nextDeadlineNs();
+        dueNs = Math.max(deadlineNs, iterationNs);
+        return deadlineNs;
+    }
+
+    /** Whether the current iteration began before that time, or the next one was due by then. Thread safe. */
+    boolean isOverdueSince(long timeNs) {
+        return dueNs < timeNs;
     }
 
     @Override

@@ -155,4 +155,14 @@ public final class StepWorkers {
         var unused = durable.thenRun(whenDurable);
         get(0).submit(new Control.Save(write, durable));
     }
+
+    /** Whether a worker that has not ended has been due to run since that time. */
+    public boolean isAnyOverdueSince(long timeNs) {
+        for (int i = 0; i < count(); i++) {
+            if (get(i).isOverdueSince(timeNs) && !get(i).hasEnded()) {
+                return true;
+            }
+        }
+        return false;
+    }
 }

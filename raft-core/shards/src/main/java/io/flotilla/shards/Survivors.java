@@ -61,7 +61,7 @@ record Survivors(int repairs, List<String> hostIds) {
         for (String id : hostIds) {
             if (!census.upHosts().contains(id)) {
                 throw ShardCalls.waiting("survivor " + id + " is down, or is not in the cluster's configuration;"
-                        + " start it, or name the survivors again");
+                        + " start it, or name the survivors again with flotilla shards --survivors");
             }
         }
     }

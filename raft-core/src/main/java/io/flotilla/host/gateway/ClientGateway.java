@@ -75,6 +75,16 @@ public final class ClientGateway {
         return AnnouncedCluster.of(host.config().clusterGuard());
     }
 
+    /**
+     * A step worker that hangs leaves its last state published, so the host would claim to lead groups that it has
+     * lost. The gateway then falls silent, as it does if the workers share the network's thread, and clients move on.
+     */
+    boolean isEngineStalled() {
+        return host.engine()
+                .workers()
+                .isAnyOverdueSince(nowNs() - host.requests().timings().responseTimeoutNs());
+    }
+
     long nowNs() {
         return host.requests().nowNs();
     }

@@ -65,6 +65,9 @@ final class GatewayConnection implements ClientChannel.Listener {
     private @Nullable AnnouncedCluster announced;
 
     private @Nullable LargeRequest large;
+    /** Whether the last turn has found the engine stalled. */
+    private boolean postponed;
+
     private long sentNs;
     /** The time since bytes last arrived. */
     private long silentNs;
@@ -188,6 +191,9 @@ final class GatewayConnection implements ClientChannel.Listener {
 
     /** Checks the timeouts. */
     void sweep(long passedNs) {
+        if (postponed) {
+            schedule();
+        }
         silentNs += passedNs;
         unreadNs = channel.isWritable() ? 0 : unreadNs + passedNs;
         if (large != null && (large.waitedNs += passedNs) > ClientProtocol.IDLE_TIMEOUT_NS) {
@@ -214,7 +220,8 @@ final class GatewayConnection implements ClientChannel.Listener {
             dropLarge();
             return;
         }
-        if (!channel.isWritable()) {
+        postponed = gateway.isEngineStalled();
+        if (postponed || !channel.isWritable()) {
             return;
         }
         byte[] frame = responses.isBacklogged() ? null : takeFrame();

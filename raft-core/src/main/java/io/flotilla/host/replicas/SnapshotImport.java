@@ -89,7 +89,10 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
         }
     }
 
-    /** Throws unless the disks hold a copy of each file, and the largest on-disk state once more. Blocks. */
+    /**
+     * Throws unless the disks hold a copy of each file, and each on-disk state once more, because many are unpacked at
+     * once. Blocks.
+     */
     public static void requireRoom(Collection<Path> files, FileSnapshotStorage storage, @Nullable Path stateDirectory) {
         Map<Path, Long> needed = new TreeMap<>();
         long unpackedBytes = 0;
@@ -97,7 +100,7 @@ public record SnapshotImport(GroupRecord group, SnapshotRecord snapshot, long te
             try (StoredFile source = FileSnapshotStorage.openFile(file)) {
                 int kind = new SnapshotReader(source).header().kindCode();
                 needed.merge(storage.forImport(kind).directory(), source.length(), Long::sum);
-                unpackedBytes = Math.max(unpackedBytes, kind == StateMachineKind.ON_DISK.code() ? source.length() : 0);
+                unpackedBytes += kind == StateMachineKind.ON_DISK.code() ? source.length() : 0;
             } catch (IOException e) {
                 throw unreadableError(file, e);
             }

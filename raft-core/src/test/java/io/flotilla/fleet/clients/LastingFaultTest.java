@@ -65,6 +65,20 @@ class LastingFaultTest {
                 .isSorted();
     }
 
+    @Test
+    void clientLeavesAServerWhoseStepWorkersHang() {
+        ClusterClient client = service.start("h1:1").client();
+        var subscriber = subscribe(client);
+        stage.hang("h1", "step-0", "step-1", "step-2", "step-3");
+        awaitAnotherLeader();
+        var write = client.sessions().propose(1, COMMAND, Fleet.MEDIUM);
+        stage.runFor(5_000);
+        assertThat(write).isCompleted();
+        assertThat(subscriber.items)
+                .extracting(LogEntry::index)
+                .contains(write.join().index());
+    }
+
     /** The client can never reach the leader. h2 is a follower, and h4 has no replica. */
     @ParameterizedTest
     @CsvSource({"FULL_DISK,h2", "HUNG_DISK,h2", "CUT_OFF,h2", "THROWS,h2", "HANGS,h2", "CUT_OFF,h4"})
