@@ -50,6 +50,9 @@ final class StoppedGroups {
     /** A group stays until its local replica serves, so that the last servers of a rolling restart stay ready. */
     private final Set<Long> excused = ConcurrentHashMap.newKeySet();
 
+    /** The excused groups that surely had no quorum. The others are checked again: silent voters may return. */
+    private final Set<Long> confirmed = ConcurrentHashMap.newKeySet();
+
     StoppedGroups(ServerParts server) {
         this.server = server;
     }
@@ -64,10 +67,16 @@ final class StoppedGroups {
         try {
             Set<Long> unready = new TreeSet<>(server.host().health().unreadyGroups());
             excused.retainAll(unready);
-            unready.removeAll(excused);
+            confirmed.retainAll(unready);
+            unready.removeAll(confirmed);
             Await.get(poll(unready)).forEach((group, voters) -> {
                 if (voters.lackQuorum()) {
                     excused.add(group);
+                } else {
+                    excused.remove(group);
+                }
+                if (voters.surelyLackQuorum()) {
+                    confirmed.add(group);
                 }
             });
         } catch (RuntimeException e) {

@@ -252,10 +252,8 @@ final class Database implements AutoCloseable {
                     reclaimer.run();
                 }
             }
-        } catch (
-                RocksDBException
-                        e) { // it was cancelled, or RocksDB reports the failure to the next write, as for its own
-                             // compactions
+        } catch (RocksDBException e) {
+            // It was cancelled, or RocksDB reports the failure to the next write.
         } finally {
             inUse.readLock().unlock();
         }
