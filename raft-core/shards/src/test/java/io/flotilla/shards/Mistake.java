@@ -29,7 +29,7 @@ enum Mistake {
     /** A group rejects some commands after it has applied them. */
     REJECTS_APPLIED("nothing that was refused is applied", 1),
     /** A backup counts although the shards have changed. */
-    BACKUP_IS_NOT_CHECKED("a backup", 2),
+    BACKUP_IS_NOT_CHECKED("a backup", 1),
     /** A source still owns what it has given. */
     GIVE_KEEPS_OWNERSHIP("one owner", 1),
     /** A repaired group keeps the hashes that another has won. */
@@ -45,7 +45,7 @@ enum Mistake {
     /** A source keeps a row in the range that it has dropped. */
     DROP_LEAVES_A_ROW("are its own", 2),
     /** A client never sees a newer map than its first. */
-    KEEPS_FIRST_MAP(LastingFault.INVARIANT, 1);
+    KEEPS_FIRST_MAP(LastingFault.INVARIANT, 2);
 
     /** A part of the message of the check that must fail. */
     final String invariant;
