@@ -30,7 +30,7 @@ public record OfflineRecords(StoredHost host) {
     public Optional<String> failure(long groupId) {
         long replicaId = host.groupRecord(groupId).replicaId();
         return Stream.of(RecordKeys.quarantineKey(groupId), RecordKeys.damageKey(groupId))
-                .filter(host.records::containsKey)
+                .filter(key -> host.records.containsKey(key))
                 .map(key -> host.record(key, StoredRecord.QuarantineRecord.class))
                 .filter(mark -> mark.replicaId() == replicaId)
                 .map(StoredRecord.QuarantineRecord::reason)
