@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * prints it. Immutable.
  *
  * @param format 1
- * @param cluster the text of its {@link ClusterId}; empty if it has none
+ * @param cluster the text of its {@code ClusterId}; empty if it has none
  * @param lastRanAs the id under which it last ran, which differs while it has a plan and has not started
  * @param store the incarnation of its log store
  * @param disabled whether a peer has found it rolled back, so that its replicas cannot run
