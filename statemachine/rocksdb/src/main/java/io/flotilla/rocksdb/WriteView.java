@@ -38,4 +38,26 @@ public interface WriteView extends ReadView {
      * @since 0.8
      */
     default void reclaim(byte[] from, byte @Nullable [] to) {}
+
+    /**
+     * Sets the point to which {@link #rollbackToSavepoint} returns. There is one savepoint. Each command and each timer
+     * call starts with it before its first write.
+     *
+     * @throws UnsupportedOperationException if this view cannot undo writes
+     * @since 0.8
+     */
+    default void setSavepoint() {
+        throw new UnsupportedOperationException(getClass().getName() + " cannot undo writes");
+    }
+
+    /**
+     * Undoes the puts and deletes since the savepoint, which stays in place. Earlier commands keep their writes.
+     *
+     * @throws UnsupportedOperationException if this view cannot undo writes
+     * @throws java.io.UncheckedIOException if the storage has failed in this view, even if the caller has caught that
+     * @since 0.8
+     */
+    default void rollbackToSavepoint() {
+        throw new UnsupportedOperationException(getClass().getName() + " cannot undo writes");
+    }
 }
