@@ -72,11 +72,6 @@ final class ShardMachine implements RocksDbStateMachine, LeaderAware {
     }
 
     @Override
-    public byte[] hotKey() {
-        return RowKeys.state();
-    }
-
-    @Override
     public void onLeaderStart(long term) {
         task.start();
         registration.start();

@@ -54,15 +54,9 @@ record ObservedMachine(
     }
 
     private void showHotKey(ReadView store) {
-        byte[] key = hotKey();
-        if (key != null) {
-            onHotKey.accept(key, store);
+        if (machine instanceof ShardMachine) {
+            onHotKey.accept(RowKeys.state(), store);
         }
-    }
-
-    @Override
-    public byte @Nullable [] hotKey() {
-        return machine.hotKey();
     }
 
     @Override

@@ -1,104 +1,63 @@
 package io.flotilla.rocksdb;
 
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.ReadOptions;
-import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.RocksIterator;
-import org.rocksdb.WriteBatchWithIndex;
-import org.rocksdb.WriteOptions;
 
-/** The writes of one batch of commands, on top of the stored state. A database has one at a time. */
+/** The writes of one batch of commands, on top of the committed state. A database has one at a time. */
 final class BatchView extends View implements WriteView {
-    private final WriteBatchWithIndex writes = new WriteBatchWithIndex(true);
-    private final RocksDB db;
-    private final Garbage garbage;
-    // These reach the garbage with the commit, or a compaction could run before their deletes.
     private final List<Garbage.Span> deleted = new ArrayList<>();
     private final List<Garbage.Span> requested = new ArrayList<>();
-    private long writeCount;
-    private long writtenBytes;
+    private ChangedRows changed;
     private boolean committed;
 
-    BatchView(RocksDB db, Path directory, EmptyStarts emptyStarts, HotKey hotKey, Garbage garbage) {
-        super(directory, emptyStarts, hotKey, db.getLatestSequenceNumber() + 1);
-        this.db = db;
-        this.garbage = garbage;
+    // The savepoint.
+    private ChangedRows savedRows;
+    private int savedDeletes;
+    private int savedRequests;
+
+    /** @param state from {@link RowCache#retain} */
+    BatchView(RowCache cache, RowCache.State state) {
+        super(cache, state.stored(), state.version() + 1);
+        this.changed = state.changed();
+        this.savedRows = changed;
     }
 
     @Override
-    byte @Nullable [] read(byte[] storedKey) throws RocksDBException {
-        return writes.getFromBatchAndDB(db, reads, storedKey);
-    }
-
-    @Override
-    RocksIterator newIterator(ReadOptions options) {
-        return writes.newIteratorWithBase(db.getDefaultColumnFamily(), db.newIterator(options), options);
-    }
-
-    @Override
-    long writeCount() {
-        return writeCount;
-    }
-
-    /** The size of the written keys and values. */
-    long writtenBytes() {
-        return writtenBytes;
+    ChangedRows changed() {
+        return changed;
     }
 
     @Override
     public void put(byte[] key, byte[] value) {
         requireUsable();
         Objects.requireNonNull(value, "value");
-        byte[] stored = Keys.stored(key);
-        emptyStarts.beforePut(stored, version);
-        writeCount++;
-        writtenBytes += (long) key.length + value.length;
-        try {
-            writes.put(stored, value);
-            hotKey.afterWrite(key, value, version);
-        } catch (RocksDBException e) {
-            throw fail(e);
-        }
+        byte[] storedKey = Keys.stored(key);
+        cache.emptyStarts.beforePut(storedKey, version);
+        changed = changed.with(storedKey, value.clone());
     }
 
     @Override
     public void delete(byte[] key) {
         requireUsable();
-        int weight = garbage.nextWeight();
-        if (weight > 0) {
-            byte[] stored = Keys.stored(key);
-            long bytes = weight * sizeOf(stored);
-            if (bytes > 0) {
-                deleted.add(new Garbage.Span(stored, stored, bytes));
-            }
+        byte[] storedKey = Keys.stored(key);
+        int weight = cache.garbage.nextWeight();
+        long bytes = weight == 0 ? 0 : weight * sizeOf(storedKey);
+        if (bytes > 0) {
+            deleted.add(new Garbage.Span(storedKey, storedKey, bytes));
         }
-        remove(key);
+        changed = changed.with(storedKey, null);
     }
 
     /** A delete needs no read, so one that fails must not fail the batch. */
     private long sizeOf(byte[] storedKey) {
         try {
-            int length = db.get(reads, storedKey, new byte[0]);
+            int length = stored.db.get(stored.reads, storedKey, new byte[0]);
             return length < 0 ? 0 : (long) storedKey.length + length;
         } catch (RocksDBException e) {
             return 0;
-        }
-    }
-
-    private void remove(byte[] key) {
-        byte[] stored = Keys.stored(key);
-        writeCount++;
-        writtenBytes += key.length;
-        try {
-            writes.delete(stored);
-            hotKey.afterWrite(key, null, version);
-        } catch (RocksDBException e) {
-            throw fail(e);
         }
     }
 
@@ -107,11 +66,11 @@ final class BatchView extends View implements WriteView {
         long[] bytes = {0};
         List<byte[]> keys = collect(from, to, limit, (key, cursor) -> {
             bytes[0] += (long) key.length + cursor.valueLength();
-            return Keys.fromStored(key);
+            return key;
         });
-        keys.forEach(this::remove);
+        keys.forEach(key -> changed = changed.with(key, null));
         if (!keys.isEmpty()) {
-            deleted.add(new Garbage.Span(Keys.stored(keys.get(0)), Keys.stored(keys.get(keys.size() - 1)), bytes[0]));
+            deleted.add(new Garbage.Span(keys.get(0), keys.get(keys.size() - 1), bytes[0]));
         }
         return keys.size();
     }
@@ -125,27 +84,38 @@ final class BatchView extends View implements WriteView {
         }
     }
 
-    /** Stores the writes and {@code progress} atomically. */
-    void commit(WriteOptions options, LastApplied progress) {
+    @Override
+    public void setSavepoint() {
         requireUsable();
-        try {
-            progress.addTo(writes);
-            db.write(options, writes);
-            committed = true;
-            deleted.forEach(garbage::add);
-            requested.forEach(garbage::request);
-        } catch (RocksDBException e) {
-            throw fail(e);
+        savedRows = changed;
+        savedDeletes = deleted.size();
+        savedRequests = requested.size();
+    }
+
+    @Override
+    public void rollbackToSavepoint() {
+        requireUsable();
+        if (!changed.equals(savedRows)) {
+            cache.emptyStarts.forget(version);
+            changed = savedRows;
         }
+        deleted.subList(savedDeletes, deleted.size()).clear();
+        requested.subList(savedRequests, requested.size()).clear();
+    }
+
+    /** Makes the writes and {@code progress} visible atomically. The view cannot be used afterwards. */
+    void commit(LastApplied progress) {
+        requireUsable();
+        super.release(); // a flush after the write-back would keep the replaced values for this snapshot
+        cache.commit(changed, progress, deleted, requested);
+        committed = true;
     }
 
     @Override
     void release() {
         if (!committed) {
-            emptyStarts.clear();
-            hotKey.forget();
+            cache.emptyStarts.forget(version);
         }
         super.release();
-        writes.close();
     }
 }

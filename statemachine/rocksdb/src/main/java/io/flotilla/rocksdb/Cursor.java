@@ -1,91 +1,150 @@
 package io.flotilla.rocksdb;
 
+import io.flotilla.rocksdb.ChangedRows.Row;
 import java.util.Arrays;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.RocksIterator;
-import org.rocksdb.Slice;
+import org.rocksdb.Status;
 
 /**
- * An iterator over the stored keys of a view in {@code [low, high)}, which must not be an empty interval. RocksDB knows
- * the bounds, so it passes no deleted keys outside them. Each move returns the key that it reaches, or null at the end.
+ * Moves in one direction over the stored keys of a view in {@code [low, high)}. It merges the changed rows, as they are
+ * at each move, with RocksDB's snapshot.
  */
 final class Cursor implements AutoCloseable {
     static final long UNLIMITED = 0;
 
+    /** RocksDB passes this many deleted keys, before the cursor checks whether a changed row comes first anyway. */
+    private static final long LOOK_AHEAD_KEYS = 256;
+
     private final View view;
-    private final Slice low;
-    private final Slice high;
-    private final ReadOptions options;
-    private final RocksIterator iterator;
-    /** The view's count at the last move. A write invalidates the position in a batch, so the next move seeks. */
-    private long writeCount;
+    private final boolean ascending;
+    private final long maxSkipped;
+    // The range that is left.
+    private byte[] low;
+    private byte[] high;
+
+    /** The first changed row in that range, if {@link #searched} is still the view's map. */
+    private @Nullable Row nextRow;
+
+    private @Nullable ChangedRows searched;
+    private @Nullable StoredCursor stored;
+    /** Whether {@link #stored} ends at a changed row, and so serves only one move. */
+    private boolean shortened;
+    /** Null if the position is that of {@link #stored}. */
+    private byte @Nullable [] changedValue;
 
     /** @param maxSkipped a move that passes more deleted keys fails with the code {@code Incomplete} */
-    Cursor(View view, byte[] low, byte[] high, long maxSkipped) {
+    Cursor(View view, byte[] low, byte[] high, boolean ascending, long maxSkipped) {
         this.view = view;
-        this.low = new Slice(low);
-        this.high = new Slice(high);
-        this.options = new ReadOptions(view.reads)
-                .setTotalOrderSeek(true) // otherwise a prefix extractor hides keys
-                .setIterateLowerBound(this.low)
-                .setIterateUpperBound(this.high)
-                .setMaxSkippableInternalKeys(maxSkipped);
-        this.iterator = view.newIterator(options);
+        this.low = low;
+        this.high = high;
+        this.ascending = ascending;
+        this.maxSkipped = maxSkipped;
     }
 
-    byte @Nullable [] firstFrom(byte[] key) throws RocksDBException {
-        iterator.seek(key);
-        return position();
-    }
-
-    byte @Nullable [] next(byte[] current) throws RocksDBException {
-        if (writeCount != view.writeCount()) {
-            return firstFrom(Keys.after(current));
+    /** Returns the next key, which the caller must not modify; null at the end. */
+    byte @Nullable [] next() throws RocksDBException {
+        if (shortened) {
+            close();
         }
-        iterator.next();
-        return position();
-    }
-
-    byte @Nullable [] last() throws RocksDBException {
-        iterator.seekToLast();
-        return position();
-    }
-
-    byte @Nullable [] previous(byte[] current) throws RocksDBException {
-        if (writeCount != view.writeCount()) {
-            iterator.seekForPrev(current);
-            byte[] found = position();
-            if (!Arrays.equals(found, current)) {
-                return found;
+        for (long skipped = 0; Keys.isBefore(low, high); skipped++) {
+            if (maxSkipped != UNLIMITED && skipped > maxSkipped) {
+                throw new RocksDBException(new Status(Status.Code.Incomplete, Status.SubCode.None, null));
+            }
+            Row row = nextRow();
+            // No stored key can precede a row at the very start, as the head of a queue is.
+            byte[] key = row != null && ascending && Arrays.equals(row.key, low) ? null : nextStored(row != null);
+            if (key != null
+                    && (row == null || (ascending ? Keys.isBefore(key, row.key) : Keys.isBefore(row.key, key)))) {
+                changedValue = null;
+                return pass(key);
+            }
+            if (row == null) {
+                break;
+            }
+            searched = null;
+            pass(row.key);
+            if (row.value != null) {
+                changedValue = row.value;
+                return row.key;
             }
         }
-        iterator.prev();
-        return position();
+        return null;
     }
 
-    /** Call only after a move has returned a key, and before the next write. */
+    private byte[] pass(byte[] key) {
+        if (ascending) {
+            low = Keys.after(key);
+        } else {
+            high = key;
+        }
+        return key;
+    }
+
+    private @Nullable Row nextRow() {
+        ChangedRows changed = view.changed();
+        if (!changed.equals(searched)) {
+            searched = changed;
+            nextRow = ascending ? changed.first(low, high) : changed.last(low, high);
+        }
+        return nextRow;
+    }
+
+    /** The first key of the snapshot in the range. It may be null if a changed row that exists comes before it. */
+    private byte @Nullable [] nextStored(boolean rowsAhead) throws RocksDBException {
+        if (stored == null) {
+            long limit = maxSkipped == UNLIMITED && rowsAhead ? LOOK_AHEAD_KEYS : maxSkipped;
+            stored = new StoredCursor(view.stored, low, high, ascending, limit);
+        }
+        try {
+            return stored.firstIn(low, high);
+        } catch (RocksDBException e) {
+            if (maxSkipped != UNLIMITED || !Failures.hasCode(e, Status.Code.Incomplete)) {
+                throw e;
+            }
+        }
+        close();
+        byte[] end = nextPut();
+        shortened = end != null;
+        stored = new StoredCursor(
+                view.stored,
+                end != null && !ascending ? end : low,
+                end != null && ascending ? Keys.after(end) : high,
+                ascending,
+                UNLIMITED);
+        return stored.firstIn(low, high);
+    }
+
+    private byte @Nullable [] nextPut() {
+        ChangedRows changed = view.changed();
+        Row row = nextRow();
+        while (row != null && row.value == null) {
+            row = ascending ? changed.first(Keys.after(row.key), high) : changed.last(low, row.key);
+        }
+        return row == null ? null : row.key;
+    }
+
+    /** Returns a copy. Call only after a move has returned a key. */
     byte[] value() {
-        return iterator.value();
+        return changedValue != null
+                ? changedValue.clone()
+                : Objects.requireNonNull(stored).value();
     }
 
     /** As {@link #value}, without the copy. */
     int valueLength() {
-        return iterator.value(new byte[0]);
-    }
-
-    private byte @Nullable [] position() throws RocksDBException {
-        writeCount = view.writeCount();
-        iterator.status();
-        return iterator.isValid() ? iterator.key() : null;
+        return changedValue != null
+                ? changedValue.length
+                : Objects.requireNonNull(stored).valueLength();
     }
 
     @Override
     public void close() {
-        iterator.close();
-        options.close();
-        low.close();
-        high.close();
+        if (stored != null) {
+            stored.close();
+        }
+        stored = null;
+        shortened = false;
     }
 }

@@ -13,19 +13,19 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.LongConsumer;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.WriteOptions;
 
 /**
  * One replica's RocksDB. It holds the {@link LastApplied} and the application's {@link Keys}. Its methods throw
  * RocksDB's errors as {@link Failures} translates them.
  *
- * <p>Writes go to RocksDB's WAL, and {@link #sync} syncs that. The engine syncs every few seconds, so a flush for each
- * sync would fill level 0 with tiny files.
+ * <p>Writes go through the {@link RowCache} to RocksDB's WAL, and {@link #sync} syncs that. The engine syncs every few
+ * seconds, so a flush for each sync would fill level 0 with tiny files.
  */
 final class Database implements AutoCloseable {
     /** The memory of the memtable that accepts writes, and that of all unflushed ones. */
@@ -34,10 +34,8 @@ final class Database implements AutoCloseable {
     private final Options options;
     private final Path directory;
     private final RocksDB db;
-    private final WriteOptions unsynced;
     private final WalSequence walSequence;
-    private final EmptyStarts emptyStarts = new EmptyStarts();
-    private final HotKey hotKey = new HotKey();
+    private final RowCache rows;
     private final Reclaimer reclaimer;
     private final Object reclaiming = new Object();
     private final List<String> warnings;
@@ -58,7 +56,7 @@ final class Database implements AutoCloseable {
     private volatile boolean damaged;
 
     /** Takes over {@code options}, even if it throws. */
-    Database(CheckedOptions options, Path directory) throws IOException {
+    Database(CheckedOptions options, RowBudget budget, Path directory) throws IOException {
         this.options = options;
         this.directory = directory;
         try {
@@ -70,8 +68,8 @@ final class Database implements AutoCloseable {
             options.close();
             throw e;
         }
-        this.unsynced = new WriteOptions();
         this.reclaimer = new Reclaimer(db, directory.toFile()::getUsableSpace);
+        this.rows = new RowCache(db, directory, budget, reclaimer.garbage);
         // RocksDB applies the same minimum and the same default.
         this.fullMemtableBytes = Math.max(64 << 10, options.writeBufferSize());
         this.arenaBlockBytes =
@@ -108,22 +106,21 @@ final class Database implements AutoCloseable {
         }
     }
 
-    /** See {@link RocksDbStateMachine#hotKey}. Call it before the first batch. */
-    void keepOnHeap(byte[] key) {
-        try {
-            hotKey.start(key, db.get(Keys.stored(key)));
-        } catch (RocksDBException e) {
-            // The key stays an ordinary one, and the first view that reads it reports the failure.
-        }
+    /** See {@link RowCache#afterEachWrite}. */
+    void afterEachWrite(LongConsumer listener) {
+        rows.afterEachWrite(bytes -> {
+            unflushable = false;
+            listener.accept(bytes);
+        });
     }
 
     SnapshotView newSnapshot() {
-        return new SnapshotView(db, db.getSnapshot(), directory, emptyStarts, hotKey);
+        return new SnapshotView(rows, rows.retain());
     }
 
     /** A hash of the current state. It can be computed once, and only while the database is open. */
     StateHash newHash() {
-        SnapshotView view = newSnapshot();
+        SnapshotView view = new SnapshotView(rows, rows.retainWritten());
         hashViews.add(view);
         return stop -> {
             inUse.readLock().lock();
@@ -161,16 +158,11 @@ final class Database implements AutoCloseable {
     }
 
     BatchView newBatch() {
-        return new BatchView(db, directory, emptyStarts, hotKey, reclaimer.garbage);
-    }
-
-    /** Stores a batch's writes and its progress atomically. */
-    void commit(BatchView batch, LastApplied progress) {
-        batch.commit(unsynced, progress);
-        unflushable = false;
+        return new BatchView(rows, rows.retain());
     }
 
     void sync() {
+        rows.writeBack();
         try {
             db.flushWal(true);
         } catch (RocksDBException e) {
@@ -241,6 +233,17 @@ final class Database implements AutoCloseable {
         }
     }
 
+    /** Frees this database's share of the changed rows. It may overlap any other call. Blocks. */
+    void writeBack() {
+        if (inUse.readLock().tryLock()) {
+            try {
+                rows.tryWriteBack();
+            } finally {
+                inUse.readLock().unlock();
+            }
+        }
+    }
+
     /** Runs the {@link Reclaimer}, unless compactions are off. It may overlap any other call. Blocks. */
     void reclaim() {
         if (!inUse.readLock().tryLock()) {
@@ -259,6 +262,7 @@ final class Database implements AutoCloseable {
         }
     }
 
+    /** Call directly after {@link #sync}, so that the row cache has nothing to write meanwhile. */
     void checkpoint(Path target) throws IOException {
         try {
             Checkpoints.create(db, directory, target);
@@ -302,10 +306,10 @@ final class Database implements AutoCloseable {
         inUse.writeLock().lock();
         try (walSequence;
                 reclaimer;
-                options;
-                unsynced) {
+                options) {
             hashViews.forEach(SnapshotView::release);
             hashViews.clear();
+            rows.close();
             db.closeE();
         } catch (RocksDBException e) {
             throw Failures.of(directory, e);

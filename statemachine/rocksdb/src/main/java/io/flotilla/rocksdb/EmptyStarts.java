@@ -14,8 +14,8 @@ import java.util.TreeMap;
  * Remembers the empty start of forward scans, so that the head of a queue is found without passing all its deleted
  * keys again. It changes the cost of a scan, and never the result. Thread safe. Arrays are shared, and never modified.
  *
- * <p><b>Versions.</b> A snapshot's version is its RocksDB sequence number. The one open batch has the number that its
- * first write will get. Batches become visible atomically, so a snapshot with at least that version includes the batch.
+ * <p><b>Versions.</b> A snapshot's version is the number of batches that it includes, since the database was opened.
+ * The one open batch has the next number.
  *
  * <p><b>Invariant.</b> A <em>claim</em> {@code (start, version, end)} says that no view of that version or a later one
  * has a key in {@code [start, end)}. That includes the open batch, with its writes so far.
@@ -28,7 +28,8 @@ import java.util.TreeMap;
  *       before the {@link Search} began, the search claims nothing. If it comes during the search, it lowers the
  *       search's limit. After the search, rule 1 applies. One lock orders these events.
  *   <li>A claim of the open batch may rest on its uncommitted deletes. By rule 2, no snapshot uses it before the
- *   commit. If the batch is abandoned, {@link #clear} runs before another batch gets its version.
+ *       commit. If the batch undoes writes or is abandoned, {@link #forget} drops the claims of its version. Earlier
+ *       claims rest on none of its deletes.
  *   <li>A failed search claims nothing. Nothing is stored, so an opened database has no claims. Dropping or shortening
  *       a claim is always safe.
  * </ol>
@@ -118,8 +119,8 @@ final class EmptyStarts {
         }
     }
 
-    synchronized void clear() {
-        starts.clear();
+    synchronized void forget(long version) {
+        starts.values().forEach(claims -> claims.endByVersion.remove(version));
     }
 
     private void endClaimsAt(byte[] key) {

@@ -30,8 +30,8 @@ final class ForwardScan {
     }
 
     void run() throws RocksDBException {
-        byte[] start = view.emptyStarts.skip(from, view.version);
-        if (view.emptyStarts.isKnown(from)) {
+        byte[] start = view.cache.emptyStarts.skip(from, view.version);
+        if (view.cache.emptyStarts.isKnown(from)) {
             scanAndRemember(start);
             return;
         }
@@ -51,18 +51,18 @@ final class ForwardScan {
 
     private void scan(byte[] start, long maxSkipped) throws RocksDBException {
         if (Keys.isBefore(start, to)) {
-            try (Cursor cursor = new Cursor(view, start, to, maxSkipped)) {
-                visitFrom(cursor.firstFrom(start), cursor);
+            try (Cursor cursor = new Cursor(view, start, to, true, maxSkipped)) {
+                visitFrom(cursor.next(), cursor);
             }
         }
     }
 
     private void scanAndRemember(byte[] start) throws RocksDBException {
         if (Keys.isBefore(start, to)) {
-            try (Cursor cursor = new Cursor(view, start, to, Cursor.UNLIMITED)) {
+            try (Cursor cursor = new Cursor(view, start, to, true, Cursor.UNLIMITED)) {
                 byte[] first;
-                try (EmptyStarts.Search search = view.emptyStarts.search(from, to, view.version)) {
-                    first = cursor.firstFrom(start);
+                try (EmptyStarts.Search search = view.cache.emptyStarts.search(from, to, view.version)) {
+                    first = cursor.next();
                     search.emptyUntil(first == null ? to : first);
                 }
                 visitFrom(first, cursor);
@@ -71,7 +71,7 @@ final class ForwardScan {
     }
 
     private void visitFrom(byte @Nullable [] first, Cursor cursor) throws RocksDBException {
-        for (byte[] key = first; key != null && step.visit(key, cursor); key = cursor.next(key)) {
+        for (byte[] key = first; key != null && step.visit(key, cursor); key = cursor.next()) {
             lastVisited = key;
         }
     }

@@ -22,6 +22,11 @@ final class Keys {
         return to == null ? new byte[] {USER_PREFIX + 1} : stored(to);
     }
 
+    /** False for the bound above all keys. */
+    static boolean isStored(byte[] key) {
+        return key[0] == USER_PREFIX;
+    }
+
     static byte[] fromStored(byte[] stored) {
         return Arrays.copyOfRange(stored, 1, stored.length);
     }

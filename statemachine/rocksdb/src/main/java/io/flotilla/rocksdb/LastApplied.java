@@ -3,7 +3,7 @@ package io.flotilla.rocksdb;
 import java.nio.ByteBuffer;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.WriteBatchWithIndex;
+import org.rocksdb.WriteBatch;
 
 /** The last entry that was applied, and its group time. The key {@code 0x00} holds both, as big-endian i64. */
 record LastApplied(long index, long timeMs) {
@@ -20,7 +20,7 @@ record LastApplied(long index, long timeMs) {
         return new LastApplied(fields.getLong(), fields.getLong());
     }
 
-    void addTo(WriteBatchWithIndex batch) throws RocksDBException {
+    void addTo(WriteBatch batch) throws RocksDBException {
         batch.put(
                 KEY,
                 ByteBuffer.allocate(2 * Long.BYTES)

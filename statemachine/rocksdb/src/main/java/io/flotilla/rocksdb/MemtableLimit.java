@@ -19,6 +19,7 @@ final class MemtableLimit {
     /** A database is measured after writes of about this size, and not after each batch. */
     private static final long MEASURE_EVERY_BYTES = 16 << 10;
 
+    /** For the applied index. */
     private static final long OVERHEAD_BYTES_PER_WRITE = 48;
 
     /** One database's memory, as last measured. The sizes change under the limit's lock. */
@@ -27,16 +28,16 @@ final class MemtableLimit {
         private volatile long active;
         /** Includes the memtables that are being flushed. */
         private long all;
-        /** Only the database's writer uses it. */
+        /** The lock of the database's row cache guards it. */
         private long unmeasuredBytes;
 
         private Share(Database database) {
             this.database = database;
         }
 
-        /** Call after each commit. Blocks while the limit is exceeded. */
-        void afterWrite(BatchView batch) {
-            unmeasuredBytes += batch.writtenBytes() + (batch.writeCount() + 1) * OVERHEAD_BYTES_PER_WRITE;
+        /** Runs after each write to RocksDB. Blocks while the limit is exceeded. */
+        private void afterWrite(long bytes) {
+            unmeasuredBytes += bytes + OVERHEAD_BYTES_PER_WRITE;
             if (active == 0 || unmeasuredBytes >= MEASURE_EVERY_BYTES) {
                 unmeasuredBytes = 0;
                 measure(this);
@@ -72,6 +73,7 @@ final class MemtableLimit {
     Share add(Database database) {
         Share share = new Share(database);
         shares.add(share);
+        database.afterEachWrite(share::afterWrite);
         return share;
     }
 

@@ -41,15 +41,11 @@ class RocksDbAdapter implements DirectoryStateMachine {
 
     @Override
     public final long open(Path directory, StopSignal stop) throws IOException {
-        database = new Database(stores.newOptions(), directory);
+        database = new Database(stores.newOptions(), stores.rowBudget(), directory);
         memory = stores.memtableLimit().add(database());
         LastApplied progress = database().progress();
         index = progress.index();
         timeMs = progress.timeMs();
-        byte[] hotKey = machine.hotKey();
-        if (hotKey != null) {
-            database().keepOnHeap(hotKey);
-        }
         return index;
     }
 
@@ -86,6 +82,7 @@ class RocksDbAdapter implements DirectoryStateMachine {
     /** Tells the application's failures, after which the database is as before the batch, from those of the storage. */
     private static Result run(BatchView view, View.Call<Result, Exception> call) {
         try {
+            view.setSavepoint();
             return view.guard(call);
         } catch (CommandFailedException | DamagedStateException e) {
             throw e;
@@ -96,9 +93,8 @@ class RocksDbAdapter implements DirectoryStateMachine {
     }
 
     private void commit(BatchView view, long lastIndex) {
-        database().commit(view, new LastApplied(lastIndex, timeMs));
+        view.commit(new LastApplied(lastIndex, timeMs));
         index = lastIndex;
-        Objects.requireNonNull(memory).afterWrite(view);
     }
 
     @Override

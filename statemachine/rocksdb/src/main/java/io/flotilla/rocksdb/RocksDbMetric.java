@@ -25,7 +25,25 @@ public enum RocksDbMetric {
     /** The bytes of memory that hold writes until they are flushed. */
     MEMTABLE_BYTES(false),
     /** The bytes in the table and blob files of the open databases. WALs and checkpoints are not included. */
-    DISK_BYTES(false);
+    DISK_BYTES(false),
+    /**
+     * Counts the gets that the row cache has answered.
+     *
+     * @since 0.8
+     */
+    ROW_CACHE_HITS(true),
+    /**
+     * Counts the gets that have read RocksDB.
+     *
+     * @since 0.8
+     */
+    ROW_CACHE_MISSES(true),
+    /**
+     * The bytes of heap that the row cache holds.
+     *
+     * @since 0.8
+     */
+    ROW_CACHE_BYTES(false);
 
     private final boolean counter;
 

@@ -21,12 +21,13 @@ public interface RocksDbStateMachine {
     Object lookup(Object query, ReadView store) throws Exception;
 
     /**
-     * Names one key that nearly every command or query gets, such as a setting. The module keeps its value on the heap,
-     * which changes no result. Called once, when the replica opens.
+     * Has no effect, and is not called.
      *
      * @return null for none
      * @since 0.7
+     * @deprecated the row cache keeps all keys that are read often on the heap
      */
+    @Deprecated(since = "0.8")
     default byte @Nullable [] hotKey() {
         return null;
     }

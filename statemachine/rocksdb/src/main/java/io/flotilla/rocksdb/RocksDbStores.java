@@ -24,8 +24,8 @@ import org.rocksdb.TickerType;
 import org.rocksdb.WriteBufferManager;
 
 /**
- * The RocksDB databases of one host, one for each replica. They share one memory limit, and the background threads of
- * the process. Thread safe.
+ * The RocksDB databases of one host, one for each replica. They share one memory limit, one cache of rows on the
+ * heap, and the background threads of the process. Thread safe.
  *
  * <pre>{@code
  * try (var stores = new RocksDbStores(Path.of("data/state"), 256 << 20); var host = NodeHost.open(config)) {
@@ -58,13 +58,15 @@ public final class RocksDbStores implements AutoCloseable {
     private final Cache cache;
     private final WriteBufferManager memtables;
     private final MemtableLimit memtableLimit;
+    private final RowBudget rowBudget;
     private final Filter filter;
     private final Statistics statistics;
     private final ScheduledExecutorService reclaimer;
     private boolean closed;
 
     /**
-     * Loads RocksDB's native library if need be. Opens no database yet.
+     * Loads RocksDB's native library if need be. Opens no database yet. The row cache gets a quarter of
+     * {@code memoryBytes}, in addition to them, and at most a sixteenth of the largest heap.
      *
      * @param root see {@link StateMachineFactory#inDirectory}
      * @param memoryBytes the native memory for cached blocks, indexes and memtables of all groups, at least 8 MiB.
@@ -76,7 +78,7 @@ public final class RocksDbStores implements AutoCloseable {
     }
 
     /**
-     * As the other constructor, with a function that adjusts the options of each database before it is opened, on the
+     * As the first constructor, with a function that adjusts the options of each database before it is opened, on the
      * thread that opens it. It must not keep or close the options. RocksDB sees each key with a prefix of one byte. A
      * new table configuration replaces the shared block cache.
      *
@@ -85,6 +87,23 @@ public final class RocksDbStores implements AutoCloseable {
      * replica opens, and its host's health names the option.
      */
     public RocksDbStores(Path root, long memoryBytes, Consumer<Options> adjust) {
+        this(root, memoryBytes, defaultRowCacheBytes(memoryBytes), adjust);
+    }
+
+    /**
+     * As the second constructor, with the size of the row cache.
+     *
+     * @param rowCacheBytes the heap for the rows of all groups, at least 0. A quarter holds changed rows until they are
+     *     written to RocksDB together, and the rest holds rows that are read often. With 0, each batch is written at
+     *     once. The writes of a running batch are on the heap in addition
+     * @throws IllegalArgumentException if a size is too small
+     * @since 0.8
+     */
+    public RocksDbStores(Path root, long memoryBytes, long rowCacheBytes, Consumer<Options> adjust) {
+        this(root, memoryBytes, new RowBudget(rowCacheBytes), adjust);
+    }
+
+    RocksDbStores(Path root, long memoryBytes, RowBudget rowBudget, Consumer<Options> adjust) {
         if (memoryBytes < MIN_MEMORY_BYTES) {
             throw new IllegalArgumentException(
                     "memoryBytes must be at least " + MIN_MEMORY_BYTES + ", not " + memoryBytes);
@@ -92,6 +111,7 @@ public final class RocksDbStores implements AutoCloseable {
         this.root = Objects.requireNonNull(root, "root");
         this.adjust = Objects.requireNonNull(adjust, "adjust");
         this.memoryBytes = memoryBytes;
+        this.rowBudget = rowBudget;
         NativeLibrary.load();
         long shards = Math.max(1, Math.min(MAX_SHARDS, memoryBytes / MIN_SHARD_BYTES));
         this.cache =
@@ -110,8 +130,13 @@ public final class RocksDbStores implements AutoCloseable {
                 reclaimer.scheduleWithFixedDelay(this::reclaim, RECLAIM_SECONDS, RECLAIM_SECONDS, TimeUnit.SECONDS);
     }
 
+    private static long defaultRowCacheBytes(long memoryBytes) {
+        return Math.max(0, Math.min(memoryBytes / 4, Runtime.getRuntime().maxMemory() / 16));
+    }
+
     /** One database at a time, so that these compactions need little spare disk and one core. Blocks. */
     void reclaim() {
+        memtableLimit.databases().forEach(Database::writeBack); // a compaction must find the deletes
         memtableLimit.databases().forEach(Database::reclaim);
     }
 
@@ -156,7 +181,14 @@ public final class RocksDbStores implements AutoCloseable {
             case MEMTABLE_BYTES ->
                 memtableLimit.sum(database -> database.memtables().allBytes());
             case DISK_BYTES -> memtableLimit.sum(Database::diskBytes);
+            case ROW_CACHE_HITS -> rowBudget.hits.sum();
+            case ROW_CACHE_MISSES -> rowBudget.misses.sum();
+            case ROW_CACHE_BYTES -> rowBudget.heapBytes();
         };
+    }
+
+    RowBudget rowBudget() {
+        return rowBudget;
     }
 
     MemtableLimit memtableLimit() {

@@ -3,46 +3,30 @@ package io.flotilla.rocksdb;
 import io.flotilla.statemachine.StopSignal;
 import io.flotilla.statemachine.StoppedException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
-import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
-import org.rocksdb.Snapshot;
 
 /** The state between two batches, which later updates do not change. */
 final class SnapshotView extends View {
     private static final int SAMPLE_BYTES = 1 << 20;
 
-    private final RocksDB db;
-    private final Snapshot snapshot;
+    private final ChangedRows changed;
 
-    /** Takes over {@code snapshot}. */
-    SnapshotView(RocksDB db, Snapshot snapshot, Path directory, EmptyStarts emptyStarts, HotKey hotKey) {
-        super(directory, emptyStarts, hotKey, snapshot.getSequenceNumber());
-        this.db = db;
-        this.snapshot = snapshot;
-        reads.setSnapshot(snapshot);
+    /** @param state from {@link RowCache#retain} */
+    SnapshotView(RowCache cache, RowCache.State state) {
+        super(cache, state.stored(), state.version());
+        this.changed = state.changed();
     }
 
     @Override
-    byte @Nullable [] read(byte[] storedKey) throws RocksDBException {
-        return db.get(reads, storedKey);
-    }
-
-    @Override
-    RocksIterator newIterator(ReadOptions options) {
-        return db.newIterator(options);
-    }
-
-    @Override
-    long writeCount() {
-        return 0;
+    ChangedRows changed() {
+        return changed;
     }
 
     /** RocksDB also counts replaced values, so the sample tells which share of its figure is live. */
@@ -62,12 +46,16 @@ final class SnapshotView extends View {
             return bytes[0];
         }
         try {
-            Sizes sizes = Sizes.of(db);
-            double live = Math.min(1, bytes[0] / Math.max(1, sizes.between(firstKey(from, to), rest.get(0))));
-            return bytes[0] + (long) (live * sizes.between(rest.get(0), Keys.storedBound(to)));
+            Sizes sizes = Sizes.of(stored.db);
+            double live = Math.min(1, bytes[0] / Math.max(1, size(sizes, firstKey(from, to), rest.get(0))));
+            return bytes[0] + (long) (live * size(sizes, rest.get(0), Keys.storedBound(to)));
         } catch (RocksDBException e) {
             throw fail(e);
         }
+    }
+
+    private double size(Sizes sizes, byte[] low, byte[] high) {
+        return sizes.between(low, high) + changed.lengthBetween(low, high);
     }
 
     /** The deleted keys before it are no part of the sample. */
@@ -77,12 +65,14 @@ final class SnapshotView extends View {
 
     /**
      * Hashes the user's keys and values, and not the files, which differ among replicas. Any one thread may call it.
+     * It reads only RocksDB, so the view must have no changed rows.
      */
     byte[] hash(StopSignal stop) throws StoppedException, NoSuchAlgorithmException {
         MessageDigest digest = MessageDigest.getInstance("SHA-256");
         ByteBuffer lengths = ByteBuffer.allocate(2 * Integer.BYTES);
-        reads.setFillCache(false).setTotalOrderSeek(true);
-        try (RocksIterator cursor = newIterator(reads)) {
+        try (ReadOptions reads =
+                        new ReadOptions(stored.reads).setFillCache(false).setTotalOrderSeek(true);
+                RocksIterator cursor = stored.db.newIterator(reads)) {
             for (cursor.seek(Keys.stored(new byte[0])); cursor.isValid(); cursor.next()) {
                 stop.throwIfStopped();
                 byte[] key = cursor.key();
@@ -97,11 +87,5 @@ final class SnapshotView extends View {
             throw fail(e);
         }
         return digest.digest();
-    }
-
-    @Override
-    void release() {
-        super.release();
-        db.releaseSnapshot(snapshot);
     }
 }

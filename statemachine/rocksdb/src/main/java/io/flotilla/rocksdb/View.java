@@ -1,15 +1,12 @@
 package io.flotilla.rocksdb;
 
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.RocksIterator;
 
 /**
  * The reads of a view. It remembers a storage error, which the application must not turn into a result, and keeps a
@@ -21,29 +18,24 @@ abstract class View implements ReadView {
         T run() throws E;
     }
 
-    final ReadOptions reads = new ReadOptions();
-    final EmptyStarts emptyStarts;
-    final HotKey hotKey;
+    final RowCache cache;
+    final StoredState stored;
     /** See {@link EmptyStarts}. */
     final long version;
 
-    private final Path directory;
     private final Thread owner = Thread.currentThread();
     private @Nullable UncheckedIOException failure;
     private boolean closed;
 
-    View(Path directory, EmptyStarts emptyStarts, HotKey hotKey, long version) {
-        this.hotKey = hotKey;
-        this.directory = directory;
-        this.emptyStarts = emptyStarts;
+    /** Takes over the caller's use of {@code stored}. */
+    View(RowCache cache, StoredState stored, long version) {
+        this.cache = cache;
+        this.stored = stored;
         this.version = version;
     }
 
-    abstract byte @Nullable [] read(byte[] storedKey) throws RocksDBException;
-
-    abstract RocksIterator newIterator(ReadOptions options);
-
-    abstract long writeCount();
+    /** The rows in which this view differs from {@link #stored} now. */
+    abstract ChangedRows changed();
 
     /** Runs {@code call}. If the storage failed meanwhile, throws that failure, whatever the call returned or threw. */
     final <T, E extends Exception> T guard(Call<T, E> call) throws E {
@@ -65,7 +57,7 @@ abstract class View implements ReadView {
 
     final UncheckedIOException fail(RocksDBException cause) {
         if (failure == null) {
-            failure = Failures.of(directory, cause);
+            failure = Failures.of(cache.directory, cause);
         }
         return failure;
     }
@@ -73,12 +65,8 @@ abstract class View implements ReadView {
     @Override
     public final byte @Nullable [] get(byte[] key) {
         requireUsable();
-        HotKey.Value kept = hotKey.find(Objects.requireNonNull(key, "key"), version);
-        if (kept != null) {
-            return kept.copy();
-        }
         try {
-            return read(Keys.stored(key));
+            return cache.get(stored, changed(), Keys.stored(key));
         } catch (RocksDBException e) {
             throw fail(e);
         }
@@ -124,24 +112,21 @@ abstract class View implements ReadView {
     public final void scanBackward(byte[] from, byte @Nullable [] to, Visitor visitor) {
         requireUsable();
         Objects.requireNonNull(visitor, "visitor");
-        byte[] low = Keys.stored(from);
-        byte[] high = Keys.storedBound(to);
-        if (!Keys.isBefore(low, high)) {
-            return;
-        }
-        try (Cursor cursor = new Cursor(this, low, high, Cursor.UNLIMITED)) {
-            byte[] key = cursor.last();
+        try (Cursor cursor = new Cursor(this, Keys.stored(from), Keys.storedBound(to), false, Cursor.UNLIMITED)) {
+            byte[] key = cursor.next();
             while (key != null && visitor.visit(Keys.fromStored(key), cursor.value())) {
-                key = cursor.previous(key);
+                key = cursor.next();
             }
         } catch (RocksDBException e) {
             throw fail(e);
         }
     }
 
-    /** Frees the view. Call it once. A view is not {@link AutoCloseable}, or the application could free it. */
+    /** Frees the view. Idempotent. A view is not {@link AutoCloseable}, or the application could free it. */
     void release() {
-        closed = true;
-        reads.close();
+        if (!closed) {
+            closed = true;
+            stored.release();
+        }
     }
 }

@@ -30,7 +30,7 @@ class BackgroundWorkTest extends Replicas {
     @ParameterizedTest
     @ValueSource(strings = {"torn", "zeros", "empty"})
     void powerFailureDuringAFlushIsNoDamage(String old) throws Exception {
-        try (Replica replica = open("a")) {
+        try (Replica replica = open(uncachedStores(), "a")) {
             replica.fill(0, 1, 10_000);
             replica.fill(1, 2, 10_000);
         }
@@ -48,8 +48,9 @@ class BackgroundWorkTest extends Replicas {
     private static void put(Database database, long index) {
         BatchView batch = database.newBatch();
         batch.put(Replica.key(index), Replica.noise(index, 100));
-        database.commit(batch, new LastApplied(index, 0));
+        batch.commit(new LastApplied(index, 0));
         batch.release();
+        database.writeBack();
     }
 
     @ParameterizedTest
@@ -57,7 +58,7 @@ class BackgroundWorkTest extends Replicas {
     void truncatedManifestLosesNoTable(boolean walHasData) throws Exception {
         RocksDbStores stores = stores(options -> {});
         Path directory = Files.createDirectory(root.resolve("a"));
-        try (Database database = new Database(stores.newOptions(), directory)) {
+        try (Database database = new Database(stores.newOptions(), stores.rowBudget(), directory)) {
             for (int index = 1; index <= 3; index++) {
                 put(database, index);
                 database.flush();
@@ -98,8 +99,11 @@ class BackgroundWorkTest extends Replicas {
 
     @Test
     void checkpointsDuringFlushesAndCompactionsAreSound() throws Exception {
-        RocksDbStores stores =
-                stores(options -> options.setWriteBufferSize(64 << 10).setMaxManifestFileSize(2000));
+        RocksDbStores stores = closeLater(new RocksDbStores(
+                root,
+                MEMORY_BYTES,
+                0,
+                options -> options.setWriteBufferSize(64 << 10).setMaxManifestFileSize(2000)));
         Replica replica = open(stores, "a");
         for (int i = 0; i < 40; i++) {
             for (int j = 0; j <= i % 4; j++) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.rocksdb.PerfContext;
 import org.rocksdb.PerfLevel;
 import org.rocksdb.RocksDB;
@@ -24,7 +24,7 @@ class CostTest extends Replicas {
 
     @Test
     void scanPassesNoDeletedKeysOutsideItsRange() throws Exception {
-        Replica replica = open("a");
+        Replica replica = open(uncachedStores(), "a");
         replica.fill(0, 2_000, 1);
         replica.update(store -> store.deleteRange(key(0), null, 2_000));
         replica.fill(1_000, 1_001, 1);
@@ -43,10 +43,10 @@ class CostTest extends Replicas {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void queuePassesEachDeletedKeyAboutOnce(boolean updateScans) throws Exception {
+    @CsvSource({"false, 0", "true, 0", "false, 40000", "true, 40000"})
+    void queuePassesEachDeletedKeyAboutOnce(boolean updateScans, long cacheBytes) throws Exception {
         int entries = 3_000;
-        Replica replica = open("a");
+        Replica replica = open(closeLater(new RocksDbStores(root, MEMORY_BYTES, cacheBytes, options -> {})), "a");
         replica.fill(0, 10, 1);
         PerfContext counts = counts();
         for (int number = 0; number < entries; number++) {
@@ -60,6 +60,24 @@ class CostTest extends Replicas {
             });
         }
         assertThat(counts.getInternalDeleteSkippedCount()).isBetween(1L, 2L * entries);
+    }
+
+    @Test
+    void scanThatEndsAtAChangedRowPassesFewDeletedKeysBeyondIt() throws Exception {
+        Replica replica = open("a");
+        replica.fill(1, 10_000, 1);
+        replica.update(store -> store.deleteRange(key(0), null, 10_000));
+        replica.adapter.sync();
+        replica.fill(0, 1, 1);
+        replica.fill(10_000, 10_001, 1);
+        PerfContext counts = counts();
+
+        replica.update(store -> {
+            store.scan(new byte[0], null, (key, value) -> false);
+            store.scanBackward(new byte[0], null, (key, value) -> false);
+        });
+
+        assertThat(counts.getInternalDeleteSkippedCount()).isLessThan(1_000);
     }
 
     @Test
@@ -80,7 +98,7 @@ class CostTest extends Replicas {
 
     @Test
     void memoryIsTakenFromIdleGroupsAndNotFromTheWriter() throws Exception {
-        RocksDbStores stores = stores(options -> {});
+        RocksDbStores stores = closeLater(new RocksDbStores(root, MEMORY_BYTES, 0, options -> {}));
         for (int group = 0; group < 12; group++) {
             open(stores, "idle" + group).fill(0, 250, 4_000);
         }
@@ -96,7 +114,7 @@ class CostTest extends Replicas {
 
     @Test
     void metricsShowStallsFlushesCacheHitsAndSize() throws Exception {
-        RocksDbStores stores = closeLater(new RocksDbStores(root, 8 << 20));
+        RocksDbStores stores = closeLater(new RocksDbStores(root, 8 << 20, 0, options -> {}));
         Replica replica = open(stores, "a");
         replica.fill(0, 1, 100_000);
         assertThat(stores.metric(RocksDbMetric.MEMTABLE_BYTES)).isBetween(1e5, 2e5);

@@ -38,7 +38,7 @@ class DamageTest extends Replicas {
         Replica replica = open("a");
         replica.fill(0, KEYS / 2, 500);
         replica.close();
-        replica = open("a");
+        replica = open(uncachedStores(), "a");
         replica.fill(KEYS / 2, KEYS - 1, 500);
         replica.fill(KEYS - 1, KEYS, 500);
         replica.adapter.sync();
@@ -86,7 +86,7 @@ class DamageTest extends Replicas {
 
     @Test
     void verificationNeitherTrustsNorFillsTheSharedCache() throws Exception {
-        RocksDbStores stores = stableStores();
+        RocksDbStores stores = uncachedStores();
         Replica replica = reopen(stores, filled());
         replica.fill(KEYS, 2 * KEYS, 10_000);
         long usedBytes = stores.usedMemoryBytes();
@@ -244,7 +244,7 @@ class DamageTest extends Replicas {
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
     void recoveryEndsAtAGapBetweenWalFiles(int keptBatches) throws Exception {
-        try (Replica replica = open("a")) {
+        try (Replica replica = open(uncachedStores(), "a")) {
             for (int number = 0; number < 3; number++) {
                 replica.fill(number, number + 1, 10);
             }

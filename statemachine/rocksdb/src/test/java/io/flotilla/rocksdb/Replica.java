@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -80,9 +81,14 @@ final class Replica implements AutoCloseable {
     }
 
     void update(Update update) throws Exception {
+        update(1, update);
+    }
+
+    /** Runs one batch of this many commands. */
+    void update(int commands, Update update) throws Exception {
         machine.update = update;
-        adapter.update(new CommandList(index + 1, List.of(new byte[0])));
-        index++;
+        adapter.update(new CommandList(index + 1, Collections.nCopies(commands, new byte[0])));
+        index += commands;
     }
 
     /** Puts the keys {@code [from, to)} in one batch. */

@@ -1,6 +1,8 @@
 package io.flotilla.rocksdb;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +29,23 @@ abstract class Replicas {
 
     final RocksDbStores stores(Consumer<Options> adjust) {
         return closeLater(new RocksDbStores(root, MEMORY_BYTES, adjust));
+    }
+
+    /** As {@link #stableStores}, without a row cache, so that each batch is one write to RocksDB. */
+    final RocksDbStores uncachedStores() {
+        return closeLater(new RocksDbStores(root, MEMORY_BYTES, 0, options -> options.setDisableAutoCompactions(true)));
+    }
+
+    /** Copies the files of an open database, without what it holds in memory. No flush or compaction may run. */
+    static Path copyAsAfterACrash(Path from, Path to) throws IOException {
+        for (String name : new DatabaseFiles(from).endingWith("")) {
+            try {
+                Files.copy(from.resolve(name), to.resolve(name));
+            } catch (NoSuchFileException e) {
+                // RocksDB deletes a flushed WAL in the background
+            }
+        }
+        return to;
     }
 
     /** Without compactions, which could replace a file while the test damages it. */

@@ -70,11 +70,6 @@ class RocksDbStageTest {
         }
 
         @Override
-        public byte[] hotKey() {
-            return DEADLINE;
-        }
-
-        @Override
         public long timerGraceMs() {
             return graceMs;
         }

@@ -1,0 +1,186 @@
+package io.flotilla.rocksdb;
+
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An immutable sorted map of the rows that were put or deleted, by stored key. It is an AA tree, of which a write
+ * copies one path. So a point in time, or a savepoint, is one reference. Arrays are shared, and never modified.
+ */
+final class ChangedRows {
+    static final ChangedRows NONE = new ChangedRows(null, 0);
+
+    /** The heap that a node and the headers of its two arrays take. */
+    private static final int ROW_OVERHEAD_BYTES = 80;
+
+    /** A row, and the node that holds it. */
+    static final class Row {
+        final byte[] key;
+        /** Null if the row was deleted. */
+        final byte @Nullable [] value;
+
+        /** The first bytes of the key, so that most comparisons need not load its array. */
+        private final long head;
+
+        private final int level;
+        private final @Nullable Row left;
+        private final @Nullable Row right;
+
+        private Row(
+                byte[] key, byte @Nullable [] value, long head, int level, @Nullable Row left, @Nullable Row right) {
+            this.key = key;
+            this.value = value;
+            this.head = head;
+            this.level = level;
+            this.left = left;
+            this.right = right;
+        }
+
+        /** The size of the key and the value. */
+        long length() {
+            return (long) key.length + (value == null ? 0 : value.length);
+        }
+
+        private Row at(int newLevel, @Nullable Row newLeft, @Nullable Row newRight) {
+            return new Row(key, value, head, newLevel, newLeft, newRight);
+        }
+
+        /** Positive if {@code other} is above this row's key. */
+        private int locate(byte[] other, long otherHead) {
+            return otherHead != head ? Long.compareUnsigned(otherHead, head) : Arrays.compareUnsigned(other, key);
+        }
+    }
+
+    /** Receives rows in ascending order. */
+    interface Visitor<E extends Exception> {
+        void visit(Row row) throws E;
+    }
+
+    private static final class Insertion {
+        private final Row leaf;
+        private long addedBytes;
+
+        Insertion(Row leaf) {
+            this.leaf = leaf;
+            this.addedBytes = leaf.length() + ROW_OVERHEAD_BYTES;
+        }
+
+        Row into(@Nullable Row node) {
+            if (node == null) {
+                return leaf;
+            }
+            int side = node.locate(leaf.key, leaf.head);
+            if (side == 0) {
+                addedBytes = leaf.length() - node.length();
+                return new Row(node.key, leaf.value, node.head, node.level, node.left, node.right);
+            }
+            if (side > 0) {
+                return split(node, node.left, into(node.right));
+            }
+            Row left = into(node.left);
+            return left.level < node.level
+                    ? node.at(node.level, left, node.right)
+                    : split(left, left.left, node.at(node.level, left.right, node.right));
+        }
+
+        /** Gives {@code node} new children, and lifts the middle one of three nodes on the same level. */
+        private static Row split(Row node, @Nullable Row left, Row right) {
+            return right.right != null && right.right.level == node.level
+                    ? right.at(node.level + 1, node.at(node.level, left, right.left), right.right)
+                    : node.at(node.level, left, right);
+        }
+    }
+
+    private final @Nullable Row root;
+    private final long heapBytes;
+
+    private ChangedRows(@Nullable Row root, long heapBytes) {
+        this.root = root;
+        this.heapBytes = heapBytes;
+    }
+
+    long heapBytes() {
+        return heapBytes;
+    }
+
+    /** @param value null for a deletion */
+    ChangedRows with(byte[] key, byte @Nullable [] value) {
+        Insertion insertion = new Insertion(new Row(key, value, headOf(key), 1, null, null));
+        Row newRoot = insertion.into(root);
+        return new ChangedRows(newRoot, heapBytes + insertion.addedBytes);
+    }
+
+    @Nullable
+    Row get(byte[] key) {
+        long head = headOf(key);
+        Row node = root;
+        while (node != null) {
+            int side = node.locate(key, head);
+            if (side == 0) {
+                break;
+            }
+            node = side < 0 ? node.left : node.right;
+        }
+        return node;
+    }
+
+    /** The lowest row in {@code [low, high)}. */
+    @Nullable
+    Row first(byte[] low, byte[] high) {
+        Row found = nearest(low, true);
+        return found != null && Keys.isBefore(found.key, high) ? found : null;
+    }
+
+    /** The highest row in {@code [low, high)}. */
+    @Nullable
+    Row last(byte[] low, byte[] high) {
+        Row found = nearest(high, false);
+        return found != null && !Keys.isBefore(found.key, low) ? found : null;
+    }
+
+    /** The lowest row from {@code bound} on, or else the highest one below it. */
+    private @Nullable Row nearest(byte[] bound, boolean fromBound) {
+        long head = headOf(bound);
+        Row found = null;
+        for (Row node = root; node != null; ) {
+            boolean below = node.locate(bound, head) > 0;
+            if (below != fromBound) {
+                found = node;
+            }
+            node = below ? node.right : node.left;
+        }
+        return found;
+    }
+
+    /** The size of the keys and values that were put in {@code [low, high)}. */
+    long lengthBetween(byte[] low, byte[] high) {
+        long bytes = 0;
+        for (Row row = first(low, high); row != null; row = first(Keys.after(row.key), high)) {
+            bytes += row.value == null ? 0 : row.length();
+        }
+        return bytes;
+    }
+
+    <E extends Exception> void forEach(Visitor<E> visitor) throws E {
+        visit(root, visitor);
+    }
+
+    private static <E extends Exception> void visit(@Nullable Row node, Visitor<E> visitor) throws E {
+        for (; node != null; node = node.right) {
+            visit(node.left, visitor);
+            visitor.visit(node);
+        }
+    }
+
+    /** Leaves out the first byte, which all stored keys share. Only the bound above all keys has another. */
+    private static long headOf(byte[] key) {
+        if (!Keys.isStored(key)) {
+            return -1;
+        }
+        long head = 0;
+        for (int i = 1; i <= Long.BYTES; i++) {
+            head = head << Byte.SIZE | (i < key.length ? key[i] & 0xff : 0);
+        }
+        return head;
+    }
+}

@@ -1,0 +1,77 @@
+package io.flotilla.rocksdb;
+
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
+
+/**
+ * RocksDB's iterator over {@code [low, high)}, which must not be empty. RocksDB knows the bounds, so it passes no
+ * deleted keys outside them.
+ */
+final class StoredCursor implements AutoCloseable {
+    private final Slice lowerBound;
+    private final Slice upperBound;
+    private final boolean ascending;
+    private final ReadOptions options;
+    private final RocksIterator iterator;
+    private boolean begun;
+    private byte @Nullable [] key;
+
+    /** @param maxSkipped see {@link Cursor} */
+    StoredCursor(StoredState state, byte[] low, byte[] high, boolean ascending, long maxSkipped) {
+        this.lowerBound = new Slice(low);
+        this.upperBound = new Slice(high);
+        this.ascending = ascending;
+        this.options = new ReadOptions(state.reads)
+                .setTotalOrderSeek(true) // otherwise a prefix extractor hides keys
+                .setIterateLowerBound(lowerBound)
+                .setIterateUpperBound(upperBound)
+                .setMaxSkippableInternalKeys(maxSkipped);
+        this.iterator = state.db.newIterator(options);
+    }
+
+    /** Moves to the first key in the range, whose start only advances from call to call. Returns null at the end. */
+    byte @Nullable [] firstIn(byte[] low, byte[] high) throws RocksDBException {
+        if (!begun) {
+            begun = true;
+            if (ascending) {
+                iterator.seek(low);
+            } else {
+                iterator.seekToLast();
+            }
+            key = position();
+        }
+        while (key != null && (ascending ? Keys.isBefore(key, low) : !Keys.isBefore(key, high))) {
+            if (ascending) {
+                iterator.next();
+            } else {
+                iterator.prev();
+            }
+            key = position();
+        }
+        return key;
+    }
+
+    byte[] value() {
+        return iterator.value();
+    }
+
+    int valueLength() {
+        return iterator.value(new byte[0]);
+    }
+
+    private byte @Nullable [] position() throws RocksDBException {
+        iterator.status();
+        return iterator.isValid() ? iterator.key() : null;
+    }
+
+    @Override
+    public void close() {
+        iterator.close();
+        options.close();
+        lowerBound.close();
+        upperBound.close();
+    }
+}
