@@ -48,6 +48,7 @@ public final class RocksDbStores implements AutoCloseable {
     private static final long FILE_BUFFER_BYTES = 64 << 10;
 
     private static final long RECLAIM_SECONDS = 5;
+    private static final int MAX_BACKGROUND_JOBS = 16;
     private static final int MAX_OPEN_FILES = 256;
     private static final int BLOOM_BITS_PER_KEY = 10;
     private static final long INFO_LOG_BYTES = 1 << 20;
@@ -66,7 +67,7 @@ public final class RocksDbStores implements AutoCloseable {
 
     /**
      * Loads RocksDB's native library if need be. Opens no database yet. The row cache gets a quarter of
-     * {@code memoryBytes}, in addition to them, and at most a sixteenth of the largest heap.
+     * {@code memoryBytes}, in addition to them, and at most an eighth of the largest heap.
      *
      * @param root see {@link StateMachineFactory#inDirectory}
      * @param memoryBytes the native memory for cached blocks, indexes and memtables of all groups, at least 8 MiB.
@@ -131,7 +132,7 @@ public final class RocksDbStores implements AutoCloseable {
     }
 
     private static long defaultRowCacheBytes(long memoryBytes) {
-        return Math.max(0, Math.min(memoryBytes / 4, Runtime.getRuntime().maxMemory() / 16));
+        return Math.max(0, Math.min(memoryBytes / 4, Runtime.getRuntime().maxMemory() / 8));
     }
 
     /** One database at a time, so that these compactions need little spare disk and one core. Blocks. */
@@ -227,6 +228,7 @@ public final class RocksDbStores implements AutoCloseable {
                 .setWriteBufferSize(Math.min(MAX_MEMTABLE_BYTES, memoryBytes / 4))
                 .setArenaBlockSize(ARENA_BLOCK_BYTES)
                 .setCompressionType(CompressionType.LZ4_COMPRESSION)
+                .setMaxBackgroundJobs(backgroundJobs(Runtime.getRuntime().availableProcessors()))
                 .setMaxOpenFiles(MAX_OPEN_FILES)
                 .setAllowFAllocate(false) // each WAL would reserve the size of a memtable
                 .setBytesPerSync(1 << 20) // a large sync would delay the Raft log's
@@ -239,6 +241,14 @@ public final class RocksDbStores implements AutoCloseable {
                 .setStatsDumpPeriodSec(0)
                 .setStatsPersistPeriodSec(0);
         return options;
+    }
+
+    /**
+     * RocksDB grows the pools of the process to the jobs of one database, of which a quarter are flushes. Its default
+     * of 2 would leave all groups one thread for compactions.
+     */
+    static int backgroundJobs(int processors) {
+        return Math.max(2, Math.min(MAX_BACKGROUND_JOBS, processors * 3 / 4));
     }
 
     private void requireOpen() {
