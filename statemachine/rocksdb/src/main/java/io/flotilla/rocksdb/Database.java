@@ -233,11 +233,11 @@ final class Database implements AutoCloseable {
         }
     }
 
-    /** Frees this database's share of the changed rows. It may overlap any other call. Blocks. */
-    void writeBack() {
+    /** See {@link RowCache#writeBackIfDue}. It may overlap any other call. Blocks. */
+    void writeBackIfDue() {
         if (inUse.readLock().tryLock()) {
             try {
-                rows.tryWriteBack();
+                rows.writeBackIfDue();
             } finally {
                 inUse.readLock().unlock();
             }

@@ -137,7 +137,7 @@ public final class RocksDbStores implements AutoCloseable {
 
     /** One database at a time, so that these compactions need little spare disk and one core. Blocks. */
     void reclaim() {
-        memtableLimit.databases().forEach(Database::writeBack); // a compaction must find the deletes
+        memtableLimit.databases().forEach(Database::writeBackIfDue); // a compaction must find the deletes
         memtableLimit.databases().forEach(Database::reclaim);
     }
 

@@ -53,6 +53,7 @@ final class RowCache implements AutoCloseable {
     /** Null if RocksDB has every committed batch. */
     private @Nullable LastApplied unwritten;
 
+    private boolean writtenSinceCheck;
     private @Nullable RuntimeException failure;
     private LongConsumer afterWrite = bytes -> {};
 
@@ -172,6 +173,7 @@ final class RowCache implements AutoCloseable {
             failure = new IllegalStateException("a write to RocksDB in " + directory + " has failed: " + e, e);
             throw e;
         }
+        writtenSinceCheck = true;
         old.release();
         deleted.forEach(garbage::add);
         requested.forEach(garbage::request);
@@ -188,8 +190,19 @@ final class RowCache implements AutoCloseable {
         heldBytes = 0;
     }
 
-    /** As {@link #writeBack}, for callers that cannot act on a failure. The next commit or sync throws it. */
-    synchronized void tryWriteBack() {
+    /**
+     * Call periodically. Writes back if there are deletes to reclaim, or if nothing was written since the last call. A
+     * busy database keeps its rows, because it replaces more of them in a longer time.
+     */
+    synchronized void writeBackIfDue() {
+        if (!writtenSinceCheck || spanBytes > 0) {
+            tryWriteBack();
+        }
+        writtenSinceCheck = false;
+    }
+
+    /** For callers that cannot act on a failure. The next commit or sync throws it. */
+    private void tryWriteBack() {
         try {
             writeBack();
         } catch (RuntimeException e) {

@@ -50,7 +50,7 @@ class BackgroundWorkTest extends Replicas {
         batch.put(Replica.key(index), Replica.noise(index, 100));
         batch.commit(new LastApplied(index, 0));
         batch.release();
-        database.writeBack();
+        database.sync();
     }
 
     @ParameterizedTest

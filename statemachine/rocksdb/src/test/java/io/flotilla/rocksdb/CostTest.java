@@ -112,6 +112,12 @@ class CostTest extends Replicas {
         assertThat(stores.metric(RocksDbMetric.FLUSHES)).isLessThanOrEqualTo(12);
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, 2", "2, 2", "4, 3", "8, 6", "32, 16"})
+    void backgroundJobsFollowTheProcessors(int processors, int jobs) {
+        assertThat(RocksDbStores.backgroundJobs(processors)).isEqualTo(jobs);
+    }
+
     @Test
     void metricsShowStallsFlushesCacheHitsAndSize() throws Exception {
         RocksDbStores stores = closeLater(new RocksDbStores(root, 8 << 20, 0, options -> {}));

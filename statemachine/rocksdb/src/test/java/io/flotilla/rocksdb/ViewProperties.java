@@ -143,8 +143,8 @@ class ViewProperties {
                     assertThat(operate(batch, seed, true)).isEqualTo(operate(pending, seed, true));
                     Lookup lookup = lookups.get(random.nextInt(lookups.size()));
                     assertThat(operate(lookup.view, seed, false)).isEqualTo(operate(lookup.model, seed, false));
-                    if (random.nextInt(40) == 0) {
-                        database.writeBack();
+                    if (random.nextInt(25) == 0) {
+                        database.writeBackIfDue();
                     }
                 }
                 if (random.nextInt(12) > 0) {
