@@ -6,6 +6,7 @@ import io.flotilla.ProposalResult;
 import io.flotilla.codec.StoredRecord;
 import io.flotilla.model.CorruptBlockException;
 import io.flotilla.model.EntryBlock;
+import io.flotilla.request.HeldWakes;
 import io.flotilla.request.Measurements;
 import io.flotilla.request.Proposal;
 import io.flotilla.request.ProposalBatch;
@@ -63,6 +64,7 @@ public final class ApplyTask implements ReplicaMachine.Results {
 
     private int batchAt;
     private int awaitedAt;
+    private boolean holdsWakes;
     /** Actions that complete callers' futures, to be run on the completion executor. */
     private List<Runnable> completed = List.of();
 
@@ -117,6 +119,8 @@ public final class ApplyTask implements ReplicaMachine.Results {
             }
         } catch (Throwable e) { // an exception in user code fails the replica, not the thread
             failure = e;
+        } finally {
+            afterResults();
         }
         deliverCompletions();
         if (failure == null) {
@@ -181,11 +185,23 @@ public final class ApplyTask implements ReplicaMachine.Results {
         if (batch == null) {
             return;
         }
-        if (completions.hasExecutor()
-                && !batch.proposal((int) (index - batch.firstIndex())).isForRemoteCaller()) {
+        if (batch.proposal((int) (index - batch.firstIndex())).isForRemoteCaller()) {
+            holdsWakes = true;
+            HeldWakes.hold();
+            batch.complete(index, value, data);
+        } else if (completions.hasExecutor()) {
             deferCompletion(() -> batch.complete(index, value, data));
         } else {
+            afterResults(); // the caller's callback may run here
             batch.complete(index, value, data);
+        }
+    }
+
+    @Override
+    public void afterResults() {
+        if (holdsWakes) {
+            holdsWakes = false;
+            HeldWakes.release();
         }
     }
 

@@ -1,22 +1,29 @@
 package io.flotilla.replica;
 
 import io.flotilla.FlotillaException;
+import io.flotilla.request.HeldWakes;
 import io.flotilla.request.ReadRequest;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the state machine's lookup for reads whose index is applied, and completes them. */
 public final class LookupTask implements GroupWork {
+    /** Once a lookup ends this long after the first began, the answers so far are sent. */
+    private static final long MAX_HOLD_NS = 1_000_000;
+
     private final ReplicaHandle handle;
+    private final LongSupplier clockNs;
     private final List<ReadRequest> reads;
     private final Completions completions;
     private volatile boolean done;
 
     /** @param reads must not change afterwards */
-    LookupTask(ReplicaHandle handle, List<ReadRequest> reads, Completions completions) {
+    LookupTask(ReplicaHandle handle, List<ReadRequest> reads, Completions completions, LongSupplier clockNs) {
         this.handle = handle;
         this.reads = reads;
         this.completions = completions;
+        this.clockNs = clockNs;
     }
 
     @Override
@@ -37,11 +44,28 @@ public final class LookupTask implements GroupWork {
 
     @Override
     public void run() {
-        for (int i = 0; i < reads.size(); i++) {
-            ReadRequest read = reads.get(i);
-            if (!read.isDone()) {
+        long heldSinceNs = clockNs.getAsLong();
+        try {
+            for (int i = 0; i < reads.size(); i++) {
+                ReadRequest read = reads.get(i);
+                if (read.isDone()) {
+                    continue;
+                }
+                if (!read.isForRemoteCaller()) {
+                    HeldWakes.release(); // the caller's callback may run here
+                    serve(read);
+                    continue;
+                }
+                HeldWakes.hold();
                 serve(read);
+                long nowNs = clockNs.getAsLong();
+                if (nowNs - heldSinceNs >= MAX_HOLD_NS) {
+                    HeldWakes.release();
+                    heldSinceNs = nowNs;
+                }
             }
+        } finally {
+            HeldWakes.release();
         }
         done = true;
     }

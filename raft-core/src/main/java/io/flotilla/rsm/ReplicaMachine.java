@@ -41,6 +41,9 @@ public final class ReplicaMachine {
     public interface Results {
         void onResult(long index, long value, byte @Nullable [] data);
 
+        /** Follows the results of each call of the state machine. */
+        default void afterResults() {}
+
         /**
          * Whether a caller waits for the result at {@code index}. If not, {@link #onResult} may get placeholder data.
          * Called in index order.
@@ -400,6 +403,9 @@ public final class ReplicaMachine {
             for (long index = low; index < high; index++) {
                 results.onResult(index, commands.value(index), commands.data(index));
             }
+        }
+        if (results != null) {
+            results.afterResults();
         }
     }
 

@@ -10,6 +10,7 @@ import io.flotilla.codec.HostRequest;
 import io.flotilla.codec.HostResponse;
 import io.flotilla.codec.RequestCodec;
 import io.flotilla.engine.routing.PieceBuffer;
+import io.flotilla.request.HeldWakes;
 import io.flotilla.spi.BadFrameException;
 import io.flotilla.spi.ClientChannel;
 import io.flotilla.spi.HandshakeRefusedException;
@@ -46,6 +47,7 @@ final class GatewayConnection implements ClientChannel.Listener {
     private final ClientResponses responses;
     private final Queue<byte[]> frames = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean scheduled = new AtomicBoolean();
+    private final Runnable wake = this::schedule;
     private final Runnable turn = this::takeTurn;
     /** Whether bytes have arrived since the last turn. */
     private final AtomicBoolean received = new AtomicBoolean();
@@ -103,7 +105,7 @@ final class GatewayConnection implements ClientChannel.Listener {
         public void succeed(HostResponse.ProposeOk response) {
             end();
             responses.add(response, mayHaveEffect);
-            schedule();
+            HeldWakes.run(wake);
         }
 
         @Override
@@ -191,7 +193,8 @@ final class GatewayConnection implements ClientChannel.Listener {
 
     /** Checks the timeouts. */
     void sweep(long passedNs) {
-        if (postponed) {
+        // A lookup that hangs holds the wake-up for the answers before it.
+        if (postponed || responses.hasWaiting()) {
             schedule();
         }
         silentNs += passedNs;
