@@ -10,8 +10,8 @@
 # The other systems' drivers are in examples/benchmark/peers; --peers=DIR is accepted and ignored. A system whose toolchain
 # is missing is skipped and listed at the end. WARMUP (20) and SECONDS_MEASURED (10) set the length of a run in seconds.
 # HEAP (4g) is Flotilla's heap size, PEER_HEAP (6g) that of the other JVM libraries. NATIVE_WARMUP (WARMUP) applies to
-# dragonboat and the kv- rows, which run no optimizing JIT compiler.
-# The store- rows share one cluster in each run, because filling it with KEYS (1000000) keys takes a minute.
+# dragonboat, etcd and the kv- rows, which run no optimizing JIT compiler.
+# The store- rows share one cluster in each run, with KEYS (400000) keys. Their WARMUP is 90, and SECONDS_MEASURED 45.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 . "$here/common.sh"
@@ -61,6 +61,7 @@ unfit() {
   case $workload:$system in
     kv-*:default | kv-*:flotilla | kv-*:etcd) needs_go "its clients"; return ;;
     store-*:default | store-*:rheakv) return ;;
+    store-rewrite:etcd) echo "$other_kind"; return ;;
     store-*:etcd) needs_go etcd; return ;;
     kv-*:* | store-*:* | *:etcd | *:rheakv) echo "$other_kind"; return ;; # a library and a key-value store have no row in common
   esac
@@ -135,10 +136,13 @@ run_kv() {
   rm -rf "$data"
 }
 
-# run_store SYSTEM ROW:READ_PERCENT:CALLERS...: fills three server processes, and prints a line for each row.
+# run_store SYSTEM ROW:LOAD:CALLERS...: fills three server processes, and prints a line for each row.
 run_store() {
   local system=$1 data=$module/target/store addresses n pids=() program
-  local load=("--keys=${KEYS:-1000000}" "--warmup=$warmup" "--seconds=$seconds" "${@:2}")
+  # Four JVMs must finish compiling, and a row must span flushes and compactions.
+  local from=${WARMUP:-90}
+  [ "$system" != etcd ] || from=${NATIVE_WARMUP:-$from}
+  local load=("--keys=${KEYS:-400000}" "--warmup=$from" "--seconds=${SECONDS_MEASURED:-45}" "${@:2}")
   rm -rf "$data"
   mkdir -p "$data"
   if [ "$system" = etcd ]; then
@@ -146,16 +150,13 @@ run_store() {
     for n in ${addresses//,/ }; do answers "$n/health" || break; done
     "$peers" storeload "--addresses=$addresses" "${load[@]}" || true
   else
-    local options=-XX:+UseTransparentHugePages
     if [ "$system" = rheakv ]; then
       "$peers" rheakv build
       program=("$peers" rheakv)
     else
       program=("$here/benchmark.sh" store)
-      # On few processors, four JVMs would still be compiling after the warm-up. RheaKV is faster with the default.
-      [ "$(getconf _NPROCESSORS_ONLN)" -gt 3 ] || options+=" -XX:TieredStopAtLevel=1"
     fi
-    program=(env HEAP=1g "JOPTS=$options ${JOPTS:-}" "${program[@]}")
+    program=(env HEAP=1g "JOPTS=-XX:+UseTransparentHugePages ${JOPTS:-}" "${program[@]}")
     for n in 0 1 2; do
       "${program[@]}" server "$n" "$data/$n" >&2 &
       pids+=($!)
@@ -255,17 +256,24 @@ compare_row() {
 }
 
 compare_stores() {
-  local row system run fit line loads=() output=$module/target/store.out
+  local row system run fit line own loads pairs=" " output=$module/target/store.out
   for row in "$@"; do
     choose_systems "$row"
-    loads+=("$row:$(cell "$row" 2 | cut -d- -f2):$(cell "$row" 5)")
+    for system in "${fit[@]}"; do pairs+="$system:$row "; done
     : > "$results/$row.jsonl.new"
   done
   for ((run = 1; run <= runs; run++)); do
-    for system in "${fit[@]}"; do
+    for system in ${systems//,/ }; do
+      own=() loads=()
+      for row in "$@"; do
+        [[ $pairs = *" $system:$row "* ]] || continue
+        own+=("$row")
+        loads+=("$row:$(cell "$row" 2 | cut -d- -f2):$(cell "$row" 5)")
+      done
+      [ ${#own[@]} -gt 0 ] || continue
       say "store rows, run $run of $runs: $system"
       run_store "$system" "${loads[@]}" > "$output" 2> "$module/target/compare.err"
-      for row in "$@"; do
+      for row in "${own[@]}"; do
         if line=$(grep -F "\"row\":\"$row\"" "$output"); then
           printf '{"run":%s,"system":"%s",%s\n' "$run" "$(label "$system")" "${line#\{}" | tee -a "$results/$row.jsonl.new" | figures >&2
         else

@@ -1,5 +1,5 @@
 // Command storeload is the client of the store- rows for etcd. It has the arguments, the keys and the output of the Java
-// class StoreLoad.
+// class StoreLoad, but not its load "rewrite".
 package main
 
 import (
@@ -31,11 +31,11 @@ const (
 
 var (
 	addresses = flag.String("addresses", "", "HOST:PORT of each member, separated by commas")
-	keys      = flag.Int("keys", 1000000, "number of keys")
+	keys      = flag.Int("keys", 400000, "number of keys")
 	payload   = flag.Int("payload", 1024, "bytes of a value")
-	warmup    = flag.Int("warmup", 20, "seconds of mixed load before the first row")
-	settle    = flag.Int("settle", 2, "seconds of each row's load before it is measured")
-	seconds   = flag.Int("seconds", 10, "seconds of measurement")
+	warmup    = flag.Int("warmup", 90, "seconds of mixed load before the first row")
+	settle    = flag.Int("settle", 1, "seconds of each row's load before it is measured")
+	seconds   = flag.Int("seconds", 45, "seconds of measurement")
 )
 
 type load struct {
@@ -100,8 +100,11 @@ func (l *load) fill() {
 	})
 }
 
-func (l *load) call(readPercent int) {
+func (l *load) call(readPercent int, uniform bool) {
 	key := keyOf(sort.SearchFloat64s(l.cumulative, rand.Float64()*l.cumulative[*keys-1]))
+	if uniform {
+		key = keyOf(rand.IntN(*keys))
+	}
 	if rand.IntN(100) >= readPercent {
 		_, err := l.client.Put(context.Background(), key, l.value())
 		check(err)
@@ -115,14 +118,20 @@ func (l *load) call(readPercent int) {
 }
 
 // measure returns the sorted latencies, in microseconds, of the calls that end in the measured seconds.
-func (l *load) measure(readPercent, callers, settle, seconds int) (latencies []int64) {
+func (l *load) measure(kind string, callers, settle, seconds int) (latencies []int64) {
+	readPercent, uniform := 50, kind == "uniform"
+	if !uniform {
+		var err error
+		readPercent, err = strconv.Atoi(kind)
+		check(err)
+	}
 	start := time.Now().Add(time.Duration(settle) * time.Second)
 	end := start.Add(time.Duration(seconds) * time.Second)
 	var lock sync.Mutex
 	inParallel(callers, func() {
 		var own []int64
 		for began := time.Now(); began.Before(end); {
-			l.call(readPercent)
+			l.call(readPercent, uniform)
 			now := time.Now()
 			if now.After(start) && now.Before(end) {
 				own = append(own, now.Sub(began).Microseconds())
@@ -149,16 +158,16 @@ func main() {
 		l.cumulative = append(l.cumulative, sum)
 	}
 	l.fill()
-	l.measure(50, 512, *warmup, 0)
+	l.measure("50", 64, *warmup/2, 0)
+	l.measure("50", 512, *warmup-*warmup/2, 0)
 	for _, row := range flag.Args() {
 		parts := strings.Split(row, ":")
-		readPercent, err := strconv.Atoi(parts[1])
-		check(err)
 		callers, err := strconv.Atoi(parts[2])
 		check(err)
-		latencies := l.measure(readPercent, callers, *settle, *seconds)
+		latencies := l.measure(parts[1], callers, *settle, *seconds)
 		check(json.NewEncoder(os.Stdout).Encode(map[string]any{
-			"row": parts[0], "read_percent": readPercent, "callers": callers, "ops_per_s": len(latencies) / *seconds,
+			"row": parts[0], "load": parts[1], "keys": *keys, "warmup_s": *warmup, "seconds": *seconds,
+			"callers": callers, "ops_per_s": len(latencies) / *seconds,
 			"p50_us": latencies[len(latencies)/2], "p99_us": latencies[len(latencies)*99/100],
 		}))
 	}

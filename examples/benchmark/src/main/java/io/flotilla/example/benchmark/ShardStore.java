@@ -35,8 +35,9 @@ public final class ShardStore implements PartitionMachine {
 
     @Override
     public Result update(PartitionCommand command, WriteView partition) {
+        byte[] old = command.key()[0] == StoreLoad.REWRITE_PREFIX ? partition.get(VALUE) : null;
         partition.put(VALUE, command.payload());
-        return Result.of(command.revision());
+        return new Result(command.revision(), old);
     }
 
     @Override
@@ -82,6 +83,11 @@ public final class ShardStore implements PartitionMachine {
                 @Override
                 public CompletableFuture<byte @Nullable []> get(byte[] key) {
                     return shards.read(key, VALUE, TIMEOUT);
+                }
+
+                @Override
+                public CompletableFuture<?> getAndPut(byte[] key, byte[] value) {
+                    return put(key, value);
                 }
             };
             new StoreLoad(store, arguments).run(line -> {

@@ -1,6 +1,7 @@
 package io.flotilla.example.benchmark;
 
 import io.flotilla.example.infrastructure.Flags;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -21,11 +22,16 @@ import picocli.CommandLine.Parameters;
 
 /**
  * The client of the {@code store-} rows. It fills a store, warms it up, and then measures each row in a closed loop.
- * The Go program {@code peers/kvload/storeload} does the same for etcd.
+ * The Go program {@code peers/kvload/storeload} does the same for etcd, without the load {@code rewrite}.
  */
 final class StoreLoad {
+    /** The keys of {@link Store#getAndPut} start with this, and no others do. */
+    static final byte REWRITE_PREFIX = 'r';
+
     private static final int FILL_CALLERS = 512;
-    private static final int WARM_UP_READ_PERCENT = 50;
+    private static final String WARM_UP_LOAD = "50";
+    private static final int FEW_CALLERS = 64;
+    private static final int REWRITTEN_BYTES = 128;
     private static final int RANDOM_BYTES = 1 << 20;
 
     /** A client of the system under test. */
@@ -34,25 +40,30 @@ final class StoreLoad {
 
         /** A linearizable read. */
         CompletableFuture<byte @Nullable []> get(byte[] key);
+
+        /** Returns the old value, in one command. */
+        CompletableFuture<?> getAndPut(byte[] key, byte[] value);
     }
 
     static final class Settings {
         @Option(names = "--keys")
-        int keys = 1_000_000;
+        int keys = 400_000;
 
         @Option(names = "--payload")
         int payloadBytes = 1024;
 
         @Option(names = "--warmup", description = "Seconds of mixed load before the first row.")
-        int warmupSeconds = 20;
+        int warmupSeconds = 90;
 
         @Option(names = "--settle", description = "Seconds of each row's load before it is measured.")
-        int settleSeconds = 2;
+        int settleSeconds = 1;
 
         @Option(names = "--seconds")
-        int seconds = 10;
+        int seconds = 45;
 
-        @Parameters(paramLabel = "ROW:READ_PERCENT:CALLERS")
+        @Parameters(
+                paramLabel = "ROW:LOAD:CALLERS",
+                description = "A load is a percentage of reads, uniform or rewrite.")
         List<String> rows = List.of();
     }
 
@@ -81,15 +92,19 @@ final class StoreLoad {
                     return rank < settings.keys ? put(rank) : null;
                 })
                 .await();
-        measure(WARM_UP_READ_PERCENT, FILL_CALLERS, settings.warmupSeconds, 0);
+        // Small batches take other paths, which must be compiled too.
+        measure(WARM_UP_LOAD, FEW_CALLERS, settings.warmupSeconds / 2, 0);
+        measure(WARM_UP_LOAD, FILL_CALLERS, settings.warmupSeconds - settings.warmupSeconds / 2, 0);
         for (String row : settings.rows) {
             String[] parts = row.split(":", -1);
-            int readPercent = Integer.parseInt(parts[1]);
             int callers = Integer.parseInt(parts[2]);
-            Histogram measured = measure(readPercent, callers, settings.settleSeconds, settings.seconds);
+            Histogram measured = measure(parts[1], callers, settings.settleSeconds, settings.seconds);
             JsonLine line = new JsonLine()
                     .put("row", parts[0])
-                    .put("read_percent", readPercent)
+                    .put("load", parts[1])
+                    .put("keys", settings.keys)
+                    .put("warmup_s", settings.warmupSeconds)
+                    .put("seconds", settings.seconds)
                     .put("callers", callers)
                     .put("ops_per_s", measured.getTotalCount() / settings.seconds)
                     .put("p50_us", measured.getValueAtPercentile(50))
@@ -102,11 +117,11 @@ final class StoreLoad {
     }
 
     /** Returns the latencies of the calls that end in the measured seconds. */
-    private Histogram measure(int readPercent, int callers, int settleSeconds, int seconds)
-            throws InterruptedException {
+    private Histogram measure(String load, int callers, int settleSeconds, int seconds) throws InterruptedException {
+        Supplier<CompletableFuture<?>> calls = callsOf(load);
         long endNs = System.nanoTime()
                 + Duration.ofSeconds(settleSeconds).plusSeconds(seconds).toNanos();
-        CountDownLatch ended = closedLoop(callers, () -> System.nanoTime() - endNs < 0 ? call(readPercent) : null);
+        CountDownLatch ended = closedLoop(callers, () -> System.nanoTime() - endNs < 0 ? calls.get() : null);
         TimeUnit.SECONDS.sleep(settleSeconds);
         latencies.take();
         TimeUnit.NANOSECONDS.sleep(endNs - System.nanoTime());
@@ -115,10 +130,23 @@ final class StoreLoad {
         return measured;
     }
 
-    private CompletableFuture<?> call(int readPercent) {
-        ThreadLocalRandom dice = ThreadLocalRandom.current();
-        int rank = keys.rankAt(dice.nextDouble());
-        if (dice.nextInt(100) >= readPercent) {
+    private Supplier<CompletableFuture<?>> callsOf(String load) {
+        if (load.equals("uniform")) {
+            return () -> call(ThreadLocalRandom.current().nextInt(settings.keys), 50);
+        }
+        if (load.equals("rewrite")) {
+            return () -> rewrite(zipfianRank());
+        }
+        int readPercent = Integer.parseInt(load);
+        return () -> call(zipfianRank(), readPercent);
+    }
+
+    private int zipfianRank() {
+        return keys.rankAt(ThreadLocalRandom.current().nextDouble());
+    }
+
+    private CompletableFuture<?> call(int rank, int readPercent) {
+        if (ThreadLocalRandom.current().nextInt(100) >= readPercent) {
             return put(rank);
         }
         return store.get(ZipfianKeys.keyOf(rank)).thenAccept(value -> {
@@ -129,8 +157,18 @@ final class StoreLoad {
     }
 
     private CompletableFuture<?> put(int rank) {
-        int from = ThreadLocalRandom.current().nextInt(RANDOM_BYTES - settings.payloadBytes);
-        return store.put(ZipfianKeys.keyOf(rank), Arrays.copyOfRange(random, from, from + settings.payloadBytes));
+        return store.put(ZipfianKeys.keyOf(rank), value(settings.payloadBytes));
+    }
+
+    private CompletableFuture<?> rewrite(int rank) {
+        byte[] key = ZipfianKeys.keyOf(rank);
+        return store.getAndPut(
+                ByteBuffer.allocate(1 + key.length).put(REWRITE_PREFIX).put(key).array(), value(REWRITTEN_BYTES));
+    }
+
+    private byte[] value(int bytes) {
+        int from = ThreadLocalRandom.current().nextInt(RANDOM_BYTES - bytes);
+        return Arrays.copyOfRange(random, from, from + bytes);
     }
 
     /** Each caller ends when {@code calls} returns null, or its call fails. */

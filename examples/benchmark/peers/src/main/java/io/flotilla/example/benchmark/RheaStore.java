@@ -56,6 +56,11 @@ public final class RheaStore {
             public CompletableFuture<byte @Nullable []> get(byte[] key) {
                 return client.get(key, true);
             }
+
+            @Override
+            public CompletableFuture<?> getAndPut(byte[] key, byte[] value) {
+                return client.getAndPut(key, value);
+            }
         };
         new StoreLoad(store, List.of(arguments).subList(1, arguments.length)).run(System.out::println);
         System.out.flush();
