@@ -159,6 +159,18 @@ public final class ClusterClient implements GroupCaller, AutoCloseable {
         return Optional.ofNullable(client.clusterId());
     }
 
+    /**
+     * Asks any server for this client's name, as its {@link ClientAccess} sees it. With TLS, that is the name in the
+     * certificate of the connection.
+     *
+     * @return fails as {@link #call(String, byte[], Duration)} does, and with {@link FlotillaException.Unsupported} if
+     *     that server runs release 0.7
+     * @since 0.8
+     */
+    public CompletableFuture<String> name(Duration timeout) {
+        return client.name(timeout);
+    }
+
     @Override
     public int maxMessageBytes() {
         return client.maxMessageBytes();

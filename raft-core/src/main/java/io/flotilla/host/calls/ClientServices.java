@@ -45,6 +45,12 @@ public final class ClientServices {
     public static final HostService<Long, Long> NEXT_INDEX =
             new HostService<>("flotilla.client.next-index", ServiceCodec.LONG, ServiceCodec.LONG);
 
+    /** Request: nothing. Response: the client's name, as the server's access check sees it. */
+    public static final HostService<byte[], String> NAME = new HostService<>(
+            "flotilla.client.name",
+            ServiceCodec.BYTES,
+            new ServiceCodec<>((String name) -> text(name), (ByteBuffer in) -> text(in)));
+
     /** A fetch that any replica of the group may serve. Its {@code maxBytes} is the last {@code nextBytes}. */
     public static final HostService<LogFetch, LogFetch.Batch> FETCH = logFetch("flotilla.client.fetch", 0);
 

@@ -173,6 +173,14 @@ public final class ClientAssembly {
         return Futures.map(request, answer -> service.responses().apply(groupId).decode(service.name(), answer));
     }
 
+    public CompletableFuture<String> name(Duration timeout) {
+        var service = ClientServices.NAME;
+        byte[] question = {};
+        return Futures.map(
+                call("", service.name(), question, timeout),
+                answer -> service.responses().apply(question).decode(service.name(), answer));
+    }
+
     /** @param hostId empty for any server */
     public CompletableFuture<byte[]> call(String hostId, String service, byte[] request, Duration timeout) {
         FlotillaException malformed = HostCallRouter.malformed(service, request);

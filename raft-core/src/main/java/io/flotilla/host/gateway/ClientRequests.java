@@ -46,6 +46,7 @@ final class ClientRequests {
     private static final ByteBuffer NO_PAYLOAD = ByteBuffer.allocate(0);
     private static final List<String> READING_SERVICES = List.of(
             ClientServices.CLUSTER.name(),
+            ClientServices.NAME.name(),
             ClientServices.LEADER.name(),
             ClientServices.NEXT_INDEX.name(),
             ClientServices.FETCH.name());
@@ -232,6 +233,8 @@ final class ClientRequests {
         String service = call.service();
         if (service.equals(ClientServices.CLUSTER.name())) {
             return serve(ClientServices.CLUSTER, call, none -> CompletableFuture.completedFuture(directory.cluster()));
+        } else if (service.equals(ClientServices.NAME.name())) {
+            return serve(ClientServices.NAME, call, none -> CompletableFuture.completedFuture(client));
         } else if (service.equals(ClientServices.LEADER.name())) {
             return serve(ClientServices.LEADER, call, groupId -> {
                 checkForGroup(client, Operation.LOOKUP, groupId, NO_PAYLOAD);
