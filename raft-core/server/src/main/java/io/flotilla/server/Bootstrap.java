@@ -155,7 +155,8 @@ final class Bootstrap {
                 .min()
                 .orElseThrow();
         ClusterId cluster = ServerIdentity.newId();
-        store(cluster, new BootstrapStores(stores, manual && identity.record().restore() == null ? lowest : 0));
+        int required = manual ? lowest : Math.min(lowest, server.extensions().applicationVersion());
+        store(cluster, new BootstrapStores(stores, identity.record().restore() == null ? required : 0));
         return cluster.equals(identity.id());
     }
 

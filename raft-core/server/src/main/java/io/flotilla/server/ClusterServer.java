@@ -390,6 +390,7 @@ public final class ClusterServer implements AutoCloseable {
             NodeHostConfig.Builder builder = settings.hostConfig();
             hostSettings.accept(builder.resolver(resolver));
             NodeHostConfig asked = builder.build();
+            builder.applicationVersion(Math.max(asked.applicationVersion(), together.applicationVersion()));
             List<String> warnings = new ArrayList<>(settings.doubts());
             warnings.addAll(ignoredParts(asked, resolver));
             settings.logBudgetBytes()

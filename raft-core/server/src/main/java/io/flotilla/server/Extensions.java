@@ -31,6 +31,11 @@ record Extensions(List<ServerExtension> all) implements Layers {
     }
 
     @Override
+    public int applicationVersion() {
+        return all.stream().mapToInt(ServerExtension::applicationVersion).max().orElse(0);
+    }
+
+    @Override
     public List<String> problems() {
         return lines(ServerExtension::problems);
     }

@@ -17,6 +17,9 @@ interface Layers {
 
     Map<Long, String> systemGroups();
 
+    /** The least that the extensions need. */
+    int applicationVersion();
+
     List<String> problems();
 
     List<String> warnings();

@@ -30,6 +30,16 @@ public interface ServerExtension {
         return Map.of();
     }
 
+    /**
+     * Returns the least application version that the host must have for this layer. The server raises its own to that,
+     * and a new cluster requires it.
+     *
+     * @since 0.8
+     */
+    default int applicationVersion() {
+        return 0;
+    }
+
     /** Returns the check for clients' requests, given the server's. It must not block. */
     default ClientAccess access(ClientAccess server) {
         return server;

@@ -183,6 +183,10 @@ class RocksDbAdapter implements DirectoryStateMachine {
         return timeMs;
     }
 
+    public final boolean startsTimeAutomatically() {
+        return timed().startsTimeAutomatically();
+    }
+
     public final long timerGraceMs() {
         return timed().timerGraceMs();
     }

@@ -50,5 +50,14 @@ public interface RocksDbStateMachine {
         default long timerGraceMs() {
             return 0;
         }
+
+        /**
+         * As {@link io.flotilla.statemachine.TimedStateMachine#startsTimeAutomatically}.
+         *
+         * @since 0.8
+         */
+        default boolean startsTimeAutomatically() {
+            return true;
+        }
     }
 }
