@@ -26,6 +26,19 @@ final class Envelope {
     static final int REPORT = 4;
     /** A query for the next {@link Step.Take}: the move, the hash, the offset, and the most bytes. */
     static final int PAGE = 5;
+    /**
+     * A user's command with more fields before its payload: the application version that it needs (i32), the length of
+     * its request id (u8), and unless that is 0, the id and its retention in seconds (i32).
+     */
+    static final int EXTENDED = 6;
+    /** A {@link FindQuery}. */
+    static final int FIND = 7;
+    /** A query for a page of the {@link EventTable}. */
+    static final int EVENTS = 8;
+    /** A query for the {@link HiddenTotals}. */
+    static final int TOTALS = 9;
+    /** Deletes delivered events from the {@link EventTable}. */
+    static final int DELIVERED = 10;
     /** To the map: the number of groups. */
     static final int RESIZE = 32;
     /** To the map: the number that it had when the caller saw the loss. */
@@ -37,9 +50,13 @@ final class Envelope {
     /** To the map: {@link Survivors}. It also asks for a {@link Reconciliation}, but gives up no group. */
     static final int SURVIVORS = 36;
 
+    static final int MAX_RETENTION_SECONDS = 30 * 24 * 3_600;
+
+    private static final byte[] NO_ID = {};
     private static final byte DATA = 0;
     private static final byte REFUSED = 1;
     private static final byte ERROR = 2;
+    private static final byte UNSUPPORTED = 3;
 
     private Envelope() {}
 
@@ -53,19 +70,41 @@ final class Envelope {
                 .array();
     }
 
-    /** Sets the repair count in the result of {@link #user}. */
+    /** @param requestId empty for none */
+    static byte[] extended(byte[] key, int version, byte[] requestId, int retentionSeconds, byte[] payload) {
+        int idBytes = requestId.length == 0 ? 0 : requestId.length + Integer.BYTES;
+        ByteBuffer out = ByteBuffer.allocate(4 + key.length + Integer.BYTES + idBytes + payload.length)
+                .put((byte) EXTENDED)
+                .put((byte) key.length)
+                .put(key)
+                .put((byte) 0)
+                .putInt(version)
+                .put((byte) requestId.length);
+        if (idBytes > 0) {
+            out.put(requestId).putInt(retentionSeconds);
+        }
+        return out.put(payload).array();
+    }
+
+    /** Sets the repair count in the result of {@link #user} or {@link #extended}. */
     static void setRepairs(byte[] user, int repairs) {
         user[2 + Byte.toUnsignedInt(user[1])] = (byte) repairs;
     }
 
-    /** What follows {@link #USER}, up to the payload. */
+    /** What follows {@link #USER} or {@link #EXTENDED}, up to the payload. */
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
-    record Header(byte[] key, byte repairs) {}
+    record Header(byte[] key, byte repairs, boolean isExtended, int version, byte[] requestId, int retentionSeconds) {}
 
-    static Header readHeader(Wire.Reader in) {
+    static Header readHeader(int kind, Wire.Reader in) {
         byte[] key = in.bytes(in.unsignedByte());
         Wire.require(key.length > 0, "its routing key is empty");
-        return new Header(key, (byte) in.unsignedByte());
+        byte repairs = (byte) in.unsignedByte();
+        if (kind == USER) {
+            return new Header(key, repairs, false, 0, NO_ID, 0);
+        }
+        int version = in.integer(0, Integer.MAX_VALUE);
+        byte[] id = in.bytes(in.unsignedByte());
+        return new Header(key, repairs, true, version, id, id.length == 0 ? 0 : in.integer(1, MAX_RETENTION_SECONDS));
     }
 
     static byte @Nullable [] answer(byte @Nullable [] data) {
@@ -81,18 +120,31 @@ final class Envelope {
         return marked(ERROR, message.getBytes(UTF_8));
     }
 
+    /** An error that an upgrade ends. A client of release 0.7 takes it for an {@link #error}. */
+    static byte[] unsupported(String message) {
+        return marked(UNSUPPORTED, message.getBytes(UTF_8));
+    }
+
+    /** Whether this is the result of {@link #answer}. */
+    static boolean isAnswer(byte @Nullable [] answer) {
+        return answer == null || (answer.length > 0 && answer[0] == DATA);
+    }
+
     static boolean isRefusal(byte @Nullable [] answer) {
         return answer != null && answer.length == 1 && answer[0] == REFUSED;
     }
 
-    /** Returns the data of an answer that is no refusal, and throws {@code InvalidRequest} for an error. */
+    /** Returns the data of an answer that is no refusal, and throws for an error. */
     static byte @Nullable [] open(byte @Nullable [] answer) {
         if (answer == null) {
             return null;
         }
         byte[] rest = Arrays.copyOfRange(answer, Math.min(1, answer.length), answer.length);
-        if (answer.length == 0 || answer[0] != DATA) {
-            throw new FlotillaException.InvalidRequest(new String(rest, UTF_8));
+        if (!isAnswer(answer)) {
+            String message = new String(rest, UTF_8);
+            throw answer.length > 0 && answer[0] == UNSUPPORTED
+                    ? new FlotillaException.Unsupported(message)
+                    : new FlotillaException.InvalidRequest(message);
         }
         return rest;
     }

@@ -17,6 +17,10 @@ final class LeaderTask {
     private boolean woken;
     /** Only the newest timer starts a round. */
     private long timer;
+    /** When that timer is due; the maximum if it has run. */
+    private long dueMs = Long.MAX_VALUE;
+
+    private long notBeforeMs = Long.MIN_VALUE;
 
     private volatile String obstacle = "";
     private long failingSinceMs;
@@ -46,6 +50,11 @@ final class LeaderTask {
         }
     }
 
+    /** Lets no round start for this long, even after {@link #wake}. Call it from a round. */
+    synchronized void holdOff(long ms) {
+        notBeforeMs = scheduler.nowMs() + ms;
+    }
+
     /** Why the last round has failed; empty if it has not. */
     String obstacle() {
         return obstacle;
@@ -57,15 +66,25 @@ final class LeaderTask {
     }
 
     private void runAfter(long delayMs) {
-        if (leading) {
+        if (!leading) {
+            return;
+        }
+        long nowMs = scheduler.nowMs();
+        long startMs = Math.max(nowMs + delayMs, notBeforeMs);
+        if (startMs < dueMs) {
             long own = ++timer;
-            scheduler.schedule(delayMs, () -> run(own));
+            dueMs = startMs;
+            scheduler.schedule(startMs - nowMs, () -> run(own));
         }
     }
 
     private void run(long own) {
         synchronized (this) {
-            if (!leading || own != timer) {
+            if (own != timer) {
+                return;
+            }
+            dueMs = Long.MAX_VALUE;
+            if (!leading) {
                 return;
             }
             running = true;

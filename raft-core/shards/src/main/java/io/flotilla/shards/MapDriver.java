@@ -37,6 +37,7 @@ final class MapDriver {
     private final ShardScheduler scheduler;
     private final int firstGroups;
     private final IntSupplier requiredVersion;
+    private final Features features;
     /** When the wait of each group began, on this host's clock, once the group has confirmed its retirement. */
     private final Map<Long, Long> retiredMs = new ConcurrentSkipListMap<>();
 
@@ -46,7 +47,12 @@ final class MapDriver {
     private long suspendedMs;
 
     MapDriver(
-            NodeHost host, ShardLimits limits, ShardScheduler scheduler, int firstGroups, IntSupplier requiredVersion) {
+            NodeHost host,
+            ShardLimits limits,
+            ShardScheduler scheduler,
+            int firstGroups,
+            IntSupplier requiredVersion,
+            Features features) {
         this.host = host;
         this.calls = new ShardCalls(host, limits.step());
         this.registry = new Registry(host, calls);
@@ -55,6 +61,7 @@ final class MapDriver {
         this.scheduler = scheduler;
         this.firstGroups = firstGroups;
         this.requiredVersion = requiredVersion;
+        this.features = features;
     }
 
     /** Returns the pause until the next round. */
@@ -70,7 +77,7 @@ final class MapDriver {
                 return calls.change(map, this::initialize).thenApply(any -> 0L);
             } else if (map.needsReconciliation()) {
                 retiredMs.clear();
-                return new Reconciliation(host, calls, requiredVersion.getAsInt())
+                return new Reconciliation(host, calls, requiredVersion.getAsInt(), features)
                         .run(map)
                         .thenApply(any -> 0L);
             } else if (map.move != null) {

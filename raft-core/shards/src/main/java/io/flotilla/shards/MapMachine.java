@@ -60,7 +60,7 @@ record MapMachine(LeaderTask task, IntSupplier repairs) implements RocksDbStateM
         map.repairs = repairs.getAsInt();
         return switch (kind) {
             case Envelope.STATE -> Envelope.answer(map.encode());
-            case Envelope.REPORT -> Envelope.answer(new Report(map.encode(), 0, task.obstacle()).encode());
+            case Envelope.REPORT -> Envelope.answer(new Report(map.encode(), 0, task.obstacle(), null).encode());
             default -> Envelope.error("the map has no such query; call sharded groups only through Shards");
         };
     }

@@ -8,7 +8,10 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The rows in transit, as a stream of keys and values that each have a 32-bit length. */
+/**
+ * The rows in transit, as a stream of keys and values that each have a 32-bit length. Group time differs between
+ * groups, so a deadline travels as the time that remained when its row was given.
+ */
 final class Pages {
     private static final int HEADER_BYTES = 2 * Integer.BYTES;
 
@@ -37,6 +40,9 @@ final class Pages {
     static Step.Take read(ReadView store, ShardState source, int offset, int pageBytes) {
         Slice slice = new Slice(offset, (long) offset + pageBytes);
         store.scan(RowKeys.start(source.dropped), RowKeys.start(source.given), (key, value) -> {
+            if (HiddenKeys.hasDeadline(key)) {
+                HiddenKeys.setDeadline(value, Math.max(0, HiddenKeys.deadline(value) - source.givenTimeMs));
+            }
             slice.add(key);
             slice.add(value);
             return slice.position <= slice.to;
@@ -51,7 +57,7 @@ final class Pages {
     }
 
     /** Replaces the {@code offset} bytes of earlier pieces, and the last one, by their rows. */
-    static void store(WriteView store, Range range, int offset, byte[] last) {
+    static void store(WriteView store, HiddenRows hidden, Range range, int offset, byte[] last) {
         ByteBuffer all = ByteBuffer.allocate(offset + last.length);
         if (offset > 0) {
             store.scan(RowKeys.piece(0), RowKeys.piece(offset), (key, piece) -> {
@@ -66,9 +72,17 @@ final class Pages {
             Wire.require(
                     RowKeys.hasHash(key) && RowKeys.hashOf(key) >= range.from() && RowKeys.hashOf(key) < range.to(),
                     "a row is outside its range");
-            rows.add(new ReadView.Entry(key, in.bytes()));
+            byte[] value = in.bytes();
+            Wire.require(!HiddenKeys.isHidden(key) || HiddenKeys.isWellFormed(key, value), "a hidden row is damaged");
+            rows.add(new ReadView.Entry(key, value));
         }
-        rows.forEach(row -> store.put(row.key(), row.value()));
+        for (ReadView.Entry row : rows) {
+            if (HiddenKeys.isHidden(row.key())) {
+                hidden.take(row.key(), row.value());
+            } else {
+                store.put(row.key(), row.value());
+            }
+        }
         if (offset > 0) {
             store.deleteRange(RowKeys.piece(0), null, Integer.MAX_VALUE);
         }

@@ -3,19 +3,79 @@ package io.flotilla.shards;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.statemachine.Result;
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A state machine that sees one partition at a time: the rows of one routing key. Partitions move between groups, so
- * keep no replicated state in its fields.
+ * keep no replicated state in its fields. {@link TypedPartitionMachine} adds codecs.
+ *
+ * <p>The methods that change a partition must be deterministic, and run one at a time for each instance.
  */
 public interface PartitionMachine {
     /**
-     * Applies one committed command. It must be deterministic. Calls to one instance run one at a time. An exception
-     * quarantines the replica, which stops all keys of its group, so reject an invalid command through its result.
+     * Applies one committed command. An exception goes to {@link #onFailure}, which by default stops all keys of the
+     * group, so reject an invalid command through its result.
+     *
+     * @param partition {@link Partition#of} gives its timers, index terms and events
      */
     Result update(PartitionCommand command, WriteView partition) throws Exception;
 
-    /** Answers a query. It may overlap updates and other lookups. An exception fails only this read. */
+    /**
+     * Answers a query. It may overlap updates and other lookups. An exception fails only this read.
+     *
+     * @param partition {@link PartitionReader#of} gives its routing key
+     */
     byte @Nullable [] lookup(byte[] query, ReadView partition) throws Exception;
+
+    /**
+     * Handles a timer of {@link Partition#setTimer}, which is no longer pending. An exception goes to
+     * {@link #onTimerFailure}. The default throws.
+     *
+     * @since 0.8
+     */
+    default void onTimer(String name, Partition partition) throws Exception {
+        throw new IllegalStateException(getClass().getName() + " has set a timer; override onTimer");
+    }
+
+    /**
+     * Returns the result of a command that threw, after its changes were undone. It is never called for an
+     * {@link Error} or a failure of the storage.
+     *
+     * <p>Return only for exceptions that every replica throws alike, or the replicas diverge. For the same reason, a
+     * fix that lets such a command succeed needs a new application version.
+     *
+     * @throws Exception to quarantine the replica until its next start, as the default does
+     * @since 0.8
+     */
+    default Result onFailure(PartitionCommand command, Exception failure, Partition partition) throws Exception {
+        throw failure;
+    }
+
+    /**
+     * As {@link #onFailure}, for a timer. If it returns, the timer counts as fired.
+     *
+     * @since 0.8
+     */
+    default void onTimerFailure(String name, Exception failure, Partition partition) throws Exception {
+        throw failure;
+    }
+
+    /**
+     * Checks a client's command before it reaches a log. A service from {@link ShardService#builder} calls it on an
+     * instance of its own. It must not block.
+     *
+     * @param command read-only, and valid during the call
+     * @param version the application version that the command says it needs; 0 for none
+     * @throws Exception to refuse it with {@code InvalidRequest}; the client gets the message
+     * @since 0.8
+     */
+    default void checkCommand(ByteBuffer command, int version) throws Exception {}
+
+    /**
+     * As {@link #checkCommand}, for a query.
+     *
+     * @since 0.8
+     */
+    default void checkQuery(ByteBuffer query) throws Exception {}
 }

@@ -7,13 +7,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The rows of one partition, without their prefix. */
-class PartitionView implements ReadView {
+class PartitionView implements PartitionReader {
     private final ReadView store;
     private final byte[] prefix;
 
     PartitionView(ReadView store, byte[] prefix) {
         this.store = store;
         this.prefix = prefix;
+    }
+
+    @Override
+    public final byte[] key() {
+        return RowKeys.routingKeyOf(prefix);
     }
 
     @Override
@@ -52,7 +57,7 @@ class PartitionView implements ReadView {
         return Arrays.copyOfRange(key, prefix.length, key.length);
     }
 
-    static final class Writable extends PartitionView implements WriteView {
+    static class Writable extends PartitionView implements WriteView {
         private final WriteView writes;
 
         Writable(WriteView store, byte[] prefix) {

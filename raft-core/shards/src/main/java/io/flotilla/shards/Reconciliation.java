@@ -46,7 +46,7 @@ import java.util.stream.Stream;
  * keys in transit to it have an older copy in their source, which would win without a report. So that waits until an
  * operator asks for the reconciliation. A repair can make more groups go missing, so it ends that request.
  */
-record Reconciliation(NodeHost host, ShardCalls calls, int requiredVersion) {
+record Reconciliation(NodeHost host, ShardCalls calls, int requiredVersion, Features features) {
     /** Far more groups than a map creates while one of its replicas is behind. The ids last for 10,000 repairs. */
     private static final long SKIPPED_IDS_PER_REPAIR = 100_000;
 
@@ -179,10 +179,8 @@ record Reconciliation(NodeHost host, ShardCalls calls, int requiredVersion) {
                     Ranges routes = winners.with(added.of(Ranges.IN), active.get(0));
                     return each(routes.sizeOf(ShardMap.LOST) == 0 ? gone : List.of(), this::destroy)
                             .thenCompose(any -> each(
-                                    requiredVersion > 0 && added.sizeOf(Ranges.IN) > 0
-                                            ? active.subList(0, 1)
-                                            : List.of(),
-                                    this::requireVersion))
+                                    added.sizeOf(Ranges.IN) > 0 ? active.subList(0, 1) : List.of(),
+                                    id -> prepare(id, featuresVersion(states, winners))))
                             .thenCompose(any -> each(groups, id -> resolve(id, resolution.apply(id))))
                             .thenCompose(any -> calls.map())
                             .thenCompose(now -> now.number != map.number
@@ -196,11 +194,24 @@ record Reconciliation(NodeHost host, ShardCalls calls, int requiredVersion) {
                 });
     }
 
-    /** Keys that start empty have no source from which a move would pass on the version. */
-    private CompletableFuture<Long> requireVersion(long group) {
-        return host.groups()
-                .requireVersion(group, requiredVersion, calls.timeout())
-                .thenApply(any -> group);
+    /** Keys that start empty have no source from which a move would pass on the version and the features. */
+    private CompletableFuture<Long> prepare(long group, int featuresVersion) {
+        CompletableFuture<?> required = requiredVersion == 0
+                ? completedFuture(group)
+                : host.groups().requireVersion(group, requiredVersion, calls.timeout());
+        return required.thenCompose(any -> featuresVersion == 0
+                ? completedFuture(group)
+                : Features.enable(host, calls, group, featuresVersion).thenApply(state -> group));
+    }
+
+    /** That of the groups; for a new service, its own. 0 for none. */
+    private int featuresVersion(Map<Long, ShardState> states, Ranges winners) {
+        int stored = states.values().stream()
+                .mapToInt(state -> state.featuresVersion)
+                .max()
+                .orElse(0);
+        boolean hasNoKeys = winners.sizeOf(ShardMap.LOST) == Ranges.END;
+        return stored == 0 && hasNoKeys ? features.version() : stored;
     }
 
     private CompletableFuture<Long> destroy(long group) {

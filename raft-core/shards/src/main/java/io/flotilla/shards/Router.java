@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Requests without a usable route wait in the {@link Search} of their hash, and later ones queue behind them. This
  * object guards the searches and the reads in flight, and its lock is never held during a call or a callback.
  */
-final class Router {
+final class Router implements Sender {
     private static final long SWEEP_MS = 250;
     /** A command that has reached no leader by then is routed again. A session's attempt is a little longer. */
     private static final long FIRST_LEADER_TIMEOUT_MS = 1_800;
@@ -58,8 +58,8 @@ final class Router {
         this.routes = new Routes(caller, scheduler);
     }
 
-    /** Returns the value and the data of the owner's answer. */
-    CompletableFuture<Result> send(long hash, byte[] request, boolean command, long timeoutMs) {
+    @Override
+    public CompletableFuture<Result> send(long hash, byte[] request, boolean command, long timeoutMs) {
         Call call = new Call(hash, request, command, scheduler.nowMs() + timeoutMs);
         long group = routes.trustedOwner(hash);
         // A large request has a single attempt, which no outdated route may use up. So its owner is asked first.
@@ -363,7 +363,7 @@ final class Router {
             if (failure != null) {
                 onFailure(group, ShardCalls.cause(failure));
             } else if (Envelope.isRefusal(data)) {
-                await(group, "it is in transit, or its group waits for a reconciliation");
+                await(group, "it is in transit, or its group waits for a reconciliation or an upgrade");
             } else {
                 try {
                     result.complete(new Result(value, Envelope.open(data)));

@@ -8,20 +8,24 @@ import java.util.HexFormat;
 
 /**
  * The keys in a group's store. A row's is the byte 1, the hash (u32), the length of the routing key (u8), the routing
- * key, and the row's own key. So the rows of a range of hashes are adjacent.
+ * key, and the row's own key. So the rows of a range of hashes are adjacent. {@link HiddenKeys} has the other keys.
  */
 final class RowKeys {
+    static final int START_BYTES = 1 + Integer.BYTES;
+
     private static final byte ROW = 1;
     private static final byte PIECE = 2;
-    private static final int START_BYTES = 1 + Integer.BYTES;
     private static final ThreadLocal<MessageDigest> SHA_256 = ThreadLocal.withInitial(RowKeys::newDigest);
 
     private RowKeys() {}
 
     /** The first four bytes of the key's SHA-256, as an unsigned big-endian number. */
     static long hash(byte[] routingKey) {
-        return Integer.toUnsignedLong(
-                ByteBuffer.wrap(SHA_256.get().digest(routingKey)).getInt());
+        return Integer.toUnsignedLong(ByteBuffer.wrap(sha256(routingKey)).getInt());
+    }
+
+    static byte[] sha256(byte[] bytes) {
+        return SHA_256.get().digest(bytes);
     }
 
     /** The key of the {@link ShardState} or the {@link ShardMap}. */

@@ -4,9 +4,19 @@ import io.flotilla.ClientAccess;
 import io.flotilla.FlotillaException;
 import java.nio.ByteBuffer;
 import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Admits only users' envelopes, route queries and an administrator's resize, so no client can do a step of a move. */
-record ShardAccess(ClientAccess server, KeyAccess keys) implements ClientAccess {
+/**
+ * Admits only users' envelopes, route queries and an administrator's resize, so no client can do a step of a move.
+ *
+ * @param application checks the payloads; null for none
+ */
+record ShardAccess(
+        ClientAccess server, KeyAccess keys, @Nullable PartitionMachine application) implements ClientAccess {
+    private static final Logger LOG = LoggerFactory.getLogger(ShardAccess.class);
     private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
     private static final Map<Integer, String> ADMIN_SERVICES = Map.of(
             Envelope.RESIZE,
@@ -34,9 +44,31 @@ record ShardAccess(ClientAccess server, KeyAccess keys) implements ClientAccess 
         }
         try {
             checkEnvelope(request, map);
+            if (application != null && !map) {
+                PayloadChecks.check(application, request.payload(), operation == Operation.PROPOSE);
+            }
         } catch (Wire.Malformed e) {
             throw new FlotillaException.InvalidRequest(String.valueOf(e.getMessage()));
         }
+    }
+
+    /** The keys of a group that a client's search may return: those that it could read with the same query. */
+    Predicate<byte[]> readable(long group, FindQuery query) {
+        Request read =
+                new Request(query.client(), Operation.READ, Role.READER, group, "", ByteBuffer.wrap(query.query()));
+        return key -> {
+            try {
+                keys.check(read, key);
+                return true;
+            } catch (FlotillaException.PermissionDenied | FlotillaException.InvalidRequest e) {
+                return false;
+            } catch (RuntimeException e) {
+                // Its message may show a key that this client must not see.
+                LOG.error("the KeyAccess threw during a search of client {}", query.client(), e);
+                throw new IllegalStateException(
+                        "the KeyAccess threw " + e.getClass().getName() + "; the server's log has the details");
+            }
+        };
     }
 
     private void checkEnvelope(Request request, boolean map) {
@@ -45,15 +77,15 @@ record ShardAccess(ClientAccess server, KeyAccess keys) implements ClientAccess 
         ByteBuffer payload = request.payload();
         Wire.Reader in = new Wire.Reader(payload);
         int kind = read || command ? in.unsignedByte() : 0;
-        if (kind == Envelope.USER && !map) {
-            byte[] key = Envelope.readHeader(in).key();
+        if ((kind == Envelope.USER || (command && kind == Envelope.EXTENDED)) && !map) {
+            byte[] key = Envelope.readHeader(kind, in).key();
             Request inner = as(request, request.operation(), payload.slice());
             server.check(inner);
             keys.check(inner, key);
         } else if (read && kind == Envelope.LIST && !map) {
-            Request listing = as(request, Operation.READ, EMPTY);
-            server.check(listing);
-            keys.check(listing, new byte[0]);
+            checkListing(request);
+        } else if (read && kind == Envelope.FIND && !map) {
+            checkSearch(request, FindQuery.read(in));
         } else if (read && (kind == Envelope.STATE || kind == Envelope.REPORT)) {
             server.check(as(request, Operation.LOOKUP, EMPTY));
         } else if (command && map && ADMIN_SERVICES.containsKey(kind)) {
@@ -62,6 +94,24 @@ record ShardAccess(ClientAccess server, KeyAccess keys) implements ClientAccess 
         } else {
             throw new FlotillaException.PermissionDenied(
                     "group " + request.groupId() + " belongs to the shards; call it only through Shards");
+        }
+    }
+
+    private void checkListing(Request request) {
+        Request listing = as(request, Operation.READ, EMPTY);
+        server.check(listing);
+        keys.check(listing, new byte[0]);
+    }
+
+    /** The leader checks each key, under the name in the query. */
+    private void checkSearch(Request request, FindQuery query) {
+        if (!query.client().equals(request.client())) {
+            throw new FlotillaException.PermissionDenied("the search of client " + request.client()
+                    + " names another client; search through Shards.of(client)");
+        }
+        server.check(as(request, Operation.READ, ByteBuffer.wrap(query.query())));
+        if (query.term().length == 0) {
+            checkListing(request);
         }
     }
 

@@ -15,6 +15,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 
 /** What one host knows about the state of the shards, from its own replicas. Thread safe, and wakes no group. */
 final class ShardHealth {
@@ -24,6 +25,8 @@ final class ShardHealth {
     private final Supplier<NodeHost> host;
     /** By group: the task that moves keys while the local replica leads. */
     private final Map<Long, LeaderTask> tasks = new ConcurrentSkipListMap<>();
+    /** By group with keys: all tasks of the local replica. */
+    private final Map<Long, ShardTasks> shards = new ConcurrentSkipListMap<>();
 
     private final Set<String> warnings = new ConcurrentSkipListSet<>();
 
@@ -37,11 +40,17 @@ final class ShardHealth {
         return task;
     }
 
+    ShardTasks watch(long group, ShardTasks all) {
+        watch(group, all.moves());
+        shards.put(group, all);
+        return all;
+    }
+
     PartitionMachine inspect(PartitionMachine machine) {
         for (Class<?> ignored : List.of(TimedStateMachine.class, LeaderAware.class)) {
             if (ignored.isInstance(machine)) {
                 warnings.add(machine.getClass().getName() + " implements " + ignored.getSimpleName()
-                        + ", which the shards never call; use plain groups for that");
+                        + ", which the shards never call; use Partition.setTimer, an EventSink or plain groups");
             }
         }
         return machine;
@@ -74,6 +83,10 @@ final class ShardHealth {
                 lines.add("the work of group " + group + " on the shards waits: " + obstacle);
             }
         });
+        shards.forEach((group, all) -> Stream.of(
+                        all.adoption().obstacleFor(STALLED_MS), all.events().problem())
+                .filter(line -> !line.isEmpty())
+                .forEach(line -> lines.add("group " + group + ": " + line)));
         return lines;
     }
 
@@ -105,6 +118,28 @@ final class ShardHealth {
                 "reconciling",
                 "1 while the groups compare what they hold",
                 map -> map.needsReconciliation() ? 1 : 0);
+        meters.gauge(
+                "flotilla.shards.events.pending",
+                "Undelivered events of the groups that this server leads",
+                () -> sumOfLed(totals -> totals.events));
+        meters.gauge(
+                "flotilla.shards.timers.pending",
+                "Timers of the groups that this server leads",
+                () -> sumOfLed(totals -> totals.timers));
+    }
+
+    private double sumOfLed(ToDoubleFunction<HiddenTotals> value) {
+        try {
+            NodeHost open = host.get();
+            return open.info().groups().stream()
+                    .filter(replica ->
+                            ShardIds.isShard(replica.groupId()) && replica.replicaRole() == ReplicaRole.LEADER)
+                    .map(replica -> (byte[]) open.staleRead(replica.groupId(), new byte[] {Envelope.TOTALS}))
+                    .mapToDouble(answer -> value.applyAsDouble(HiddenTotals.decode(Envelope.open(answer))))
+                    .sum();
+        } catch (FlotillaException e) {
+            return Double.NaN;
+        }
     }
 
     private void gauge(Meters meters, String name, String description, ToDoubleFunction<ShardMap> value) {

@@ -5,52 +5,103 @@ import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.shards.ShardStatus.Range;
 import io.flotilla.statemachine.Command;
-import io.flotilla.statemachine.CommandFailedException;
-import io.flotilla.statemachine.DamagedStateException;
 import io.flotilla.statemachine.LeaderAware;
 import io.flotilla.statemachine.Result;
+import io.flotilla.statemachine.TimedStateMachine;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The state machine of a group with partitions. It checks ownership when a command or a query runs. */
-final class ShardMachine implements RocksDbStateMachine, LeaderAware {
+/** The state machine of a group with partitions. It checks ownership when a command, a timer or a query runs. */
+final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAware {
     private static final int MEASURED_RANGES = 8;
     private static final int EXACT_BYTES = 1 << 20;
+
+    /**
+     * What a replica knows beside its log.
+     *
+     * @param repairs the local replica's repair count
+     * @param readableKeys the keys that a search may return
+     * @param roundingMs by how much a timestamp may be below the true group time
+     */
+    record Context(
+            long group,
+            Features features,
+            LeaderWork work,
+            IntSupplier repairs,
+            Function<FindQuery, Predicate<byte[]>> readableKeys,
+            int roundingMs) {
+        /** For a group without a host, on an exact clock. */
+        static Context alone(long group) {
+            return new Context(group, Features.OFF, LeaderWork.NONE, () -> 0, query -> key -> true, 0);
+        }
+    }
 
     /** A stored state, so that it is decoded only when it has changed. */
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
     private record Decoded(byte @Nullable [] bytes, ShardState state) {}
 
     private final PartitionMachine application;
-    private final LeaderTask task;
-    private final LeaderTask registration;
-    private final IntSupplier repairs;
+    private final PartitionUpdates updates;
+    private final Context context;
     private volatile Decoded decoded = new Decoded(null, new ShardState());
 
-    /** @param repairs the local replica's repair count */
-    ShardMachine(PartitionMachine application, LeaderTask task, LeaderTask registration, IntSupplier repairs) {
+    ShardMachine(PartitionMachine application, Context context) {
         this.application = application;
-        this.task = task;
-        this.registration = registration;
-        this.repairs = repairs;
+        this.updates = new PartitionUpdates(application);
+        this.context = context;
     }
 
     @Override
-    public Result update(Command command, WriteView store) throws Exception {
+    public Result update(Command command, WriteView store) {
+        HiddenRows hidden = new HiddenRows(store, command);
         try {
             Wire.Reader in = new Wire.Reader(command.copyBytes());
             int kind = in.unsignedByte();
-            return kind == Envelope.USER
-                    ? updatePartition(in, command, store)
-                    : apply(Step.decode(kind, in), command, store);
+            Result result = switch (kind) {
+                case Envelope.USER, Envelope.EXTENDED ->
+                    updatePartition(Envelope.readHeader(kind, in), in, scope(command, store, hidden));
+                case Envelope.DELIVERED -> deleteEvents(in.rest(), store, hidden);
+                default -> apply(Step.decode(kind, in), command, store, hidden);
+            };
+            finish(command, hidden);
+            return result;
         } catch (Wire.Malformed e) {
             return Result.of(Envelope.error(String.valueOf(e.getMessage())));
         }
+    }
+
+    /** Depends only on the stored state, so {@link #onTimer} records a repair that it meets. */
+    @Override
+    public long nextDeadlineMs(ReadView store) {
+        ShardState state = shared(store);
+        return state.hasFeatures() && state.isReconciled()
+                ? HiddenTotals.read(store).nextDeadlineMs
+                : TimedStateMachine.NO_DEADLINE;
+    }
+
+    @Override
+    public void onTimer(Command timer, WriteView store) {
+        ShardState state = ShardState.decode(store.get(RowKeys.state()));
+        state.repairs = Envelope.repairsOf(timer.term());
+        if (state.isReconciled()) {
+            HiddenRows hidden = new HiddenRows(store, timer);
+            updates.onTimer(scope(timer, store, hidden));
+            finish(timer, hidden);
+        } else {
+            store.put(RowKeys.state(), state.stored());
+        }
+    }
+
+    /** The first deadline starts it. A group without one then costs nothing, and stays compatible with release 0.7. */
+    @Override
+    public boolean startsTimeAutomatically() {
+        return false;
     }
 
     @Override
@@ -61,9 +112,12 @@ final class ShardMachine implements RocksDbStateMachine, LeaderAware {
             return switch (kind) {
                 case Envelope.USER -> lookUpPartition(in, store);
                 case Envelope.LIST -> list(in.bytes(), (int) in.number(1, Shards.MAX_PAGE_KEYS), store);
+                case Envelope.FIND -> find(FindQuery.read(in), store);
                 case Envelope.STATE -> Envelope.answer(current(store).encode());
                 case Envelope.REPORT -> Envelope.answer(report(store).encode());
                 case Envelope.PAGE -> page(in.number(), in.position(), in.count(), in.count(), store);
+                case Envelope.EVENTS -> events(in.bytes(), store);
+                case Envelope.TOTALS -> Envelope.answer(HiddenTotals.read(store).encode());
                 default -> throw new Wire.Malformed("it has the unknown kind " + kind);
             };
         } catch (Wire.Malformed e) {
@@ -73,90 +127,92 @@ final class ShardMachine implements RocksDbStateMachine, LeaderAware {
 
     @Override
     public void onLeaderStart(long term) {
-        task.start();
-        registration.start();
+        context.work.start();
     }
 
     @Override
     public void onLeaderStop(long term) {
-        task.stop();
-        registration.stop();
+        context.work.stop();
     }
 
-    private Result updatePartition(Wire.Reader in, Command command, WriteView store) {
-        Envelope.Header header = Envelope.readHeader(in);
-        byte[] key = header.key();
-        long hash = RowKeys.hash(key);
-        ShardState state = shared(store);
-        int current = Envelope.repairsOf(command.term());
-        if (header.repairs() != (byte) current || !state.serves(hash, current)) {
+    private PartitionChanges.Scope scope(Command entry, WriteView store, HiddenRows hidden) {
+        return new PartitionChanges.Scope(context.group, entry, shared(store), store, hidden, context.roundingMs);
+    }
+
+    private void finish(Command entry, HiddenRows hidden) {
+        hidden.flush();
+        if (hidden.hasArrivals()) {
+            context.work.onEvents(entry.index());
+        }
+    }
+
+    private Result updatePartition(Envelope.Header header, Wire.Reader in, PartitionChanges.Scope scope) {
+        long hash = RowKeys.hash(header.key());
+        int current = Envelope.repairsOf(scope.entry().term());
+        if (header.repairs() != (byte) current || !scope.state().serves(hash, current)) {
             return Result.of(Envelope.refusal());
         }
-        WriteView partition = new PartitionView.Writable(store, RowKeys.prefix(hash, key));
-        long revision = command.index() + state.revisionOffset;
-        try {
-            Result result = application.update(
-                    new PartitionCommand(key, in.rest(), revision, command.applicationVersion()), partition);
-            return result.data() == null ? result : new Result(result.value(), Envelope.answer(result.data()));
-        } catch (DamagedStateException e) {
-            throw e;
-        } catch (Throwable e) { // user code may throw anything
-            throw new CommandFailedException("key " + RowKeys.describe(key), e);
+        Result result = updates.update(scope, header, hash, in.rest());
+        if (result != null) {
+            return result;
+        } else if (context.features.isDueAt(scope.entry().applicationVersion())) {
+            context.work.onFeaturesNeeded();
+            return Result.of(Envelope.refusal()); // the router sends it again
         }
+        return Result.of(Envelope.unsupported("the key's group has not enabled timers, events, index terms and request"
+                + " ids; use ShardService.builder. An existing service also needs adoptFeaturesAt(version), and then"
+                + " flotilla require-version"));
     }
 
-    private Result apply(Step step, Command command, WriteView store) {
+    private static Result deleteEvents(byte[] receipts, WriteView store, HiddenRows hidden) {
+        EventTable.delete(store, hidden, receipts);
+        return new Result(0, Envelope.answer(new byte[0]));
+    }
+
+    private Result apply(Step step, Command command, WriteView store, HiddenRows hidden) {
         ShardState state = ShardState.decode(store.get(RowKeys.state()));
         state.repairs = Envelope.repairsOf(command.term());
         boolean giving = state.role == ShardState.Role.SOURCE && state.purged < state.high;
-        step.apply(state, command, store);
+        boolean reconciled = state.isReconciled();
+        step.apply(state, command, store, hidden);
         if (giving && state.purged == state.high && state.low < state.high) {
             store.reclaim(RowKeys.start(state.low), RowKeys.start(state.high));
         }
-        byte[] encoded = state.encode();
-        store.put(RowKeys.state(), encoded);
-        task.wake();
-        return new Result(0, Envelope.answer(encoded));
+        store.put(RowKeys.state(), state.stored());
+        context.work.onStep();
+        if (!reconciled && state.isReconciled()) {
+            context.work.onEvents(command.index());
+        }
+        return new Result(0, Envelope.answer(state.encode()));
     }
 
     private byte @Nullable [] lookUpPartition(Wire.Reader in, ReadView store) throws Exception {
-        byte[] key = Envelope.readHeader(in).key();
+        byte[] key = Envelope.readHeader(Envelope.USER, in).key();
         long hash = RowKeys.hash(key);
-        return shared(store).serves(hash, repairs.getAsInt())
+        return serves(store, hash)
                 ? Envelope.answer(application.lookup(in.rest(), new PartitionView(store, RowKeys.prefix(hash, key))))
                 : Envelope.refusal();
     }
 
-    /** Answers where the next page starts, and the keys. A page ends with the range that it starts in. */
     private byte @Nullable [] list(byte[] from, int limit, ReadView store) {
         Wire.require(RowKeys.hasHash(from), "its cursor is not from a page");
-        ShardState state = shared(store);
-        if (!state.serves(RowKeys.hashOf(from), repairs.getAsInt())) {
-            return Envelope.refusal();
-        }
-        byte[] end = RowKeys.start(state.owned.endOf(RowKeys.hashOf(from)));
-        List<byte[]> keys = new ArrayList<>();
-        byte[] next = from;
-        while (keys.size() < limit && !Arrays.equals(next, end)) {
-            List<ReadView.Entry> found = store.scan(next, end, 1);
-            if (found.isEmpty()) {
-                next = end;
-            } else {
-                byte[] row = found.get(0).key();
-                byte[] key = RowKeys.routingKeyOf(row);
-                keys.add(key);
-                next = after(RowKeys.prefix(RowKeys.hashOf(row), key));
-            }
-        }
-        Wire.Writer out = new Wire.Writer(Envelope.LIST).bytes(next);
-        keys.forEach(out::bytes);
-        return Envelope.answer(out.toBytes());
+        return serves(store, RowKeys.hashOf(from))
+                ? Envelope.answer(KeyScans.list(store, shared(store), from, limit))
+                : Envelope.refusal();
     }
 
-    private static byte[] after(byte[] prefix) {
-        byte[] end = Objects.requireNonNull(ReadView.prefixEnd(prefix));
-        // A carry into the hash leaves a short key, which stands for the start of that hash or of none.
-        return RowKeys.hasHash(end) || end[0] != prefix[0] ? end : Arrays.copyOf(end, RowKeys.start(0).length);
+    private byte @Nullable [] find(FindQuery query, ReadView store) throws Exception {
+        return serves(store, query.from())
+                ? Envelope.answer(
+                        KeyScans.find(store, shared(store), query, application, context.readableKeys.apply(query)))
+                : Envelope.refusal();
+    }
+
+    private byte @Nullable [] events(byte[] from, ReadView store) {
+        ShardState state = shared(store);
+        return state.reconciledRepairs == context.repairs.getAsInt()
+                ? Envelope.answer(EventTable.read(store, state, from))
+                : Envelope.refusal();
     }
 
     private byte @Nullable [] page(long move, long from, int offset, int pageBytes, ReadView store) {
@@ -179,12 +235,21 @@ final class ShardMachine implements RocksDbStateMachine, LeaderAware {
             sampled += range.to() - range.from();
         }
         double scale = state.owned.sizeOf(Ranges.IN) / (double) Math.max(1, sampled);
-        return new Report(state.encode(), (long) (bytes * scale), task.obstacle());
+        ShardStatus.Hidden hidden = HiddenTotals.read(store).toStatus();
+        return new Report(
+                state.encode(),
+                Math.max(hidden.bytes(), (long) (bytes * scale)),
+                context.work.obstacle(),
+                state.hasFeatures() ? hidden : null);
+    }
+
+    private boolean serves(ReadView store, long hash) {
+        return shared(store).serves(hash, context.repairs.getAsInt());
     }
 
     private ShardState current(ReadView store) {
         ShardState state = ShardState.decode(store.get(RowKeys.state()));
-        state.repairs = repairs.getAsInt();
+        state.repairs = context.repairs.getAsInt();
         return state;
     }
 

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * try (var stores = new RocksDbStores(settings.stateDirectory(), 256 << 20);
- *         var server = ShardServer.builder(settings, new ShardService(stores, Carts::new, 4)).start()) {
+ *         var server = ShardServer.builder(settings, ShardService.builder(stores, Carts::new).build()).start()) {
  *     server.awaitShutdown();
  * }
  * }</pre>
@@ -57,6 +57,11 @@ public final class ShardServer implements ServerExtension {
     }
 
     @Override
+    public int applicationVersion() {
+        return service.applicationVersion();
+    }
+
+    @Override
     public ClientAccess access(ClientAccess server) {
         return service.access(server, keys);
     }
@@ -64,6 +69,7 @@ public final class ShardServer implements ServerExtension {
     @Override
     public void start(ClusterServer server) {
         service.setRequiredVersion(server::requiredVersion);
+        service.setClusterId(server::clusterId);
         service.attach(server.host());
         createMapWhenReady(server);
     }

@@ -1,6 +1,7 @@
 package io.flotilla.shards;
 
 import io.flotilla.ClientAccess;
+import io.flotilla.ClusterId;
 import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.Outcome;
@@ -11,10 +12,12 @@ import io.flotilla.statemachine.StateMachineFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -32,15 +35,25 @@ public final class ShardService implements AutoCloseable {
     volatile Room.Gauge gauge = Room::measure;
 
     private final int firstGroups;
-    private volatile Consumer<Meters> storeMeters = none -> {};
+    private final Consumer<Meters> storeMeters;
     private final ShardScheduler scheduler;
     private final ShardLimits limits;
     private final StateMachineFactory factory;
+    private final Features features;
+    private final Adoption adoption;
+    private final SinkCalls sink;
+    /** Checks clients' payloads; null for a service from a constructor. */
+    private final @Nullable PartitionMachine checker;
+
+    private volatile @Nullable ShardAccess access;
+    private volatile @Nullable Shards own;
     private volatile @Nullable NodeHost host;
     private volatile boolean closed;
     private volatile IntSupplier requiredVersion = () -> 0;
 
     /**
+     * Creates a service without timers, events, index terms and request ids; {@link #builder} has those.
+     *
      * @param machines makes one for each replica, on any thread
      * @param firstGroups the number of groups of a new cluster, 1 to {@value Shards#MAX_GROUPS}
      * @throws FlotillaException.InvalidRequest if that is out of range
@@ -55,28 +68,54 @@ public final class ShardService implements AutoCloseable {
             Supplier<? extends PartitionMachine> machines,
             int firstGroups,
             ShardScheduler scheduler) {
-        this(stores::factory, machines, firstGroups, scheduler, ShardLimits.DEFAULT);
-        storeMeters = stores::register;
+        this(builder(stores, machines).groups(firstGroups).scheduler(scheduler), Features.OFF);
     }
 
-    ShardService(
-            Function<StateMachineFactory.Maker<RocksDbStateMachine>, StateMachineFactory> stores,
-            Supplier<? extends PartitionMachine> machines,
-            int firstGroups,
-            ShardScheduler scheduler,
-            ShardLimits limits) {
-        ShardLimits.requireWithin("the number of groups", firstGroups, Shards.MAX_GROUPS);
-        Objects.requireNonNull(machines, "machines");
-        this.firstGroups = firstGroups;
-        this.scheduler = Objects.requireNonNull(scheduler, "scheduler");
-        this.limits = limits;
-        this.factory = stores.apply((group, replica) -> group == Shards.MAP_GROUP
+    ShardService(Builder settings, Features features) {
+        Supplier<? extends PartitionMachine> supplier = settings.machines;
+        Supplier<PartitionMachine> machines =
+                () -> health.inspect(Objects.requireNonNull(supplier.get(), "the supplier returned null"));
+        this.firstGroups = settings.groups;
+        this.scheduler = settings.scheduler;
+        this.limits = settings.limits;
+        this.storeMeters = settings.storeMeters;
+        this.features = features;
+        this.adoption = new Adoption(features, scheduler);
+        this.sink = new SinkCalls(settings.sink, settings.sinkTimeout, scheduler);
+        this.checker = features.version() == 0 ? null : machines.get();
+        this.factory = settings.stores.apply((group, replica) -> group == Shards.MAP_GROUP
                 ? new MapMachine(health.watch(group, new LeaderTask(scheduler, mapRounds())), () -> repairsOf(group))
-                : new ShardMachine(
-                        health.inspect(Objects.requireNonNull(machines.get(), "the supplier returned null")),
-                        health.watch(group, new LeaderTask(scheduler, sourceRounds(group))),
-                        new LeaderTask(scheduler, () -> new Registration(calls(limits.step()), group).round()),
-                        () -> repairsOf(group)));
+                : new ShardMachine(machines.get(), contextOf(group)));
+    }
+
+    /**
+     * Returns the builder of a service whose partitions also have timers, events, index terms and request ids. For a
+     * service that has run with a constructor of this class, call {@link Builder#adoptFeaturesAt}.
+     *
+     * @param machines makes one for each replica, on any thread, and one that checks clients' requests
+     * @since 0.8
+     */
+    public static Builder builder(RocksDbStores stores, Supplier<? extends PartitionMachine> machines) {
+        return new Builder(stores::factory, stores::register, machines);
+    }
+
+    /**
+     * As {@link #builder}, with the state in memory, for tests in the simulator. Its snapshots have no stable format.
+     *
+     * @since 0.8
+     */
+    public static Builder inMemory(Supplier<? extends PartitionMachine> machines) {
+        return new Builder(MemoryReplica::factory, none -> {}, machines);
+    }
+
+    /**
+     * The least {@linkplain io.flotilla.config.NodeHostConfig.Builder#applicationVersion application version} that the
+     * host must have. A {@link ShardServer} sets it; on a bare host, do that yourself.
+     *
+     * @since 0.8
+     */
+    public int applicationVersion() {
+        return features.version();
     }
 
     /** Returns the state machines of the map group and of the groups with keys; null for any other group. */
@@ -87,10 +126,14 @@ public final class ShardService implements AutoCloseable {
     /**
      * Returns the check for clients' requests. {@code server} sees a user's command or query without its envelope, a
      * listing of keys as a {@code READ} with an empty payload, a question for routes as a {@code LOOKUP}, and a resize
-     * as a {@code CALL} that needs an administrator. Then {@code keys} sees the routing key.
+     * as a {@code CALL} that needs an administrator. Then {@code keys} sees the routing key, and each key that a search
+     * would return.
      */
     public ClientAccess access(ClientAccess server, KeyAccess keys) {
-        return new ShardAccess(Objects.requireNonNull(server, "server"), Objects.requireNonNull(keys, "keys"));
+        ShardAccess check = new ShardAccess(
+                Objects.requireNonNull(server, "server"), Objects.requireNonNull(keys, "keys"), checker);
+        access = check;
+        return check;
     }
 
     /** Starts serving on this host, and creates the map group in the background if it does not exist. Call it once. */
@@ -151,6 +194,7 @@ public final class ShardService implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
+        sink.close();
     }
 
     void register(Meters meters) {
@@ -197,10 +241,18 @@ public final class ShardService implements AutoCloseable {
         requiredVersion = version;
     }
 
+    /** Sets the source of the cluster's id. Events wait until it has one. */
+    void setClusterId(Supplier<Optional<ClusterId>> id) {
+        sink.cluster = () -> Optional.of(
+                id.get().orElseThrow(() -> ShardCalls.waiting("this server does not know the cluster's id yet")));
+    }
+
     void attach(NodeHost openHost) {
         Tombstones.serve(Objects.requireNonNull(openHost, "host"));
         RouteSurvey.serve(openHost, scheduler);
         Room.serve(openHost, gauge);
+        adoption.serve(openHost);
+        own = Shards.of(openHost, scheduler);
         host = openHost;
     }
 
@@ -238,10 +290,42 @@ public final class ShardService implements AutoCloseable {
             @Override
             public CompletableFuture<Long> get() {
                 NodeHost open = host();
-                driver = driver == null ? new MapDriver(open, limits, scheduler, firstGroups, requiredVersion) : driver;
+                driver = driver == null
+                        ? new MapDriver(open, limits, scheduler, firstGroups, requiredVersion, features)
+                        : driver;
                 return driver.round();
             }
         };
+    }
+
+    private ShardMachine.Context contextOf(long group) {
+        ShardTasks tasks = new ShardTasks(
+                new LeaderTask(scheduler, sourceRounds(group)),
+                new LeaderTask(scheduler, () -> new Registration(calls(limits.step()), group).round()),
+                new LeaderTask(
+                        scheduler,
+                        () -> features.adopted()
+                                ? adoption.round(host(), calls(limits.step()), group)
+                                : CompletableFuture.completedFuture(LeaderTask.IDLE)),
+                new EventRelay(
+                        group,
+                        new EventRelay.Context(
+                                this::host, () -> Objects.requireNonNull(own), sink, scheduler, limits.step())));
+        return new ShardMachine.Context(
+                group,
+                features,
+                health.watch(group, tasks),
+                () -> repairsOf(group),
+                query -> readable(group, query),
+                1);
+    }
+
+    private Predicate<byte[]> readable(long group, FindQuery query) {
+        if (query.client().isEmpty()) {
+            return key -> true; // the requests of hosts are never checked
+        }
+        return Objects.requireNonNull(access, "this host cannot check a client's keys; call ShardService.access")
+                .readable(group, query);
     }
 
     private Supplier<CompletableFuture<Long>> sourceRounds(long group) {
@@ -270,5 +354,82 @@ public final class ShardService implements AutoCloseable {
     private int repairsOf(long group) {
         NodeHost open = host;
         return open == null ? -1 : open.leader(group).repairCount();
+    }
+
+    /**
+     * Collects the parts of a service. Give all servers of a cluster the same. Its methods throw {@link
+     * FlotillaException.InvalidRequest} for a value out of range.
+     *
+     * @since 0.8
+     */
+    public static final class Builder {
+        /** Only tests change it. */
+        ShardLimits limits = ShardLimits.DEFAULT;
+
+        private final Function<StateMachineFactory.Maker<RocksDbStateMachine>, StateMachineFactory> stores;
+        private final Consumer<Meters> storeMeters;
+        private final Supplier<? extends PartitionMachine> machines;
+        private int groups = 1;
+        private @Nullable EventSink sink;
+        private Duration sinkTimeout = Duration.ofSeconds(30);
+        private ShardScheduler scheduler = ShardScheduler.SYSTEM;
+        private Features features = Features.NEW_SERVICE;
+
+        Builder(
+                Function<StateMachineFactory.Maker<RocksDbStateMachine>, StateMachineFactory> stores,
+                Consumer<Meters> storeMeters,
+                Supplier<? extends PartitionMachine> machines) {
+            this.stores = stores;
+            this.storeMeters = storeMeters;
+            this.machines = Objects.requireNonNull(machines, "machines");
+        }
+
+        /** Sets the number of groups of a new cluster, 1 to {@value Shards#MAX_GROUPS}. The default is 1. */
+        public Builder groups(int count) {
+            ShardLimits.requireWithin("the number of groups", count, Shards.MAX_GROUPS);
+            groups = count;
+            return this;
+        }
+
+        /** Sets the receiver of events. Without one they stay stored, and health reports that. */
+        public Builder sink(EventSink events) {
+            sink = Objects.requireNonNull(events, "events");
+            return this;
+        }
+
+        /** Sets after how long a call of the sink is interrupted and repeated: 1 s to 1 day, by default 30 s. */
+        public Builder sinkTimeout(Duration timeout) {
+            if (timeout.compareTo(Duration.ofSeconds(1)) < 0 || timeout.compareTo(Duration.ofDays(1)) > 0) {
+                throw new FlotillaException.InvalidRequest("the sink's timeout must be 1 s to 1 day, not " + timeout);
+            }
+            sinkTimeout = timeout;
+            return this;
+        }
+
+        /**
+         * Lets an existing service enable timers, events, index terms and request ids. Each group does so once it
+         * requires this application version, and all servers name it. Keep the same number in all later builds.
+         *
+         * @param version at least 1, and <b>above the application version of every earlier build</b>. Otherwise such a
+         *     build could return, and its replicas would diverge
+         */
+        public Builder adoptFeaturesAt(int version) {
+            ShardLimits.requireWithin("the application version", version, Integer.MAX_VALUE);
+            features = new Features(version, true);
+            return this;
+        }
+
+        /**
+         * Runs the service on other time, such as the simulator's. The sink then runs in its tasks, and must not block.
+         */
+        public Builder scheduler(ShardScheduler time) {
+            scheduler = Objects.requireNonNull(time, "scheduler");
+            return this;
+        }
+
+        /** Returns a new service. Each host needs its own. */
+        public ShardService build() {
+            return new ShardService(this, features);
+        }
     }
 }

@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ShardState {
     private static final int FORMAT = 1;
+    /** Stored once the group has {@link Features}, so that release 0.7 refuses its state. The layout is the same. */
+    private static final int FEATURES_FORMAT = 2;
 
     /** The order is part of the format. */
     enum Role {
@@ -55,13 +57,18 @@ final class ShardState {
     /** How many bytes of the rows from {@link #taken} it has stored as pieces. */
     long takenBytes;
 
+    /** The application version under which it has enabled its {@link Features}; 0 if it has not. */
+    int featuresVersion;
+    /** The group time at which it has last given, if it had features. */
+    long givenTimeMs;
+
     /** Null stands for a new group. */
     static ShardState decode(byte @Nullable [] bytes) {
         ShardState state = new ShardState();
         if (bytes == null) {
             return state;
         }
-        if (bytes[0] != FORMAT) {
+        if (bytes[0] != FORMAT && bytes[0] != FEATURES_FORMAT) {
             throw new IllegalStateException("a shard has format " + bytes[0] + "; use the release that wrote it");
         }
         Wire.Reader in = new Wire.Reader(bytes);
@@ -85,14 +92,28 @@ final class ShardState {
         state.tooLarge = in.flag();
         state.taken = in.position();
         state.takenBytes = in.number();
+        if (in.hasMore()) {
+            state.featuresVersion = in.count();
+            state.givenTimeMs = in.number();
+        }
         return state;
     }
 
-    @SuppressWarnings("EnumOrdinal") // the order is pinned by a test
+    /** The form for answers. A client of release 0.7 reads it, and ignores the last fields. */
     byte[] encode() {
-        Wire.Writer out = new Wire.Writer(FORMAT);
+        return encode(FORMAT);
+    }
+
+    /** The form for the store. */
+    byte[] stored() {
+        return encode(hasFeatures() ? FEATURES_FORMAT : FORMAT);
+    }
+
+    @SuppressWarnings("EnumOrdinal") // the order is pinned by a test
+    private byte[] encode(int format) {
+        Wire.Writer out = new Wire.Writer(format);
         owned.write(out);
-        return out.number(rank)
+        out.number(rank)
                 .number(revisionOffset)
                 .flag(retired)
                 .number(repairs)
@@ -109,8 +130,16 @@ final class ShardState {
                 .number(givenRevision)
                 .flag(tooLarge)
                 .number(taken)
-                .number(takenBytes)
-                .toBytes();
+                .number(takenBytes);
+        return (hasFeatures() ? out.number(featuresVersion).number(givenTimeMs) : out).toBytes();
+    }
+
+    boolean hasFeatures() {
+        return featuresVersion > 0;
+    }
+
+    boolean owns(long hash) {
+        return owned.at(hash) == Ranges.IN;
     }
 
     boolean isReconciled() {
@@ -118,7 +147,7 @@ final class ShardState {
     }
 
     boolean serves(long hash, int currentRepairs) {
-        return currentRepairs == reconciledRepairs && owned.at(hash) == Ranges.IN;
+        return currentRepairs == reconciledRepairs && owns(hash);
     }
 
     /** Whether it may do the steps of this move in this role. */

@@ -46,12 +46,32 @@ public record ShardStatus(
      * @param ranges what it serves; if it does not answer, what it had after its last move
      * @param share their part of all hashes, from 0 to 1
      * @param bytes the estimated size of its keys and values, uncompressed; -1 if it does not answer
+     * @param hidden null if it does not answer, or has not enabled timers, events, index terms and request ids
      */
-    public record Group(long id, List<Range> ranges, double share, long bytes) {
+    public record Group(
+            long id,
+            List<Range> ranges,
+            double share,
+            long bytes,
+            @Nullable Hidden hidden) {
         public Group {
             ranges = List.copyOf(ranges);
         }
+
+        public Group(long id, List<Range> ranges, double share, long bytes) {
+            this(id, ranges, share, bytes, null);
+        }
     }
+
+    /**
+     * What a group stores for its keys beside their rows.
+     *
+     * @param timers those that are pending
+     * @param events those that are not delivered and deleted yet
+     * @param bytes the exact size of all four, which is a part of {@link Group#bytes}
+     * @since 0.8
+     */
+    public record Hidden(long timers, long events, long requestIds, long terms, long bytes) {}
 
     /**
      * A move of one range.

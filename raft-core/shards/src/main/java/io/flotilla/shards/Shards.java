@@ -1,8 +1,10 @@
 package io.flotilla.shards;
 
+import io.flotilla.ClusterClient;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupCaller;
 import io.flotilla.Outcome;
+import io.flotilla.config.Limits;
 import io.flotilla.statemachine.Result;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,24 +43,77 @@ public final class Shards {
     /** The most keys of a {@link KeyPage}. */
     public static final int MAX_PAGE_KEYS = 1_000;
 
-    private final GroupCaller caller;
-    private final ShardScheduler scheduler;
-    private final Router router;
+    /**
+     * The most bytes, in UTF-8, of a request id, an index term or the name of a timer.
+     *
+     * @since 0.8
+     */
+    public static final int MAX_NAME_BYTES = Names.MAX_BYTES;
 
-    private Shards(GroupCaller caller, ShardScheduler scheduler) {
-        this.caller = Objects.requireNonNull(caller, "caller");
-        this.scheduler = Objects.requireNonNull(scheduler, "scheduler");
-        this.router = new Router(caller, scheduler);
+    private static final int DEFAULT_RETENTION_SECONDS = 3_600;
+
+    /** Null for {@link InMemoryShards}. */
+    private final @Nullable GroupCaller groups;
+
+    private final ShardScheduler scheduler;
+    private final Sender router;
+    private final Finder finder;
+    private final int retentionSeconds;
+
+    private Shards(
+            @Nullable GroupCaller groups,
+            ShardScheduler scheduler,
+            Sender router,
+            Finder finder,
+            int retentionSeconds) {
+        this.groups = groups;
+        this.scheduler = scheduler;
+        this.router = router;
+        this.finder = finder;
+        this.retentionSeconds = retentionSeconds;
     }
 
     /** @param caller a client or a host, which the caller still owns */
     public static Shards of(GroupCaller caller) {
-        return new Shards(caller, ShardScheduler.SYSTEM);
+        return of(caller, ShardScheduler.SYSTEM);
     }
 
     /** As {@link #of(GroupCaller)}, on other time, such as the simulator's. */
     public static Shards of(GroupCaller caller, ShardScheduler scheduler) {
-        return new Shards(caller, scheduler);
+        Objects.requireNonNull(caller, "caller");
+        return create(caller, scheduler, new Router(caller, Objects.requireNonNull(scheduler, "scheduler")));
+    }
+
+    /** A client for keys without a cluster. */
+    static Shards alone(Sender sender) {
+        return create(null, ShardScheduler.SYSTEM, sender);
+    }
+
+    private static Shards create(@Nullable GroupCaller caller, ShardScheduler scheduler, Sender sender) {
+        Finder finder = new Finder(
+                sender,
+                scheduler,
+                timeout -> caller instanceof ClusterClient client
+                        ? client.name(timeout)
+                        : CompletableFuture.completedFuture(""));
+        return new Shards(caller, scheduler, sender, finder, DEFAULT_RETENTION_SECONDS);
+    }
+
+    /**
+     * Returns a client that shares these routes, and whose request ids are kept for another time than the default of
+     * one hour. Each stored id counts towards the size of its partition.
+     *
+     * @param retention 1 s to 30 days; it is rounded up to seconds
+     * @throws FlotillaException.InvalidRequest if that is out of range
+     * @since 0.8
+     */
+    public Shards withRetention(Duration retention) {
+        if (retention.compareTo(Duration.ofSeconds(1)) < 0
+                || retention.compareTo(Duration.ofSeconds(Envelope.MAX_RETENTION_SECONDS)) > 0) {
+            throw new FlotillaException.InvalidRequest("the retention must be 1 s to 30 days, not " + retention);
+        }
+        return new Shards(groups, scheduler, router, finder, (int)
+                retention.plusNanos(999_999_999).toSeconds());
     }
 
     /** Whether this id is one of those for groups with keys. */
@@ -76,12 +131,40 @@ public final class Shards {
      *     outcome is never {@code APPLIED}, because a lost result may have been a refusal
      */
     public CompletableFuture<Result> propose(byte[] key, byte[] command, Duration timeout) {
-        return checked(() -> router.send(hashOf(key), envelope(key, command), true, Poll.millisOf(timeout)));
+        return checked(() -> propose(key, null, 0, command, timeout));
+    }
+
+    /**
+     * As {@link #propose(byte[], byte[], Duration)}, but safe to repeat, from any process and after any outcome. While
+     * the key retains the id, a repetition changes nothing, and returns the first result. The {@linkplain
+     * #withRetention retention} counts from the call that was applied. The outcome {@code NOT_APPLIED} concerns only
+     * this call.
+     *
+     * @param requestId 1 to {@value #MAX_NAME_BYTES} bytes in UTF-8; each key has its own ids
+     * @return fails with {@code InvalidRequest} if the key has applied another command under this id, and with {@code
+     *     Unsupported} unless the service is from {@link ShardService#builder}
+     * @since 0.8
+     */
+    public CompletableFuture<Result> propose(byte[] key, String requestId, byte[] command, Duration timeout) {
+        Objects.requireNonNull(requestId, "requestId");
+        return checked(() -> propose(key, requestId, 0, command, timeout));
+    }
+
+    /** A command without an id or a version keeps the envelope of release 0.7. Throws for a bad argument. */
+    CompletableFuture<Result> propose(
+            byte[] key, @Nullable String requestId, int version, byte[] command, Duration timeout) {
+        long hash = hashOf(key);
+        if (requestId == null && version <= 0) {
+            return router.send(hash, Envelope.user(key, sized(command)), true, Poll.millisOf(timeout));
+        }
+        byte[] id = requestId == null ? new byte[0] : name("a request id", requestId);
+        byte[] envelope = Envelope.extended(key, Math.max(0, version), id, retentionSeconds, sized(command));
+        return router.send(hash, envelope, true, Poll.millisOf(timeout));
     }
 
     /** Performs a linearizable read of the partition of a key, and returns the state machine's answer. */
     public CompletableFuture<byte @Nullable []> read(byte[] key, byte[] query, Duration timeout) {
-        return checked(() -> router.send(hashOf(key), envelope(key, query), false, Poll.millisOf(timeout)))
+        return checked(() -> router.send(hashOf(key), Envelope.user(key, sized(query)), false, Poll.millisOf(timeout)))
                 .thenApply(Result::data);
     }
 
@@ -118,6 +201,28 @@ public final class Shards {
     }
 
     /**
+     * Runs a query on each key that has an {@linkplain Partition#index index term}, in the order of their hashes. The
+     * pages have each key that has the term throughout exactly once, also during moves, and any other at most once.
+     * Each answer is a linearizable read, but the answers are not from one point in time. A search asks every group.
+     *
+     * <p>It leaves out the keys whose answer is null, and those that the {@link KeyAccess} denies to this client. A
+     * page ends at about 1 MiB, and early if time runs out after some groups have answered.
+     *
+     * @param term null to export all keys that have rows, which also needs the permission to list keys
+     * @param from null for the first page, and then {@link MatchPage#next}
+     * @param limit 1 to {@value #MAX_PAGE_KEYS}. A page exceeds it only by keys with the same hash as its last
+     * @since 0.8
+     */
+    public CompletableFuture<MatchPage<byte[]>> find(
+            @Nullable String term, byte[] query, byte @Nullable [] from, int limit, Duration timeout) {
+        return checked(() -> {
+            ShardLimits.requireWithin("the limit of a page", limit, MAX_PAGE_KEYS);
+            byte[] encoded = term == null ? new byte[0] : name("an index term", term);
+            return finder.find(encoded, sized(query).clone(), from, limit, timeout);
+        });
+    }
+
+    /**
      * Changes the number of groups, and completes when the keys have moved. It replaces an unfinished resize, and
      * continues without its caller. A client needs the role administrator.
      *
@@ -139,8 +244,8 @@ public final class Shards {
             ShardLimits.requireWithin("the number of groups", groups, MAX_GROUPS);
             Poll poll = Poll.within(scheduler, timeout);
             byte[] command = new Wire.Writer(Envelope.RESIZE).number(groups).toBytes();
-            return poll.until(Outcome.NOT_APPLIED, attempt -> new ShardCalls(caller, attempt).map())
-                    .thenCompose(map -> caller.sessions().propose(MAP_GROUP, command, poll.left()))
+            return poll.until(Outcome.NOT_APPLIED, attempt -> new ShardCalls(caller(), attempt).map())
+                    .thenCompose(map -> caller().sessions().propose(MAP_GROUP, command, poll.left()))
                     .thenAccept(ShardCalls::mapOf);
         });
     }
@@ -149,9 +254,9 @@ public final class Shards {
     public CompletableFuture<ShardStatus> status(Duration timeout) {
         return checked(() -> {
             Poll poll = Poll.within(scheduler, timeout);
-            return poll.until(Outcome.NOT_APPLIED, attempt -> new ShardCalls(caller, attempt).report(MAP_GROUP))
+            return poll.until(Outcome.NOT_APPLIED, attempt -> new ShardCalls(caller(), attempt).report(MAP_GROUP))
                     .thenCompose(map -> poll.until(
-                            Outcome.NOT_APPLIED, attempt -> StatusReader.read(new ShardCalls(caller, attempt), map)));
+                            Outcome.NOT_APPLIED, attempt -> StatusReader.read(new ShardCalls(caller(), attempt), map)));
         });
     }
 
@@ -205,7 +310,7 @@ public final class Shards {
             Poll poll = Poll.within(scheduler, timeout);
             return poll.until(
                             Outcome.UNKNOWN,
-                            attempt -> new ShardCalls(caller, attempt).map().thenCompose(map -> {
+                            attempt -> new ShardCalls(caller(), attempt).map().thenCompose(map -> {
                                 if (map.needsReconciliation()) {
                                     throw ShardCalls.waiting(
                                             "the groups are being reconciled, which needs all of them");
@@ -218,7 +323,7 @@ public final class Shards {
                                 byte[] command = new Wire.Writer(Envelope.ACCEPT_LOSS)
                                         .number(map.number)
                                         .toBytes();
-                                return caller.propose(MAP_GROUP, command, attempt)
+                                return caller().propose(MAP_GROUP, command, attempt)
                                         .thenCompose(any -> CompletableFuture.failedFuture(
                                                 ShardCalls.waiting("the ranges are not in service yet")));
                             }))
@@ -227,7 +332,7 @@ public final class Shards {
     }
 
     private CompletableFuture<ShardMap> proposeToMap(Poll poll, byte[] command) {
-        return poll.until(Outcome.UNKNOWN, attempt -> caller.propose(MAP_GROUP, command, attempt))
+        return poll.until(Outcome.UNKNOWN, attempt -> caller().propose(MAP_GROUP, command, attempt))
                 .thenApply(ShardCalls::mapOf);
     }
 
@@ -236,12 +341,12 @@ public final class Shards {
                 .thenCompose(any -> afterChange(poll.until(
                         Outcome.APPLIED,
                         attempt -> readReconciled(attempt, map -> false)
-                                .thenCompose(report -> StatusReader.read(new ShardCalls(caller, attempt), report)))));
+                                .thenCompose(report -> StatusReader.read(new ShardCalls(caller(), attempt), report)))));
     }
 
     /** Fails during a reconciliation, unless that {@code needsCaller}. */
     private CompletableFuture<Report> readReconciled(Duration timeout, Predicate<ShardMap> needsCaller) {
-        return new ShardCalls(caller, timeout).report(MAP_GROUP).thenApply(report -> {
+        return new ShardCalls(caller(), timeout).report(MAP_GROUP).thenApply(report -> {
             ShardMap map = ShardMap.decode(report.state());
             if (map.needsReconciliation() && !needsCaller.test(map)) {
                 throw ShardCalls.waiting("the groups are being reconciled, which needs all of them"
@@ -254,7 +359,7 @@ public final class Shards {
     private CompletableFuture<ShardStatus> awaitSettled(Poll poll, int groups) {
         return poll.until(
                 Outcome.APPLIED,
-                attempt -> new ShardCalls(caller, attempt).report(MAP_GROUP).thenCompose(report -> {
+                attempt -> new ShardCalls(caller(), attempt).report(MAP_GROUP).thenCompose(report -> {
                     ShardMap map = ShardMap.decode(report.state());
                     if (map.wanted != groups) {
                         throw new FlotillaException.MembershipChanged(
@@ -264,7 +369,7 @@ public final class Shards {
                         throw ShardCalls.waiting(
                                 "the resize to " + groups + " groups continues; the status says how far it is");
                     }
-                    return StatusReader.read(new ShardCalls(caller, attempt), report);
+                    return StatusReader.read(new ShardCalls(caller(), attempt), report);
                 }));
     }
 
@@ -290,7 +395,7 @@ public final class Shards {
         return RowKeys.hash(key);
     }
 
-    private static <T extends @Nullable Object> CompletableFuture<T> checked(Supplier<CompletableFuture<T>> call) {
+    static <T extends @Nullable Object> CompletableFuture<T> checked(Supplier<CompletableFuture<T>> call) {
         try {
             return call.get();
         } catch (FlotillaException e) {
@@ -298,13 +403,24 @@ public final class Shards {
         }
     }
 
-    /** Checks the size first, because the envelope is a copy. */
-    private byte[] envelope(byte[] key, byte[] payload) {
-        if (payload.length > caller.maxMessageBytes()) {
-            throw new FlotillaException.PayloadTooBig(
-                    "a command or query has " + payload.length + " bytes, but maxMessageBytes is "
-                            + caller.maxMessageBytes() + "; split it, or raise that setting");
+    /** Checks the size before the envelope copies it. */
+    private byte[] sized(byte[] payload) {
+        int most = groups == null ? Limits.MAX_PAYLOAD_BYTES : groups.maxMessageBytes();
+        if (payload.length > most) {
+            throw new FlotillaException.PayloadTooBig("a command or query has " + payload.length
+                    + " bytes, but maxMessageBytes is " + most + "; split it, or raise that setting");
         }
-        return Envelope.user(key, payload);
+        return payload;
+    }
+
+    private static byte[] name(String what, String text) {
+        return Names.encode(what, text, FlotillaException.InvalidRequest::new);
+    }
+
+    private GroupCaller caller() {
+        if (groups == null) {
+            throw new FlotillaException.Unsupported("InMemoryShards has no groups; test this call on servers");
+        }
+        return groups;
     }
 }

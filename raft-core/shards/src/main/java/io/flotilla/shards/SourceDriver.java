@@ -57,9 +57,17 @@ record SourceDriver(
         }
         int version = host.info(group).membership().features().applicationVersion();
         CompletableFuture<?> spare = requireRoom(source.peer);
-        return answered.thenCompose(target -> requireVersion(source.peer, version)
-                .thenCompose(any -> spare)
-                .thenCompose(any -> give(source, target, version)));
+        return answered.thenCompose(target -> requireFeatures(source, target))
+                .thenCompose(target -> requireVersion(source.peer, version)
+                        .thenCompose(any -> spare)
+                        .thenCompose(any -> give(source, target, version)));
+    }
+
+    private CompletableFuture<ShardState> requireFeatures(ShardState source, ShardState target) {
+        return !source.hasFeatures() || target.hasFeatures()
+                ? completedFuture(target)
+                : Features.enable(host, calls, source.peer, source.featuresVersion)
+                        .thenApply(enabled -> requireTarget(source, enabled));
     }
 
     private CompletableFuture<?> requireVersion(long target, int version) {
@@ -94,7 +102,8 @@ record SourceDriver(
 
     private CompletableFuture<ShardState> give(ShardState source, ShardState target, int version) {
         long startMs = scheduler.nowMs();
-        Step give = new Step.Give(source.move, source.given, stepBytes(), limits.partitionBytes(), version);
+        Step give = new Step.Give(
+                source.move, source.given, stepBytes(), limits.partitionBytes(), version, target.hasFeatures());
         return calls.step(group, give.encode())
                 .thenCompose(given -> given.isIn(source.move, Role.SOURCE) && given.dropped < given.given
                         ? copy(given, target).thenCompose(taken -> {

@@ -14,7 +14,8 @@ final class StatusReader {
     private static final int NAMED_HASHES = 20;
     private static final int KEYS_PER_HASH = 4;
 
-    private record Answer(@Nullable ShardState state, long bytes, String problem) {}
+    private record Answer(
+            @Nullable ShardState state, long bytes, String problem, ShardStatus.@Nullable Hidden hidden) {}
 
     private StatusReader() {}
 
@@ -26,8 +27,13 @@ final class StatusReader {
                     id,
                     calls.report(id)
                             .handle((report, failure) -> failure == null
-                                    ? new Answer(ShardState.decode(report.state()), report.bytes(), report.obstacle())
-                                    : new Answer(null, -1, "it does not answer: " + ShardCalls.describe(failure))));
+                                    ? new Answer(
+                                            ShardState.decode(report.state()),
+                                            report.bytes(),
+                                            report.obstacle(),
+                                            report.hidden())
+                                    : new Answer(
+                                            null, -1, "it does not answer: " + ShardCalls.describe(failure), null)));
         }
         return CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
                 .thenCombine(namesLeftBehind(calls, map), (done, names) -> {
@@ -77,7 +83,11 @@ final class StatusReader {
             ShardState state = each.getValue().state;
             Ranges owned = state == null ? Ranges.EMPTY.with(map.routes.of(id), Ranges.IN) : state.owned;
             groups.add(new ShardStatus.Group(
-                    id, owned.of(Ranges.IN), share(owned.sizeOf(Ranges.IN)), each.getValue().bytes));
+                    id,
+                    owned.of(Ranges.IN),
+                    share(owned.sizeOf(Ranges.IN)),
+                    each.getValue().bytes,
+                    each.getValue().hidden));
             if (state != null && !state.isReconciled()) {
                 problems.add("group " + id + " was repaired or restored, and serves nothing until it is reconciled");
             }

@@ -17,7 +17,7 @@ sealed interface Step {
     int DELETE_LIMIT = 16_384;
 
     /** Changes the state and the rows. It throws {@link Wire.Malformed} only before its first write. */
-    void apply(ShardState state, Command command, WriteView store);
+    void apply(ShardState state, Command command, WriteView store, HiddenRows hidden);
 
     byte[] encode();
 
@@ -27,12 +27,14 @@ sealed interface Step {
             case Expect.KIND -> new Expect(move, in.number(), readRange(in));
             case Begin.KIND -> new Begin(move, in.number(), readRange(in));
             case Cancel.KIND -> new Cancel(move, in.position());
-            case Give.KIND -> new Give(move, in.position(), in.count(), in.count(), in.count());
+            case Give.KIND ->
+                new Give(move, in.position(), in.count(), in.count(), in.count(), in.hasMore() && in.flag());
             case Take.KIND -> new Take(move, readRange(in), in.count(), in.flag(), in.number(), in.bytes());
             case Drop.KIND -> new Drop(move, in.position());
             case Retire.KIND -> new Retire(move);
             case Fence.KIND -> new Fence(move);
             case Resolve.KIND -> new Resolve(move, in.count(), Ranges.read(in), Ranges.read(in));
+            case Enable.KIND -> new Enable((int) Math.min(move, Integer.MAX_VALUE));
             default -> throw new Wire.Malformed("it has the unknown kind " + kind);
         };
     }
@@ -51,7 +53,7 @@ sealed interface Step {
         static final int KIND = 16;
 
         @Override
-        public void apply(ShardState state, Command command, WriteView store) {
+        public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
             if (state.isReconciled() && move > state.move && !state.retired) {
                 state.enter(move, Role.TARGET, source, range.from(), range.to());
                 state.rank = 2 * move + 1;
@@ -73,7 +75,7 @@ sealed interface Step {
         static final int KIND = 17;
 
         @Override
-        public void apply(ShardState state, Command command, WriteView store) {
+        public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
             if (state.isReconciled() && move > state.move) {
                 boolean owns =
                         state.owned.at(range.from()) == Ranges.IN && state.owned.endOf(range.from()) >= range.to();
@@ -97,7 +99,7 @@ sealed interface Step {
         static final int KIND = 18;
 
         @Override
-        public void apply(ShardState state, Command command, WriteView store) {
+        public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
             if (state.isReconciled() && move > state.move) {
                 state.enter(move, Role.SOURCE, 0, low, low);
             } else if (state.isIn(move, Role.SOURCE) && !state.tooLarge) {
@@ -115,17 +117,20 @@ sealed interface Step {
      * Stops serving the next whole partitions.
      *
      * @param targetVersion the application version that the target is known to require
+     * @param targetHasFeatures whether the target is known to have enabled its {@link Features}
      */
-    record Give(long move, long from, int pageBytes, int maxBytes, int targetVersion) implements Step {
+    record Give(long move, long from, int pageBytes, int maxBytes, int targetVersion, boolean targetHasFeatures)
+            implements Step {
         static final int KIND = 19;
 
         @Override
-        public void apply(ShardState state, Command command, WriteView store) {
+        public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
             if (!state.isIn(move, Role.SOURCE)
                     || state.given != from
                     || state.purged != from
                     || from == state.high
-                    || targetVersion < command.applicationVersion()) {
+                    || targetVersion < command.applicationVersion()
+                    || (state.hasFeatures() && !targetHasFeatures)) {
                 return;
             }
             long to = Pages.cut(store, from, state.high, pageBytes, maxBytes);
@@ -136,17 +141,21 @@ sealed interface Step {
                 state.given = to;
                 state.givenRevision = command.index() + state.revisionOffset;
                 state.owned = state.owned.with(from, to, Ranges.NONE);
+                if (state.hasFeatures()) {
+                    state.givenTimeMs = command.timeMs();
+                    hidden.release(from, to);
+                }
             }
         }
 
         @Override
         public byte[] encode() {
-            return start(KIND, move)
+            Wire.Writer out = start(KIND, move)
                     .number(from)
                     .number(pageBytes)
                     .number(maxBytes)
-                    .number(targetVersion)
-                    .toBytes();
+                    .number(targetVersion);
+            return (targetHasFeatures ? out.flag(true) : out).toBytes();
         }
     }
 
@@ -169,7 +178,7 @@ sealed interface Step {
         }
 
         @Override
-        public void apply(ShardState state, Command command, WriteView store) {
+        public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
             if (!state.isIn(move, Role.TARGET)
                     || state.taken != range.from()
                     || state.takenBytes != offset
@@ -181,7 +190,7 @@ sealed interface Step {
                 state.takenBytes += piece.length;
                 return;
             }
-            Pages.store(store, range, offset, piece);
+            Pages.store(store, hidden, range, offset, piece);
             state.taken = range.to();
             state.takenBytes = 0;
             state.owned = state.owned.with(range.from(), range.to(), Ranges.IN);
@@ -206,7 +215,7 @@ sealed interface Step {
         static final int KIND = 21;
 
         @Override
-        public void apply(ShardState state, Command command, WriteView store) {
+        public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
             if (state.isIn(move, Role.SOURCE) && state.given == taken && state.purged < taken) {
                 state.dropped = taken;
                 if (store.deleteRange(RowKeys.start(state.purged), RowKeys.start(taken), DELETE_LIMIT) < DELETE_LIMIT) {
@@ -226,7 +235,7 @@ sealed interface Step {
         static final int KIND = 22;
 
         @Override
-        public void apply(ShardState state, Command command, WriteView store) {
+        public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
             if (state.isReconciled()
                     && state.move <= move
                     && state.role != Role.FENCED
@@ -247,7 +256,7 @@ sealed interface Step {
         static final int KIND = 23;
 
         @Override
-        public void apply(ShardState state, Command command, WriteView store) {
+        public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
             if (move > state.move) {
                 state.move = move;
                 state.role = Role.FENCED;
@@ -272,9 +281,13 @@ sealed interface Step {
         static final int KIND = 24;
 
         @Override
-        public void apply(ShardState state, Command command, WriteView store) {
+        public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
             if (state.move != move || state.role != Role.FENCED || state.repairs != repairs) {
                 return;
+            }
+            if (state.hasFeatures()) {
+                Ranges given = Ranges.EMPTY.with(state.dropped, state.given, Ranges.IN);
+                given.merge(kept, Math::min).of(Ranges.IN).forEach(back -> hidden.regain(back.from(), back.to()));
             }
             state.enter(move, Role.FENCED, 0, 0, 0);
             state.owned = kept;
@@ -282,7 +295,7 @@ sealed interface Step {
             state.reconciledRepairs = state.repairs;
             int room = DELETE_LIMIT - store.deleteRange(RowKeys.piece(0), null, DELETE_LIMIT);
             for (Range other : kept.of(Ranges.NONE)) {
-                room -= store.deleteRange(RowKeys.start(other.from()), RowKeys.start(other.to()), room);
+                room -= hidden.deleteRange(other.from(), other.to(), room);
             }
             if (room > 0) {
                 state.owned = kept.with(added.of(Ranges.IN), Ranges.IN);
@@ -296,6 +309,23 @@ sealed interface Step {
             kept.write(out);
             added.write(out);
             return out.toBytes();
+        }
+    }
+
+    /** Turns on the {@link Features} permanently, if the group requires this application version. It has no move. */
+    record Enable(int version) implements Step {
+        static final int KIND = 25;
+
+        @Override
+        public void apply(ShardState state, Command command, WriteView store, HiddenRows hidden) {
+            if (!state.hasFeatures() && command.applicationVersion() >= version) {
+                state.featuresVersion = version;
+            }
+        }
+
+        @Override
+        public byte[] encode() {
+            return start(KIND, version).toBytes();
         }
     }
 }

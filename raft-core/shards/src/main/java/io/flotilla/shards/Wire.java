@@ -59,6 +59,10 @@ final class Wire {
             return this;
         }
 
+        int size() {
+            return out.position();
+        }
+
         byte[] toBytes() {
             return Arrays.copyOf(out.array(), out.position());
         }
@@ -118,6 +122,23 @@ final class Wire {
         byte[] bytes() {
             need(Integer.BYTES);
             return bytes(in.getInt());
+        }
+
+        /** As {@link #bytes()}, with a limit. */
+        byte[] bytes(int most, String problem) {
+            byte[] value = bytes();
+            require(value.length <= most, problem);
+            return value;
+        }
+
+        /** A 32-bit number within a range. */
+        int integer(int least, int most) {
+            need(Integer.BYTES);
+            int value = in.getInt();
+            if (value < least || value > most) {
+                throw new Malformed(value + " is outside " + least + ".." + most);
+            }
+            return value;
         }
 
         byte[] bytes(int length) {

@@ -18,7 +18,7 @@ class EnvelopeTest {
             byte[] payload = bytes(random.nextInt(100));
             Wire.Reader in = new Wire.Reader(Envelope.user(key, payload));
             assertThat(in.unsignedByte()).isEqualTo(Envelope.USER);
-            assertThat(Envelope.readHeader(in).key()).isEqualTo(key);
+            assertThat(Envelope.readHeader(Envelope.USER, in).key()).isEqualTo(key);
             assertThat(in.rest()).isEqualTo(payload);
         }
     }

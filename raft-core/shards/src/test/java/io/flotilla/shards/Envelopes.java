@@ -18,13 +18,15 @@ final class Envelopes {
     static boolean check(byte[] bytes) throws Exception {
         LeaderTask idle =
                 new LeaderTask(ShardScheduler.SYSTEM, () -> CompletableFuture.completedFuture(LeaderTask.IDLE));
-        boolean ofShard = check(Shards.MAP_GROUP + 1, new ShardMachine(new Lists(), idle, idle, () -> 0), bytes);
+        boolean ofShard =
+                check(Shards.MAP_GROUP + 1, new ShardMachine(new Lists(), ShardMachine.Context.alone(1)), bytes);
         return check(Shards.MAP_GROUP, new MapMachine(idle, () -> 0), bytes) || ofShard;
     }
 
     private static boolean check(long group, RocksDbStateMachine machine, byte[] bytes) throws Exception {
         if (isAdmitted(group, bytes)) {
-            assertThat(bytes[0]).as("a writer sends only users' commands").isEqualTo((byte) Envelope.USER);
+            assertThat(bytes[0]).as("a writer sends only users' commands").isIn((byte) Envelope.USER, (byte)
+                    Envelope.EXTENDED);
         }
         MemoryStore store = new MemoryStore();
         byte[] before = MemoryStore.encode(store);
@@ -32,7 +34,7 @@ final class Envelopes {
         CommandList commands = new CommandList(1, List.of(bytes));
         commands.next();
         byte[] answer = machine.update(commands.command(), store).data();
-        boolean failed = answer != null && answer[0] == Envelope.error("")[0];
+        boolean failed = !Envelope.isAnswer(answer) && !Envelope.isRefusal(answer);
         if (failed) {
             assertThat(MemoryStore.encode(store)).isEqualTo(before);
         }
@@ -41,7 +43,7 @@ final class Envelopes {
 
     private static boolean isAdmitted(long group, byte[] bytes) {
         try {
-            new ShardAccess(ClientAccess.writers("web"), (request, key) -> {})
+            new ShardAccess(ClientAccess.writers("web"), (request, key) -> {}, new Lists())
                     .check(new ClientAccess.Request(
                             "web",
                             ClientAccess.Operation.PROPOSE,

@@ -33,7 +33,7 @@ final class Lists implements PartitionMachine {
     @Override
     public byte[] lookup(byte[] query, ReadView partition) {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
-        partition.scan(new byte[] {0}, null, (key, value) -> {
+        partition.scan(new byte[] {0}, new byte[] {1}, (key, value) -> {
             all.writeBytes(value);
             return true;
         });

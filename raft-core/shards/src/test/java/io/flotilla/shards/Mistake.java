@@ -11,6 +11,7 @@ import io.flotilla.statemachine.Result;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -45,7 +46,19 @@ enum Mistake {
     /** A source keeps a row in the range that it has dropped. */
     DROP_LEAVES_A_ROW("are its own", 2),
     /** A client never sees a newer map than its first. */
-    KEEPS_FIRST_MAP(LastingFault.INVARIANT, 2);
+    KEEPS_FIRST_MAP(LastingFault.INVARIANT, 2),
+    /** A target fires the timers that it takes at once. */
+    TAKE_SHORTENS_TIMERS(FeatureChecks.NEVER_EARLY, 1),
+    /** A target drops the timers that it takes. */
+    TAKE_DROPS_TIMERS(FeatureChecks.ONCE, 1),
+    /** A target drops the events that it takes. */
+    TAKE_DROPS_EVENTS(FeatureChecks.NO_LOSS, 1),
+    /** A target delivers the events that it takes in reverse. */
+    TAKE_REVERSES_EVENTS(FeatureChecks.IN_ORDER, 1),
+    /** A target drops the request ids that it takes. */
+    TAKE_DROPS_REQUEST_IDS(Workload.ONE_RESULT, 1),
+    /** A target leaves the index terms that it takes out of its table. */
+    TAKE_SKIPS_TERM_ENTRIES(LookupTables.INVARIANT, 1);
 
     /** A part of the message of the check that must fail. */
     final String invariant;
@@ -69,6 +82,9 @@ enum Mistake {
                 : List.of();
         Result right = update.call();
         kept.forEach(row -> store.put(row.key(), row.value()));
+        if (kind == Step.Take.KIND) {
+            spoilTaken(command, store, before.taken, ShardState.decode(store.get(RowKeys.state())).taken);
+        }
         if ((this == GIVE_KEEPS_OWNERSHIP && kind == Step.Give.KIND)
                 || (this == RESOLVE_KEEPS_OWNERSHIP && kind == Step.Resolve.KIND)) {
             ShardState after = ShardState.decode(store.get(RowKeys.state()));
@@ -89,7 +105,7 @@ enum Mistake {
         Wire.Reader in = new Wire.Reader((byte[]) query);
         int kind = in.unsignedByte();
         if (kind == Envelope.USER && Envelope.isRefusal(answer)) {
-            byte[] key = Envelope.readHeader(in).key();
+            byte[] key = Envelope.readHeader(kind, in).key();
             long hash = RowKeys.hash(key);
             boolean owns = ShardState.decode(store.get(RowKeys.state())).owned.at(hash) == Ranges.IN;
             if (this == (owns ? READS_IGNORE_REPAIR : READS_IGNORE_OWNERSHIP)) {
@@ -113,11 +129,34 @@ enum Mistake {
         return right;
     }
 
+    private void spoilTaken(Command command, WriteView store, long from, long to) {
+        HiddenRows hidden = new HiddenRows(store, command);
+        List<ReadView.Entry> events = new ArrayList<>();
+        for (ReadView.Entry row : store.scan(RowKeys.start(from), RowKeys.start(to), Integer.MAX_VALUE)) {
+            int kind = HiddenKeys.isHidden(row.key()) ? HiddenKeys.kind(row.key()) : 0;
+            if ((this == TAKE_DROPS_TIMERS && kind == HiddenKeys.TIMER)
+                    || (this == TAKE_DROPS_EVENTS && kind == HiddenKeys.EVENT)
+                    || (this == TAKE_DROPS_REQUEST_IDS && kind == HiddenKeys.REQUEST)) {
+                hidden.remove(row.key());
+            } else if (this == TAKE_SHORTENS_TIMERS && kind == HiddenKeys.TIMER) {
+                hidden.remove(row.key());
+                hidden.take(row.key(), new byte[Long.BYTES]);
+            } else if (this == TAKE_SKIPS_TERM_ENTRIES && kind == HiddenKeys.TERM) {
+                store.delete(HiddenKeys.entry(row.key(), row.value()));
+            } else if (this == TAKE_REVERSES_EVENTS && kind == HiddenKeys.EVENT) {
+                hidden.remove(row.key());
+                events.add(0, row);
+            }
+        }
+        events.forEach(row -> hidden.take(row.key(), row.value()));
+        hidden.flush();
+    }
+
     private Result afterUpdate(Command command, WriteView store, Result right) {
         Wire.Reader in = new Wire.Reader(command.copyBytes());
         int kind = in.unsignedByte();
         if (this == WRITES_AFTER_GIVE && kind == Envelope.USER && Envelope.isRefusal(right.data())) {
-            byte[] key = Envelope.readHeader(in).key();
+            byte[] key = Envelope.readHeader(kind, in).key();
             long hash = RowKeys.hash(key);
             if (ShardState.decode(store.get(RowKeys.state())).held().at(hash) == Ranges.IN) {
                 var partition = new PartitionView.Writable(store, RowKeys.prefix(hash, key));
@@ -132,7 +171,14 @@ enum Mistake {
                 && take.offset() == 0
                 && ShardState.decode(store.get(RowKeys.state())).taken
                         >= take.range().to()) {
-            Pages.store(store, take.range(), 0, take.piece());
+            Wire.Reader rows = new Wire.Reader(take.piece());
+            while (rows.hasMore()) {
+                byte[] key = rows.bytes();
+                byte[] value = rows.bytes();
+                if (!HiddenKeys.isHidden(key)) {
+                    store.put(key, value);
+                }
+            }
         }
         return right;
     }

@@ -6,6 +6,7 @@ import io.flotilla.rocksdb.WriteView;
 import io.flotilla.statemachine.Command;
 import io.flotilla.statemachine.LeaderAware;
 import io.flotilla.statemachine.Result;
+import io.flotilla.statemachine.TimedStateMachine;
 import java.util.concurrent.Callable;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +22,7 @@ record ObservedMachine(
         Around around,
         AfterLookup afterLookup,
         BiConsumer<byte[], ReadView> onHotKey)
-        implements RocksDbStateMachine, LeaderAware {
+        implements RocksDbStateMachine.Timed, LeaderAware {
     /** The query for the whole store, which {@link MemoryStore#decode} reads. */
     static final byte DUMP = 99;
 
@@ -51,6 +52,21 @@ record ObservedMachine(
         return query instanceof byte[] bytes && bytes.length == 1 && bytes[0] == DUMP
                 ? MemoryStore.encode(store)
                 : afterLookup.answer(group, query, store, machine.lookup(query, store));
+    }
+
+    @Override
+    public long nextDeadlineMs(ReadView store) {
+        return machine instanceof Timed timed ? timed.nextDeadlineMs(store) : TimedStateMachine.NO_DEADLINE;
+    }
+
+    @Override
+    public void onTimer(Command timer, WriteView store) throws Exception {
+        ((Timed) machine).onTimer(timer, store);
+    }
+
+    @Override
+    public boolean startsTimeAutomatically() {
+        return machine instanceof Timed timed && timed.startsTimeAutomatically();
     }
 
     private void showHotKey(ReadView store) {

@@ -45,7 +45,8 @@ class ShardCampaignTest {
                     .containsKeys("uncommitted creation", "missing target", "forgotten host", "read after a repair")
                     .containsKeys(
                             "lasting TWO_CRASHES", "lasting FULL_DISK", "lasting STALLED_DISK", "lasting PARTITION")
-                    .containsKeys("move without room", "thrown command")
+                    .containsKeys("move without room", "thrown command", "adoption", "restore")
+                    .containsKeys("fired timer", "cancelled timer", "repeated event", "failed sink", "hung sink")
                     .doesNotContainValue(0);
         }
     }

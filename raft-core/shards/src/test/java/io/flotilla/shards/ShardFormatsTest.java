@@ -4,6 +4,7 @@ import static io.flotilla.shards.Lists.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.shards.ShardStatus.Range;
+import io.flotilla.statemachine.testkit.CommandList;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +35,7 @@ class ShardFormatsTest {
                 new Step.Expect(1, 2, RANGE),
                 new Step.Begin(1, 2, RANGE),
                 new Step.Cancel(1, 2),
-                new Step.Give(1, 2, 3, 4, 5),
+                new Step.Give(1, 2, 3, 4, 5, false),
                 new Step.Take(1, RANGE, 2, true, 3, bytes("x")),
                 new Step.Drop(1, 2),
                 new Step.Retire(1),
@@ -52,6 +53,38 @@ class ShardFormatsTest {
                 .extracting(Enum::name)
                 .containsExactly("NONE", "SOURCE", "TARGET", "FENCED");
         assertThat(lines).isEqualTo(Files.readAllLines(GOLDEN));
+    }
+
+    @Test
+    void bytesOfTheFeaturesAreUnchanged() throws Exception {
+        add("extended", Envelope.extended(bytes("abc"), 1, bytes("id"), 2, bytes("x")));
+        add("extended without id", Envelope.extended(bytes("abc"), 1, new byte[0], 2, bytes("x")));
+        add("find", new FindQuery("web", bytes("t"), 1, 2, bytes("x")).encode());
+        add("Enable", new Step.Enable(1).encode());
+        add("Give", new Step.Give(1, 2, 3, 4, 5, true).encode());
+        ShardState state = state();
+        state.owned = Ranges.EMPTY.with(0, Ranges.END, Ranges.IN);
+        state.repairs = 0;
+        state.reconciledRepairs = 0;
+        state.featuresVersion = 16;
+        state.givenTimeMs = 17;
+        add("answered state", ShardState.decode(state.stored()).encode());
+
+        MemoryStore store = new MemoryStore();
+        store.put(RowKeys.state(), state.stored());
+        byte[] script = Scripts.CODEC.commands().encode(new Scripts.Script("timer n 9;index t;emit e"));
+        CommandList commands = new CommandList(7, List.of(Envelope.extended(bytes("abc"), 0, bytes("id"), 2, script)));
+        commands.next();
+        new ShardMachine(new Scripts(), ShardMachine.Context.alone(8)).update(commands.command(), store);
+        store.scan(new byte[0], null, Integer.MAX_VALUE)
+                .forEach(row -> add(HexFormat.of().formatHex(row.key()), row.value()));
+        add(
+                "delivered",
+                EventTable.deletion(EventTable.decode(EventTable.read(store, state, new byte[0]))
+                        .receipts()));
+        add("report", new Report(bytes("s"), 1, "o", new ShardStatus.Hidden(2, 3, 4, 5, 6)).encode());
+
+        assertThat(lines).isEqualTo(Files.readAllLines(GOLDEN.resolveSibling("format-v2.txt")));
     }
 
     private static ShardState state() {
@@ -93,6 +126,6 @@ class ShardFormatsTest {
     }
 
     private void add(String name, byte[] encoded) {
-        lines.add(name + ": " + HexFormat.of().formatHex(encoded));
+        lines.add((name + ": " + HexFormat.of().formatHex(encoded)).strip());
     }
 }

@@ -29,10 +29,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 
-/** One seed: resizes under load, crashes, partitions, late steps, replica moves, backups and quorum repairs. */
+/**
+ * One seed: resizes under load, crashes, partitions, late steps, replica moves, backups and quorum repairs.
+ * One seed in four starts like a service of release 0.7, and adopts the features of {@link FeatureLists} later.
+ */
 final class ShardRun {
     static final Duration SHORT = Duration.ofSeconds(5);
     private static final int ROUNDS = 24;
+    private static final int ADOPTED_VERSION = 2;
     private static final String STALE = "stale hot key";
 
     @SuppressWarnings("ArrayRecordComponent") // instances are never compared
@@ -51,12 +55,14 @@ final class ShardRun {
     private final ShardStage cluster;
     private final Stage stage;
     private final Workload workload;
+    private final FeatureChecks features;
     private final Owners owners = new Owners();
     private final Map<String, Shards> routers = new TreeMap<>();
     /** Every step that a driver has sent, by group and index. */
     private final Map<String, Sent> steps = new TreeMap<>();
 
     private final List<Sent> history = new ArrayList<>();
+    private boolean inMemory = true;
     private boolean faults = true;
     private String hungHost = "";
     private long hungGroup;
@@ -72,6 +78,9 @@ final class ShardRun {
         this.cluster = new ShardStage(seed, 1 + random.nextInt(3), mayHang());
         this.stage = cluster.stage;
         this.workload = new Workload(cluster.scheduler, random.split());
+        this.features = new FeatureChecks(cluster, workload, random.split(), this::count);
+        cluster.features = adoptsLater() ? Features.OFF : Features.NEW_SERVICE;
+        workload.usesFeatures = !adoptsLater();
         cluster.around = this::update;
         cluster.afterLookup = mistake::afterLookup;
     }
@@ -79,6 +88,7 @@ final class ShardRun {
     /** Real files are slow, and their sizes can make two runs of a seed differ. */
     ShardRun onRocksDb(Path directory) {
         cluster.useRocksDb(directory);
+        inMemory = false;
         cluster.onHotKey = this::compareHotKey;
         return this;
     }
@@ -115,6 +125,10 @@ final class ShardRun {
         return seed % 5 == 0;
     }
 
+    private boolean adoptsLater() {
+        return seed % 4 == 3;
+    }
+
     private void runRounds() {
         cluster.bootstrap();
         stage.setDelays(List.of(0L, 2L, 20L).get(random.nextInt(3)));
@@ -127,13 +141,18 @@ final class ShardRun {
                 var unused = cluster.on(pick(cluster.up())).startResize(1 + random.nextInt(6), SHORT);
             }
             stage.runFor(random.nextInt(600));
+            if (adoptsLater() && round == ROUNDS / 3) {
+                adoptFeatures();
+            }
             injectFault(round);
+            features.check();
             owners.check();
             workload.checkCalls();
             checkHotKey();
         }
         fillDisks();
         throwUntilFixed();
+        stopSink();
         faults = false;
         heal();
         int groups = 1 + random.nextInt(5);
@@ -212,6 +231,56 @@ final class ShardRun {
         checkAllKeys("state after the fix");
     }
 
+    /**
+     * A rolling upgrade during a resize. The first commands with features may arrive before their groups are enabled.
+     */
+    private void adoptFeatures() {
+        heal();
+        cluster.features = new Features(ADOPTED_VERSION, true);
+        for (String id : HOSTS) {
+            cluster.crash(id);
+            start(id);
+            stage.runFor(random.nextInt(1_000));
+        }
+        workload.usesFeatures = true;
+        requireVersion();
+        count("adoption");
+    }
+
+    /** Does what the servers do after {@code flotilla require-version}, also after a repair. */
+    private void requireVersion() {
+        for (String id : cluster.up()) {
+            NodeHost host = stage.host(id);
+            for (long group : shardGroupsOf(host)) {
+                var unused = host.groups().requireVersion(group, ADOPTED_VERSION, SHORT);
+            }
+        }
+        if (faults) {
+            cluster.scheduler.schedule(2_000, this::requireVersion);
+        }
+    }
+
+    /** The sink stays down during a resize and a backup. Health must say so, and no key may wait. */
+    private void stopSink() {
+        features.sinkIsDown = true;
+        stage.runFor(3_000);
+        var unused = cluster.on("h1").startResize(1 + random.nextInt(6), SHORT);
+        for (int second = 0; !reportsSink(); second++) {
+            assertThat(second).as("health reports a sink that is down").isLessThan(60);
+            stage.runFor(1_000);
+        }
+        checkAllKeys("state without a sink");
+        if (inMemory && seed % 2 == 0) {
+            new RestoreEpisode(this, cluster, workload, features, seed).check();
+        }
+        features.sinkIsDown = false;
+    }
+
+    private boolean reportsSink() {
+        return HOSTS.stream()
+                .anyMatch(id -> cluster.service(id).health.problems().toString().contains("events are not delivered"));
+    }
+
     private void checkAllKeys(String what) {
         long startMs = stage.nowMs();
         Shards shards = cluster.on("h1");
@@ -223,7 +292,7 @@ final class ShardRun {
 
     private void operate() {
         if (faults) {
-            workload.operate(pick(List.copyOf(routers.values())));
+            workload.operate(() -> pick(List.copyOf(routers.values())));
             if (!history.isEmpty() && random.nextInt(10) == 0) {
                 int back = random.nextInt(Math.min(history.size(), 1 << random.nextInt(12)));
                 resend(history.get(history.size() - 1 - back));
@@ -255,6 +324,7 @@ final class ShardRun {
             }
         }
         boolean step = bytes[0] != Envelope.USER
+                && bytes[0] != Envelope.EXTENDED
                 && bytes[0] != Envelope.RESIZE
                 && bytes[0] != Envelope.ACCEPT_LOSS
                 && bytes[0] != Envelope.SURVIVORS;
@@ -274,8 +344,11 @@ final class ShardRun {
             return update.call();
         }
         Result result = mistake.update(command, store, update);
-        if (step) {
+        if (step && bytes[0] != Envelope.DELIVERED) {
             owners.onStep(group, command, ShardState.decode(store.get(RowKeys.state())));
+        }
+        if (bytes[0] == Step.Resolve.KIND || command.index() % (inMemory ? 50 : 500) == 0) {
+            features.checkTables(group, store);
         }
         return result;
     }
@@ -383,21 +456,27 @@ final class ShardRun {
         Shards shards = cluster.on("h2");
         Workload.KEYS.forEach(key -> workload.checkList(key, cluster.read(shards, key), Long.MAX_VALUE, "final state"));
         workload.checkHistory();
+        features.audit();
         owners.check();
         NodeHost host = stage.host("h3");
         for (ShardStatus.Group group : status.groups()) {
             byte[] dump = cluster.await(host.query(group.id(), new byte[] {ObservedMachine.DUMP}, TIMEOUT));
             MemoryStore store = MemoryStore.decode(Objects.requireNonNull(dump));
             Ranges owned = store.state().owned;
+            features.checkTables(group.id(), store);
             assertThat(store.scan(RowKeys.start(0), null, Integer.MAX_VALUE))
                     .as("the rows of group %s are its own", group.id())
                     .allMatch(row -> RowKeys.hasHash(row.key()) && owned.at(RowKeys.hashOf(row.key())) == Ranges.IN);
         }
+        features.check();
         stage.runFor(2 * ShardStage.LIMITS.destroyAfterMs());
         Map<Long, GroupState> left = cluster.await(host.groups().list(TIMEOUT));
         assertThat(left).as("retired groups are destroyed").hasSize(groups + 1);
         reached.put("read after a repair", workload.readsAfterRepair);
         reached.put("listing", workload.listings);
+        reached.put("search", workload.searches);
+        reached.put("repeated request", workload.repeatedRequests);
+        reached.put("rejected command", workload.rejections);
         reached.put("acknowledged", (int) workload.appends.stream()
                 .filter(each -> each.ackedMs < Long.MAX_VALUE)
                 .count());

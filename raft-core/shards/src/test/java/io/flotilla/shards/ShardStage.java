@@ -28,12 +28,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /** Four simulated hosts with a sharded {@link Lists}, in small pages. */
 final class ShardStage {
     static final List<String> HOSTS = List.of("h1", "h2", "h3", "h4");
     static final Duration TIMEOUT = Duration.ofMinutes(2);
+    static final Duration SINK_TIMEOUT = Duration.ofSeconds(2);
     static final ShardLimits LIMITS = new ShardLimits(600, 100_000, Duration.ofSeconds(3), 30_000, 3_000);
 
     final Stage stage;
@@ -46,6 +49,12 @@ final class ShardStage {
     ClientAccess clients = ClientAccess.writers("web").admins("ops");
     KeyAccess keys = (request, key) -> {};
     int applicationVersion;
+    Supplier<PartitionMachine> machines = Lists::new;
+    Features features = Features.OFF;
+
+    @Nullable
+    EventSink sink;
+
     ShardLimits limits = LIMITS;
     /** The hosts whose state disk is low. */
     final Set<String> lowDisks = new TreeSet<>();
@@ -74,21 +83,19 @@ final class ShardStage {
                 .with(Setting.DISK_US, 1)
                 .with(Setting.NET_US, 150);
         stage = new Stage(adjust.apply(shape), seed, EngineConfig.DEFAULT, InternalLimits.PRODUCTION);
-        services = (id, time) -> new ShardService(
-                maker -> factory(
-                        id,
-                        (group, replica) -> new ObservedMachine(
-                                group,
-                                maker.make(group, replica),
-                                (g, command, store, update) -> around.update(g, command, store, update),
-                                afterLookup,
-                                onHotKey)),
-                Lists::new,
-                firstGroups,
-                time,
-                limits);
+        services = (id, time) -> {
+            ShardService.Builder builder = new ShardService.Builder(
+                            maker -> factory(id, (group, replica) -> observe(group, maker.make(group, replica))),
+                            none -> {},
+                            () -> machines.get())
+                    .groups(firstGroups)
+                    .sinkTimeout(SINK_TIMEOUT)
+                    .scheduler(time);
+            builder.limits = limits;
+            return new ShardService(sink == null ? builder : builder.sink(sink), features);
+        };
         stage.configure((id, config) -> config.placement(true)
-                .applicationVersion(applicationVersion)
+                .applicationVersion(Math.max(applicationVersion, service(id).applicationVersion()))
                 .resolver(service(id)::factory)
                 .clients(service(id).access(clients, keys)));
     }
@@ -193,9 +200,18 @@ final class ShardStage {
         return future.join();
     }
 
+    private ObservedMachine observe(long group, RocksDbStateMachine machine) {
+        return new ObservedMachine(
+                group,
+                machine,
+                (g, command, store, update) -> around.update(g, command, store, update),
+                afterLookup,
+                onHotKey);
+    }
+
     private StateMachineFactory factory(String id, StateMachineFactory.Maker<RocksDbStateMachine> maker) {
         return databases.isEmpty()
-                ? StateMachineFactory.inMemory((group, replica) -> new MemoryReplica(maker.make(group, replica)))
+                ? MemoryReplica.factory(maker)
                 : databases(id).factory(maker);
     }
 

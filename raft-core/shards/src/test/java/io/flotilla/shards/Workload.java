@@ -8,10 +8,14 @@ import io.flotilla.GroupCaller;
 import io.flotilla.Outcome;
 import io.flotilla.history.EventType;
 import io.flotilla.history.Function;
+import io.flotilla.statemachine.Result;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -22,10 +26,15 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Appends unique items to lists, reads them, lists their keys, and checks what comes back. */
+/** Appends unique items to lists, reads them, lists and searches their keys, and checks what comes back. */
 final class Workload {
     static final List<String> KEYS =
             IntStream.range(0, 60).mapToObj(i -> "key" + i).toList();
+
+    /** Far longer than the attempts of one request take. */
+    static final Duration RETENTION = Duration.ofSeconds(40);
+
+    static final String ONE_RESULT = "each request id applies once";
 
     private static final Duration TIMEOUT = Duration.ofSeconds(8);
 
@@ -33,13 +42,15 @@ final class Workload {
     static final class Append {
         final String key;
         final String item;
+        final long startMs;
         /** When it was acknowledged; the maximum if it was not. */
         long ackedMs = Long.MAX_VALUE;
 
         boolean refused;
         boolean mayBeLost;
 
-        Append(String key, String item) {
+        Append(String key, String item, long startMs) {
+            this.startMs = startMs;
             this.key = key;
             this.item = item;
         }
@@ -47,12 +58,19 @@ final class Workload {
 
     final List<Append> appends = new ArrayList<>();
 
+    /** Whether some appends have request ids, and are those of {@link FeatureLists}. */
+    boolean usesFeatures;
+
     int listings;
+    int searches;
+    int repeatedRequests;
+    int rejections;
     int readsAfterRepair;
 
     private final ShardScheduler time;
     private final SplittableRandom random;
     private final List<String> violations = new ArrayList<>();
+    private final Map<String, Append> byItem = new HashMap<>();
     private ListHistory history = new ListHistory(1, Set.of(), Set.of());
     private int repairs;
     private long processes;
@@ -62,16 +80,37 @@ final class Workload {
         this.random = random;
     }
 
-    void operate(Shards shards) {
+    /** @param routers gives any client that runs */
+    void operate(Supplier<Shards> routers) {
+        Shards shards = routers.get();
         String key = KEYS.get(random.nextInt(KEYS.size()));
         int choice = random.nextInt(200);
         if (choice == 0) {
             list(shards, null, time.nowMs(), new TreeSet<>());
+        } else if (choice < 3 && usesFeatures) {
+            String term = Arrays.asList(null, FeatureLists.ANY, FeatureLists.termOf("f1,"))
+                    .get(random.nextInt(3));
+            search(shards, term, null, time.nowMs(), new TreeSet<>());
         } else if (choice < 100) {
             read(key, () -> shards.read(Lists.bytes(key), new byte[0], TIMEOUT));
+        } else if (choice < 130 && usesFeatures) {
+            append(key, choice < 103 ? "x" : "f", append -> proposeWithId(routers, append));
         } else {
-            append(shards, key);
+            append(key, "", append -> shards.propose(Lists.bytes(key), Lists.bytes(append.item), TIMEOUT));
         }
+    }
+
+    long startMsOf(String item) {
+        return Objects.requireNonNull(byItem.get(item)).startMs;
+    }
+
+    /** Sends the requests again that were acknowledged shortly before some time. */
+    List<CompletableFuture<Result>> repeatLastRequests(Shards shards, long beforeMs) {
+        return appends.stream()
+                .filter(each -> each.item.startsWith("f") && !each.mayBeLost)
+                .filter(each -> each.ackedMs < beforeMs && each.startMs > beforeMs - 5_000)
+                .map(each -> attempt(shards, each, ShardStage.TIMEOUT))
+                .toList();
     }
 
     /** Checks the content of one list against the appends that were acknowledged by some time. */
@@ -130,23 +169,87 @@ final class Workload {
                 .toList();
     }
 
-    private void append(Shards shards, String key) {
+    private void append(String key, String kind, java.util.function.Function<Append, CompletableFuture<Result>> call) {
         long process = ++processes;
-        Append append = new Append(key, process + ",");
+        Append append = new Append(key, kind + process + ",", time.nowMs());
         appends.add(append);
+        byItem.put(append.item, append);
+        append.refused = kind.equals("x");
         record(process, EventType.INVOKE, Function.APPEND, key, append.item);
-        var unused = shards.propose(Lists.bytes(key), Lists.bytes(append.item), TIMEOUT)
-                .whenComplete((result, failure) -> {
-                    if (failure == null) {
-                        append.ackedMs = time.nowMs();
-                    } else if (ShardCalls.cause(failure) instanceof FlotillaException known
-                            && known.outcome() != Outcome.APPLIED) {
-                        append.refused = known.outcome() == Outcome.NOT_APPLIED;
-                    } else {
-                        violations.add("an append has failed with " + failure);
+        var unused = call.apply(append).whenComplete((result, failure) -> {
+            if (kind.equals("x")) {
+                rejections += failure == null && result.value() == FeatureLists.REJECTED ? 1 : 0;
+            } else if (failure == null) {
+                append.ackedMs = time.nowMs();
+            } else if (ShardCalls.cause(failure) instanceof FlotillaException known
+                    && known.outcome() != Outcome.APPLIED) {
+                append.refused = known.outcome() == Outcome.NOT_APPLIED;
+            } else {
+                violations.add("an append has failed with " + failure);
+            }
+            EventType end = append.refused ? EventType.FAIL : failure == null ? EventType.OK : EventType.INFO;
+            record(process, end, Function.APPEND, key, append.item);
+        });
+    }
+
+    /** Any client repeats the request after a failure, and sometimes after a success, as if the answer were lost. */
+    private CompletableFuture<Result> proposeWithId(Supplier<Shards> routers, Append append) {
+        CompletableFuture<Result> end = new CompletableFuture<>();
+        int repairsBefore = repairs;
+        Duration timeout = random.nextInt(4) == 0 ? Duration.ofMillis(1 + random.nextInt(50)) : TIMEOUT;
+        var unused = attempt(routers.get(), append, timeout).whenComplete((first, failure) -> {
+            if (failure == null && random.nextInt(3) > 0) {
+                end.complete(first);
+                return;
+            }
+            time.schedule(random.nextInt(3_000), () -> {
+                var unusedSecond = attempt(routers.get(), append, TIMEOUT).whenComplete((second, again) -> {
+                    if (again != null) {
+                        end.completeExceptionally(
+                                ShardCalls.cause(again) instanceof FlotillaException.InvalidRequest
+                                        ? new IllegalStateException(again)
+                                        : new FlotillaException.Unavailable(Outcome.UNKNOWN, "no answer", again));
+                        return;
                     }
-                    EventType end = failure == null ? EventType.OK : append.refused ? EventType.FAIL : EventType.INFO;
-                    record(process, end, Function.APPEND, key, append.item);
+                    repeatedRequests++;
+                    if (failure == null && repairs == repairsBefore && !first.equals(second)) {
+                        violations.add(ONE_RESULT + ", but " + append.item + " has two results");
+                    }
+                    end.complete(second);
+                });
+            });
+        });
+        return end;
+    }
+
+    private static CompletableFuture<Result> attempt(Shards shards, Append append, Duration timeout) {
+        return shards.withRetention(RETENTION)
+                .propose(Lists.bytes(append.key), append.item, Lists.bytes(append.item), timeout);
+    }
+
+    /** The answer of each match is its list, which tells the terms that the key had at that moment. */
+    private void search(Shards shards, @Nullable String term, byte @Nullable [] from, long startMs, Set<String> seen) {
+        var unused = shards.find(term, new byte[0], from, 1 + random.nextInt(9), TIMEOUT)
+                .thenAccept(page -> {
+                    for (MatchPage.Match<byte[]> match : page.matches()) {
+                        List<String> items = FeatureLists.itemsWithFeatures(new String(match.answer(), UTF_8));
+                        boolean hasTerm = term == null
+                                || (!items.isEmpty()
+                                        && List.of(FeatureLists.ANY, FeatureLists.termOf(items.get(items.size() - 1)))
+                                                .contains(term));
+                        if (!seen.add(match.keyText()) || !hasTerm) {
+                            violations.add("a search has a key twice, or without its term: " + match.keyText());
+                        }
+                    }
+                    if (page.next() != null) {
+                        time.schedule(random.nextInt(100), () -> search(shards, term, page.next(), startMs, seen));
+                    } else if (term == null || term.equals(FeatureLists.ANY)) {
+                        searches++;
+                        appends.stream()
+                                .filter(each -> term == null || FeatureLists.usesFeatures(each.item))
+                                .filter(each -> each.ackedMs < startMs && !each.mayBeLost && !seen.contains(each.key))
+                                .forEach(each -> violations.add("a search lacks " + each.key));
+                    }
                 });
     }
 

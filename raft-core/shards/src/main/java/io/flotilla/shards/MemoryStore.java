@@ -2,21 +2,31 @@ package io.flotilla.shards;
 
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.WriteView;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A sorted map in place of RocksDB, so that a seed is fast and repeatable. */
+/** A sorted map in place of RocksDB, so that a test is fast and repeatable. Writes need a single thread. */
 final class MemoryStore implements WriteView {
+    /** What a key had before a write. */
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
+    private record Undo(byte[] key, byte @Nullable [] value) {}
+
     private final TreeMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
+    /** The writes of the current log entry. */
+    private final List<Undo> journal = new ArrayList<>();
+
+    private int savepoint;
 
     static MemoryStore decode(byte[] bytes) {
         MemoryStore store = new MemoryStore();
         Wire.Reader in = new Wire.Reader(bytes);
         in.unsignedByte();
         while (in.hasMore()) {
-            store.put(in.bytes(), in.bytes());
+            store.rows.put(in.bytes(), in.bytes());
         }
         return store;
     }
@@ -30,6 +40,24 @@ final class MemoryStore implements WriteView {
 
     ShardState state() {
         return ShardState.decode(get(RowKeys.state()));
+    }
+
+    /** Makes the writes so far permanent. Call it before each log entry. */
+    void beginEntry() {
+        journal.clear();
+        savepoint = 0;
+    }
+
+    /** Applies a log entry, and undoes it if it throws. */
+    <T> T atomically(Supplier<T> entry) {
+        beginEntry();
+        try {
+            return entry.get();
+        } catch (RuntimeException e) {
+            savepoint = 0;
+            rollbackToSavepoint();
+            throw e;
+        }
     }
 
     @Override
@@ -59,11 +87,29 @@ final class MemoryStore implements WriteView {
 
     @Override
     public void put(byte[] key, byte[] value) {
-        rows.put(key.clone(), value.clone());
+        byte[] own = key.clone();
+        journal.add(new Undo(own, rows.put(own, value.clone())));
     }
 
     @Override
     public void delete(byte[] key) {
-        rows.remove(key);
+        journal.add(new Undo(key.clone(), rows.remove(key)));
+    }
+
+    @Override
+    public void setSavepoint() {
+        savepoint = journal.size();
+    }
+
+    @Override
+    public void rollbackToSavepoint() {
+        while (journal.size() > savepoint) {
+            Undo undo = journal.remove(journal.size() - 1);
+            if (undo.value == null) {
+                rows.remove(undo.key);
+            } else {
+                rows.put(undo.key, undo.value);
+            }
+        }
     }
 }

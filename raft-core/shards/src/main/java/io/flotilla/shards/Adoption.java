@@ -1,0 +1,93 @@
+package io.flotilla.shards;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.NodeHost;
+import io.flotilla.placement.PlacementConfig;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Enables the {@link Features} in the groups of an existing service, once a group requires their version and all
+ * servers name it. One instance serves all groups of a host. Thread safe.
+ */
+final class Adoption {
+    /** Answers a format byte and the version that the server names. Release 0.7 lacks it. */
+    static final String SERVICE = "shards.features";
+
+    private static final int FORMAT = 1;
+    private static final long POLL_MS = 1_000;
+    private static final Duration ASK = Duration.ofSeconds(2);
+
+    private final Features features;
+    private final ShardScheduler scheduler;
+    /** The last question to the servers, which the groups share. */
+    private @Nullable CompletableFuture<?> asked;
+
+    private long askedMs;
+
+    Adoption(Features features, ShardScheduler scheduler) {
+        this.features = features;
+        this.scheduler = scheduler;
+    }
+
+    void serve(NodeHost host) {
+        byte[] answer = new Wire.Writer(FORMAT).number(features.version()).toBytes();
+        host.calls().register(SERVICE, request -> completedFuture(answer.clone()));
+    }
+
+    /** Returns the pause until the group's next round. The wait for the version is local, and wakes no group. */
+    CompletableFuture<Long> round(NodeHost host, ShardCalls calls, long group) {
+        if (!features.isDueAt(host.info(group).membership().features().applicationVersion())) {
+            return completedFuture(POLL_MS);
+        }
+        return calls.state(group)
+                .thenCompose(state -> state.hasFeatures()
+                        ? completedFuture(state)
+                        : requireAllServers(host)
+                                .thenCompose(any -> Features.enable(host, calls, group, features.version())))
+                .thenApply(any -> LeaderTask.IDLE);
+    }
+
+    private synchronized CompletableFuture<?> requireAllServers(NodeHost host) {
+        if (asked == null || (asked.isDone() && scheduler.nowMs() - askedMs >= POLL_MS)) {
+            PlacementConfig config = host.placement().cached();
+            if (config == null) {
+                throw ShardCalls.waiting("this host does not know the other hosts yet");
+            }
+            askedMs = scheduler.nowMs();
+            asked = CompletableFuture.allOf(config.hosts().entrySet().stream()
+                    .map(each -> ask(host, each.getKey(), each.getValue().leaving()))
+                    .toArray(CompletableFuture<?>[]::new));
+        }
+        return asked;
+    }
+
+    private CompletableFuture<Boolean> ask(NodeHost host, String id, boolean leaving) {
+        return host.calls().call(id, SERVICE, new byte[0], ASK).handle((answer, failure) -> {
+            if (failure == null) {
+                Wire.Reader in = new Wire.Reader(answer);
+                in.unsignedByte();
+                long named = in.number();
+                if (named != features.version()) {
+                    throw waitingFor(
+                            id,
+                            "adopts them at version " + named + ", not " + features.version()
+                                    + "; give all builds the same");
+                }
+            } else if (ShardCalls.cause(failure) instanceof FlotillaException.Unsupported) {
+                throw waitingFor(id, "runs release 0.7; upgrade it");
+            } else if (!leaving) {
+                throw waitingFor(id, "does not answer; start it, or remove it");
+            }
+            return true;
+        });
+    }
+
+    private static FlotillaException waitingFor(String server, String reason) {
+        return ShardCalls.waiting(
+                "timers, events, index terms and request ids are not enabled, because server " + server + " " + reason);
+    }
+}

@@ -1,0 +1,74 @@
+package io.flotilla.shards;
+
+import io.flotilla.rocksdb.ReadView;
+import io.flotilla.statemachine.TimedStateMachine;
+import org.jspecify.annotations.Nullable;
+
+/** What a group's lookup tables hold. It is stored with them, so that no reader has to scan them. */
+final class HiddenTotals {
+    private static final int FORMAT = 1;
+
+    /**
+     * No entry has an earlier deadline. After a cancellation it can be too early, until a timer entry corrects it.
+     * Scans start here, and so pass no deleted entry twice.
+     */
+    long nextDeadlineMs = TimedStateMachine.NO_DEADLINE;
+
+    long timers;
+    long requestIds;
+    long events;
+    long terms;
+    /** The size of the hidden rows' keys and values. */
+    long bytes;
+
+    static HiddenTotals read(ReadView store) {
+        return decode(store.get(HiddenKeys.totals()));
+    }
+
+    /** Null stands for empty tables. */
+    static HiddenTotals decode(byte @Nullable [] stored) {
+        HiddenTotals totals = new HiddenTotals();
+        if (stored != null) {
+            Wire.Reader in = new Wire.Reader(stored);
+            in.unsignedByte();
+            totals.nextDeadlineMs = in.number();
+            totals.timers = in.number();
+            totals.requestIds = in.number();
+            totals.events = in.number();
+            totals.terms = in.number();
+            totals.bytes = in.number();
+        }
+        return totals;
+    }
+
+    byte[] encode() {
+        return new Wire.Writer(FORMAT)
+                .number(nextDeadlineMs)
+                .number(timers)
+                .number(requestIds)
+                .number(events)
+                .number(terms)
+                .number(bytes)
+                .toBytes();
+    }
+
+    /** @param change 1 for a new entry, or -1 for a deleted one */
+    void count(byte[] row, byte[] value, int change) {
+        switch (HiddenKeys.kind(row)) {
+            case HiddenKeys.TIMER -> timers += change;
+            case HiddenKeys.REQUEST -> requestIds += change;
+            case HiddenKeys.EVENT -> events += change;
+            default -> terms += change;
+        }
+        bytes += (long) change * (row.length + value.length);
+        if (timers + requestIds == 0) {
+            nextDeadlineMs = TimedStateMachine.NO_DEADLINE;
+        } else if (change > 0 && HiddenKeys.hasDeadline(row)) {
+            nextDeadlineMs = Math.min(nextDeadlineMs, HiddenKeys.deadline(value));
+        }
+    }
+
+    ShardStatus.Hidden toStatus() {
+        return new ShardStatus.Hidden(timers, events, requestIds, terms, bytes);
+    }
+}

@@ -1,0 +1,172 @@
+package io.flotilla.shards;
+
+import io.flotilla.FlotillaException;
+import io.flotilla.statemachine.Command;
+import io.flotilla.statemachine.Result;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.agrona.DirectBuffer;
+import org.agrona.concurrent.UnsafeBuffer;
+
+/**
+ * Runs a {@link PartitionMachine} for a unit test: in memory, without threads, on a clock that the test advances.
+ *
+ * <pre>{@code
+ * var memory = InMemoryShards.of(new Orders());
+ * var orders = TypedShards.of(memory.shards(), Orders.CODEC);
+ * orders.propose("order-17", new Place("ada", "tea", 2), timeout).join();
+ * memory.advance(Duration.ofMinutes(30));
+ * List<Event> events = memory.takeEvents();
+ * }</pre>
+ *
+ * <p>It has the checks and limits of a server's state machine. A command that would stop its group is undone, and its
+ * future fails with {@link io.flotilla.statemachine.CommandFailedException}. Thread safe.
+ *
+ * @since 0.8
+ */
+public final class InMemoryShards {
+    private static final long GROUP = Shards.MAP_GROUP + 1;
+
+    @SuppressWarnings("ArrayRecordComponent") // instances are never compared
+    private record Entry(long index, long timeMs, int applicationVersion, byte[] payload) implements Command {
+        /** Needs Agrona's JVM flags, so the state machine uses only {@link #copyBytes}. */
+        @Override
+        public DirectBuffer buffer() {
+            return new UnsafeBuffer(payload);
+        }
+
+        @Override
+        public byte[] copyBytes() {
+            return payload.clone();
+        }
+
+        @Override
+        public long term() {
+            return 1;
+        }
+
+        @Override
+        public int offset() {
+            return 0;
+        }
+
+        @Override
+        public int length() {
+            return payload.length;
+        }
+    }
+
+    private final PartitionMachine application;
+    private final ShardMachine machine;
+    private final Shards shards = Shards.alone(this::send);
+    private final MemoryStore store = new MemoryStore();
+    private int applicationVersion = Integer.MAX_VALUE;
+    private long index;
+    private long nowMs;
+
+    private InMemoryShards(PartitionMachine application) {
+        this.application = application;
+        this.machine = new ShardMachine(application, ShardMachine.Context.alone(GROUP));
+    }
+
+    /** Returns a service without keys. */
+    public static InMemoryShards of(PartitionMachine machine) {
+        InMemoryShards memory = new InMemoryShards(machine);
+        memory.apply(new Step.Enable(1).encode());
+        memory.apply(new Step.Fence(1).encode());
+        memory.apply(new Step.Resolve(1, 0, Ranges.EMPTY, Ranges.EMPTY.with(0, Ranges.END, Ranges.IN)).encode());
+        return memory;
+    }
+
+    /** The client, whose futures are complete when a call returns. Status and resizes fail with {@code Unsupported}. */
+    public Shards shards() {
+        return shards;
+    }
+
+    /** Sets the application version that later commands see. At first it is {@link Integer#MAX_VALUE}. */
+    public synchronized void setApplicationVersion(int version) {
+        applicationVersion = version;
+    }
+
+    /**
+     * Lets time pass, in whole milliseconds. Timers fire at their deadlines, in order, and request ids expire.
+     *
+     * @throws FlotillaException.InvalidRequest unless the time is zero to {@link Partition#MAX_DELAY}
+     * @throws io.flotilla.statemachine.CommandFailedException if a timer would stop its group
+     */
+    public synchronized void advance(Duration time) {
+        if (time.isNegative() || time.compareTo(Partition.MAX_DELAY) > 0) {
+            throw new FlotillaException.InvalidRequest(
+                    "time must advance by 0 to " + Partition.MAX_DELAY.toDays() + " days, not " + time);
+        }
+        long endMs = nowMs + time.toMillis();
+        while (machine.nextDeadlineMs(store) <= endMs) {
+            nowMs = Math.max(nowMs, machine.nextDeadlineMs(store));
+            store.atomically(() -> {
+                machine.onTimer(nextEntry(new byte[0]), store);
+                return true;
+            });
+        }
+        nowMs = endMs;
+    }
+
+    /** Returns the undelivered events in order, which then count as delivered. */
+    public List<Event> takeEvents() {
+        List<Event> events = new ArrayList<>();
+        deliverTo(EventSink.forEach(events::add));
+        return events;
+    }
+
+    /**
+     * Delivers events until none is left, including those that the sink causes. Blocks until the sink has finished.
+     *
+     * @throws CompletionException if the sink fails; its batch stays undelivered
+     */
+    public void deliverTo(EventSink sink) {
+        for (EventTable.Page page = nextEvents(); !page.events().isEmpty(); page = nextEvents()) {
+            try {
+                sink.deliver(new EventBatch(page.events(), Optional.empty(), shards))
+                        .toCompletableFuture()
+                        .join();
+            } catch (Exception e) {
+                throw new CompletionException(ShardCalls.cause(e));
+            }
+            apply(EventTable.deletion(page.receipts()));
+        }
+    }
+
+    private synchronized EventTable.Page nextEvents() {
+        return EventTable.decode(EventTable.read(store, store.state(), new byte[0]));
+    }
+
+    private synchronized CompletableFuture<Result> send(long hash, byte[] request, boolean command, long timeoutMs) {
+        try {
+            PayloadChecks.check(application, ByteBuffer.wrap(request), command);
+            Result result = command ? apply(request) : lookUp(request);
+            return CompletableFuture.completedFuture(new Result(result.value(), Envelope.open(result.data())));
+        } catch (RuntimeException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    private synchronized Result apply(byte[] command) {
+        return store.atomically(() -> machine.update(nextEntry(command), store));
+    }
+
+    private Result lookUp(byte[] query) {
+        try {
+            return new Result(0, machine.lookup(query, store));
+        } catch (Exception e) {
+            throw new FlotillaException.LookupFailed(e);
+        }
+    }
+
+    private Entry nextEntry(byte[] payload) {
+        return new Entry(++index, nowMs, applicationVersion, payload);
+    }
+}

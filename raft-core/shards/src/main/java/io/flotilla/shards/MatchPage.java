@@ -1,0 +1,29 @@
+package io.flotilla.shards;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A part of the result of {@link Shards#find}. The caller owns the arrays.
+ *
+ * @param matches may be short or empty, even if more follow
+ * @param next where the next page starts; null after the last one
+ * @since 0.8
+ */
+@SuppressWarnings("ArrayRecordComponent") // compare the arrays, not the records
+public record MatchPage<R>(List<Match<R>> matches, byte @Nullable [] next) {
+    public MatchPage {
+        matches = List.copyOf(matches);
+    }
+
+    /** A routing key, and its partition's answer to the query. */
+    @SuppressWarnings("ArrayRecordComponent") // compare the arrays, not the records
+    public record Match<R>(byte[] key, R answer) {
+        /** Returns the routing key, decoded as UTF-8. */
+        public String keyText() {
+            return new String(key, UTF_8);
+        }
+    }
+}

@@ -1,0 +1,104 @@
+package io.flotilla.shards;
+
+import io.flotilla.Codec;
+import io.flotilla.FlotillaException;
+import io.flotilla.GroupCodec;
+import io.flotilla.statemachine.Result;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Calls a {@link TypedPartitionMachine}. Routing keys are text, of 1 to {@value Shards#MAX_KEY_BYTES} bytes in UTF-8.
+ * The rules of {@link Shards} apply.
+ *
+ * <pre>{@code
+ * var orders = TypedShards.of(Shards.of(client), Orders.CODEC);
+ * orders.propose("order-17", requestId, new Place("ada", "tea", 2), timeout).join();
+ * }</pre>
+ *
+ * <p>A value that the codec cannot encode fails with {@code InvalidRequest}. A result that it cannot decode fails with
+ * {@code ResultUnavailable}, and an answer with {@code LookupFailed}.
+ *
+ * @since 0.8
+ */
+public final class TypedShards<C, Q, R> {
+    private final Shards shards;
+    private final GroupCodec<C, Q, R> codec;
+
+    private TypedShards(Shards shards, GroupCodec<C, Q, R> codec) {
+        this.shards = Objects.requireNonNull(shards, "shards");
+        this.codec = Objects.requireNonNull(codec, "codec");
+    }
+
+    /** The result shares the routes of {@code shards}, and is cheap to create. */
+    public static <C, Q, R> TypedShards<C, Q, R> of(Shards shards, GroupCodec<C, Q, R> codec) {
+        return new TypedShards<>(shards, codec);
+    }
+
+    /** As {@link Shards#propose(byte[], byte[], Duration)}. */
+    public CompletableFuture<R> propose(String key, C command, Duration timeout) {
+        return send(key, null, command, timeout);
+    }
+
+    /** As {@link Shards#propose(byte[], String, byte[], Duration)}. Equal commands must have equal encodings. */
+    public CompletableFuture<R> propose(String key, String requestId, C command, Duration timeout) {
+        return send(key, Objects.requireNonNull(requestId, "requestId"), command, timeout);
+    }
+
+    /** As {@link Shards#read}. */
+    public CompletableFuture<@Nullable R> read(String key, Q query, Duration timeout) {
+        return Shards.checked(() -> shards.read(keyOf(key), encode(codec.queries(), query), timeout))
+                .<@Nullable R>thenApply(answer -> answer == null ? null : decodeAnswer(answer));
+    }
+
+    /** As {@link Shards#find}. */
+    public CompletableFuture<MatchPage<R>> find(
+            @Nullable String term, Q query, byte @Nullable [] from, int limit, Duration timeout) {
+        return Shards.checked(() -> shards.find(term, encode(codec.queries(), query), from, limit, timeout))
+                .thenApply(page -> new MatchPage<>(
+                        page.matches().stream()
+                                .map(match -> new MatchPage.Match<>(match.key(), decodeAnswer(match.answer())))
+                                .toList(),
+                        page.next()));
+    }
+
+    private CompletableFuture<R> send(String key, @Nullable String requestId, C command, Duration timeout) {
+        int version = command instanceof VersionedCommand versioned ? versioned.applicationVersion() : 0;
+        return Shards.checked(() ->
+                        shards.propose(keyOf(key), requestId, version, encode(codec.commands(), command), timeout))
+                .thenApply(this::decodeResult);
+    }
+
+    private static byte[] keyOf(String key) {
+        return Names.encode("a routing key", key, FlotillaException.InvalidRequest::new);
+    }
+
+    private static <T> byte[] encode(Codec<T> codec, T value) {
+        try {
+            return Objects.requireNonNull(codec.encode(value), "the codec returned null");
+        } catch (Exception e) {
+            throw new FlotillaException.InvalidRequest("the codec cannot encode the value: " + e, e);
+        }
+    }
+
+    private R decodeResult(Result result) {
+        try {
+            return codec.results().decode(Objects.requireNonNull(result.data(), "the result has no data"));
+        } catch (Exception e) {
+            throw new FlotillaException.ResultUnavailable(
+                    "the command was applied, but the codec cannot decode its result: " + e
+                            + "; use the servers' codec");
+        }
+    }
+
+    private R decodeAnswer(byte[] answer) {
+        try {
+            return codec.results().decode(answer);
+        } catch (Exception e) {
+            throw FlotillaException.LookupFailed.remote(
+                    "the codec cannot decode the answer: " + e + "; use the servers' codec");
+        }
+    }
+}

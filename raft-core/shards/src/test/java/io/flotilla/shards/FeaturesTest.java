@@ -1,0 +1,321 @@
+package io.flotilla.shards;
+
+import static io.flotilla.shards.Lists.bytes;
+import static io.flotilla.shards.ShardStage.HOSTS;
+import static io.flotilla.shards.ShardStage.TIMEOUT;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.ClientAccess;
+import io.flotilla.ClusterClient;
+import io.flotilla.FlotillaException;
+import io.flotilla.model.GroupFeatures;
+import io.flotilla.shards.Scripts.Script;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Timers, events, search and request ids on simulated hosts. */
+@Tag("slow")
+class FeaturesTest {
+    private static final long FIRST = Shards.MAP_GROUP + 1;
+    private static final List<String> KEYS = Workload.KEYS.subList(0, 20);
+
+    private final ShardStage cluster = new ShardStage(1, 1);
+    private final List<String> events = new ArrayList<>();
+
+    FeaturesTest() {
+        cluster.machines = Scripts::new;
+        cluster.features = Features.NEW_SERVICE;
+        cluster.sink = EventSink.forEach(event -> events.add(new String(event.payload(), UTF_8)));
+    }
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    @Test
+    void timersKeepTheirRemainingTimeThroughMovesBetweenGroupsOfDifferentAge() {
+        cluster.bootstrap();
+        run("old", "timer put_a 60000");
+        cluster.stage.runFor(120_000);
+        long startMs = cluster.stage.nowMs();
+        KEYS.forEach(key -> run(key, "timer emit_e 30000"));
+        cluster.stage.runFor(10_000);
+        resize(4);
+        resize(2);
+
+        assertThat(cluster.stage.runUntil(() -> !events.isEmpty(), 60_000)).isTrue();
+        assertThat(cluster.stage.nowMs() - startMs).isGreaterThanOrEqualTo(30_000);
+        cluster.stage.runFor(2_000);
+        assertThat(events).hasSameSizeAs(KEYS);
+    }
+
+    @Test
+    void groupsWithOnlyDistantTimersSleep() {
+        cluster.bootstrap();
+        resize(4);
+        cluster.stage.runFor(60_000);
+        long idle = asleep();
+        KEYS.forEach(key -> run(key, "timer put_a 86400000;emit e"));
+        assertThat(cluster.stage.runUntil(() -> asleep() < idle, 5_000)).isTrue();
+
+        cluster.stage.runFor(60_000);
+
+        assertThat(asleep()).isEqualTo(idle);
+        assertThat(hidden()).extracting(ShardStatus.Hidden::events).containsOnly(0L);
+        assertThat(hidden().stream().mapToLong(ShardStatus.Hidden::timers).sum())
+                .isEqualTo(KEYS.size());
+    }
+
+    @Test
+    void failingSinkIsRetriedWithBackoffAndReportedWithoutItsMessage() {
+        int[] calls = {0};
+        boolean[] down = {true};
+        cluster.sink = EventSink.forEach(event -> {
+            calls[0]++;
+            if (down[0]) {
+                throw new ArithmeticException("secret");
+            }
+        });
+        cluster.bootstrap();
+
+        for (int i = 0; i < 300; i++) {
+            run("k", "emit e");
+            cluster.stage.runFor(100);
+        }
+
+        assertThat(calls[0]).isBetween(5, 12);
+        assertThat(problems())
+                .contains("events are not delivered", "ArithmeticException")
+                .doesNotContain("secret");
+        assertThat(cluster.awaitSettled().problems().toString()).contains("ArithmeticException");
+        down[0] = false;
+        cluster.stage.runFor(11_000);
+        assertThat(problems()).isEmpty();
+        assertThat(hidden()).extracting(ShardStatus.Hidden::events).containsOnly(0L);
+    }
+
+    @Test
+    void missingSinkIsAProblemOnlyOnceThereAreEvents() {
+        cluster.sink = null;
+        cluster.bootstrap().stage.runFor(15_000);
+        assertThat(problems()).isEmpty();
+
+        run("k", "emit e");
+        cluster.stage.runFor(15_000);
+
+        assertThat(problems()).contains("has no sink");
+    }
+
+    @Test
+    void searchReturnsOnlyTheKeysThatTheClientMayRead() {
+        cluster.keys = (request, key) -> {
+            if (request.client().equals("web") && !new String(key, UTF_8).startsWith("key1")) {
+                throw new FlotillaException.PermissionDenied("not yours");
+            }
+        };
+        cluster.bootstrap();
+        resize(3);
+        KEYS.forEach(key -> run(key, "put a;index t"));
+        ClusterClient web = cluster.client("web");
+
+        assertThat(find(web, "t")).hasSize(11).allMatch(key -> key.startsWith("key1"));
+        assertThat(find(cluster.client("ops"), "t")).containsExactlyInAnyOrderElementsOf(KEYS);
+        assertThatThrownBy(() -> find(web, null)).hasCauseInstanceOf(FlotillaException.PermissionDenied.class);
+        for (String claimed : List.of("ops", "")) {
+            byte[] query = new FindQuery(claimed, bytes("t"), 0, 100, bytes("?")).encode();
+            assertThatThrownBy(() -> cluster.await(web.query(FIRST, query, TIMEOUT)))
+                    .hasCauseInstanceOf(FlotillaException.PermissionDenied.class);
+        }
+    }
+
+    @Test
+    void serverRefusesWhatItCannotDecodeOrAClientMayNotSend() {
+        cluster.clients = ClientAccess.writers("web").readers("viewer");
+        ClusterClient web = cluster.bootstrap().client("web");
+        Shards shards = Shards.of(web, cluster.scheduler);
+
+        assertThatThrownBy(() -> cluster.await(shards.propose(bytes("k"), "id", new byte[1], TIMEOUT)))
+                .hasCauseInstanceOf(FlotillaException.InvalidRequest.class)
+                .hasMessageContaining("cannot accept the command");
+        for (CompletableFuture<?> call : List.<CompletableFuture<?>>of(
+                web.propose(FIRST, EventTable.deletion(List.of()), TIMEOUT),
+                web.propose(FIRST, new Step.Enable(1).encode(), TIMEOUT),
+                web.query(FIRST, EventTable.query(new byte[0]), TIMEOUT),
+                TypedShards.of(Shards.of(cluster.client("viewer"), cluster.scheduler), Scripts.CODEC)
+                        .propose("k", "id", new Script("put a"), TIMEOUT))) {
+            assertThatThrownBy(() -> cluster.await(call)).hasCauseInstanceOf(FlotillaException.PermissionDenied.class);
+        }
+        assertThat(run("k", "put b")).isEqualTo("b");
+    }
+
+    @Test
+    void serviceWithoutFeaturesUndoesTheirCommandsAndKeepsItsFormat() {
+        cluster.features = Features.OFF;
+        cluster.machines = Scripts.Forgiving::new;
+        cluster.bootstrap();
+        run("k", "put a");
+        byte[] before = dump();
+
+        for (String script : List.of("put b;index t", "put b;timer t 1", "put b;quietly", "put b;throw")) {
+            assertThatThrownBy(() -> run("k", script)).hasCauseInstanceOf(FlotillaException.Unsupported.class);
+        }
+        assertThatThrownBy(() -> cluster.await(typed().propose("k", "id", new Script("put b"), TIMEOUT)))
+                .hasMessageContaining("adoptFeaturesAt");
+
+        assertThat(dump()).isEqualTo(before);
+        assertThat(Objects.requireNonNull(MemoryStore.decode(before).get(RowKeys.state()))[0])
+                .isEqualTo((byte) 1);
+        var membership = cluster.await(cluster.stage.host("h1").groups().membership(FIRST, TIMEOUT))
+                .membership();
+        assertThat(membership.features().supports(GroupFeatures.TIME)).isFalse();
+    }
+
+    @Test
+    void existingServiceEnablesNothingUnlessItNamesAVersion() {
+        cluster.features = Features.OFF;
+        cluster.applicationVersion = 1;
+        cluster.bootstrap();
+        requireVersion(1);
+        cluster.features = Features.NEW_SERVICE;
+        HOSTS.forEach(this::restart);
+        resize(2);
+        cluster.stage.runFor(5_000);
+
+        assertThat(cluster.awaitSettled().groups()).allMatch(group -> group.hidden() == null);
+    }
+
+    @Test
+    void adoptionWaitsForTheVersionAndForEveryServer() {
+        cluster.features = Features.OFF;
+        cluster.applicationVersion = 2;
+        cluster.bootstrap();
+        run("k", "put a");
+        cluster.features = new Features(2, true);
+        List.of("h1", "h2", "h3").forEach(this::restart);
+        assertThatThrownBy(() -> run("k", "emit e")).hasCauseInstanceOf(FlotillaException.Unsupported.class);
+
+        cluster.await(cluster.stage.host("h1").groups().transferLeadership(FIRST, upgradedVoter(), TIMEOUT));
+        requireVersion(2);
+        CompletableFuture<String> waiting = typed().propose("k", new Script("put b;emit e"), TIMEOUT);
+        cluster.stage.runFor(12_000);
+        assertThat(waiting).isNotDone();
+        assertThat(problems()).contains("are not enabled, because server h4");
+
+        restart("h4");
+        assertThat(cluster.await(waiting)).isEqualTo("ab");
+        assertThat(cluster.stage.runUntil(() -> events.size() == 1, 5_000)).isTrue();
+    }
+
+    @Test
+    void deletionOfAnotherEventWithTheSameArrivalDeletesNothing() {
+        cluster.sink = null;
+        cluster.bootstrap();
+        run("k", "emit e");
+        MemoryStore store = MemoryStore.decode(dump());
+        byte[] receipt = EventTable.decode(EventTable.read(store, store.state(), new byte[0]))
+                .receipts()
+                .get(0);
+        byte[] ofAnotherTerm = receipt.clone();
+        ofAnotherTerm[HiddenKeys.ARRIVAL_BYTES + Long.BYTES]++;
+
+        cluster.await(cluster.stage.host("h1").propose(FIRST, EventTable.deletion(List.of(ofAnotherTerm)), TIMEOUT));
+        assertThat(hidden().get(0).events()).isEqualTo(1);
+        cluster.await(cluster.stage.host("h1").propose(FIRST, EventTable.deletion(List.of(receipt)), TIMEOUT));
+        assertThat(hidden().get(0).events()).isZero();
+    }
+
+    @Test
+    void deletionsAndExpiryAddFewLogEntries() {
+        cluster.bootstrap();
+        var shards = TypedShards.of(cluster.on("h1").withRetention(Duration.ofSeconds(1)), Scripts.CODEC);
+        long before = cluster.await(cluster.stage.host("h1").nextIndex(FIRST, TIMEOUT));
+
+        IntStream.range(0, 1_000).forEach(i -> {
+            var unused = shards.propose("k" + i, "id", new Script("index t;timer put_a 600000;emit e"), TIMEOUT);
+            cluster.stage.runFor(8);
+        });
+        cluster.stage.runFor(3_000);
+
+        assertThat(events).hasSize(1_000);
+        assertThat(hidden().get(0).requestIds()).isZero();
+        assertThat(cluster.await(cluster.stage.host("h1").nextIndex(FIRST, TIMEOUT)) - before)
+                .isBetween(1_000L, 1_100L);
+    }
+
+    private TypedShards<Script, String, String> typed() {
+        return TypedShards.of(cluster.on("h1"), Scripts.CODEC);
+    }
+
+    private String run(String key, String script) {
+        return cluster.await(typed().propose(key, new Script(script), TIMEOUT));
+    }
+
+    private List<String> find(ClusterClient client, @Nullable String term) {
+        var shards = TypedShards.of(Shards.of(client, cluster.scheduler), Scripts.CODEC);
+        return cluster.await(shards.find(term, "?", null, 100, TIMEOUT)).matches().stream()
+                .map(MatchPage.Match::keyText)
+                .toList();
+    }
+
+    private void resize(int groups) {
+        cluster.await(cluster.on("h1").resize(groups, TIMEOUT));
+    }
+
+    private void restart(String id) {
+        cluster.crash(id);
+        cluster.start(id);
+        cluster.stage.runFor(5_000);
+    }
+
+    private void requireVersion(int version) {
+        cluster.await(cluster.stage.host("h1").groups().requireVersion(FIRST, version, TIMEOUT));
+    }
+
+    private String upgradedVoter() {
+        return cluster
+                .await(cluster.stage.host("h1").groups().membership(FIRST, TIMEOUT))
+                .membership()
+                .voters()
+                .values()
+                .stream()
+                .filter(id -> !id.equals("h4"))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private byte[] dump() {
+        return Objects.requireNonNull(
+                cluster.await(cluster.stage.host("h1").query(FIRST, new byte[] {ObservedMachine.DUMP}, TIMEOUT)));
+    }
+
+    private List<ShardStatus.Hidden> hidden() {
+        return cluster.awaitSettled().groups().stream()
+                .map(group -> Objects.requireNonNull(group.hidden()))
+                .toList();
+    }
+
+    private String problems() {
+        return String.join(
+                "\n",
+                HOSTS.stream()
+                        .flatMap(id -> cluster.service(id).health.problems().stream())
+                        .toList());
+    }
+
+    private long asleep() {
+        return cluster.stage.hosts().values().stream()
+                .mapToLong(host -> host.info().counters().getOrDefault("replicas_asleep", 0L))
+                .sum();
+    }
+}

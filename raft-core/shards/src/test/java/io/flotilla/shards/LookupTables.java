@@ -1,0 +1,44 @@
+package io.flotilla.shards;
+
+import io.flotilla.rocksdb.ReadView;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Compares a group's lookup tables and totals with its hidden rows. */
+final class LookupTables {
+    static final String INVARIANT = "the lookup tables equal the hidden rows";
+
+    private LookupTables() {}
+
+    /** Returns a difference; empty if there is none. A fenced group may have entries that it has yet to delete. */
+    static String difference(ReadView store) {
+        ShardState state = ShardState.decode(store.get(RowKeys.state()));
+        if (state.role == ShardState.Role.FENCED) {
+            return "";
+        }
+        Map<byte[], byte[]> expected = new TreeMap<>(Arrays::compareUnsigned);
+        HiddenTotals totals = new HiddenTotals();
+        store.scan(RowKeys.start(0), RowKeys.start(Ranges.END), (row, value) -> {
+            if (HiddenKeys.isHidden(row) && state.owns(RowKeys.hashOf(row))) {
+                expected.put(HiddenKeys.entry(row, value), HiddenKeys.entryValue(row));
+                totals.count(row, value, 1);
+            }
+            return true;
+        });
+        for (ReadView.Entry entry : store.scan(new byte[] {0, 1}, RowKeys.start(0), Integer.MAX_VALUE)) {
+            if (!Arrays.equals(expected.remove(entry.key()), entry.value())) {
+                return "the entry " + HexFormat.of().formatHex(entry.key()) + " has no row";
+            }
+        }
+        HiddenTotals stored = HiddenTotals.read(store);
+        if (!expected.isEmpty()) {
+            return expected.size() + " rows have no entry";
+        } else if (!stored.toStatus().equals(totals.toStatus()) || stored.nextDeadlineMs > totals.nextDeadlineMs) {
+            return "the totals are " + stored.toStatus() + " from " + stored.nextDeadlineMs + " ms, not "
+                    + totals.toStatus() + " from " + totals.nextDeadlineMs + " ms";
+        }
+        return "";
+    }
+}

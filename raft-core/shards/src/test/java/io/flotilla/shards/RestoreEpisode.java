@@ -1,0 +1,98 @@
+package io.flotilla.shards;
+
+import static io.flotilla.shards.ShardStage.TIMEOUT;
+
+import io.flotilla.NodeHost;
+import io.flotilla.StoppedHost;
+import io.flotilla.config.GroupConfig;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionException;
+import org.agrona.IoUtil;
+
+/**
+ * Backs up a cluster under load while its sink is down, and restores that into a new cluster, which then resizes. What
+ * was acknowledged before the backup must be there, with its timers, events and request ids.
+ */
+record RestoreEpisode(ShardRun run, ShardStage cluster, Workload workload, FeatureChecks checks, long seed) {
+    private static final Map<Long, String> MEMBERS = Map.of(1L, "h1", 2L, "h2", 3L, "h3");
+
+    void check() {
+        Path directory = temporaryDirectory();
+        ShardStage restored = new ShardStage(seed + 1, 1);
+        try {
+            long startMs = cluster.stage.nowMs();
+            Map<Long, Path> exports = export(directory);
+            restored.features = cluster.features;
+            restored.applicationVersion = cluster.applicationVersion;
+            FeatureChecks next = checks.continueIn(restored);
+            exports.forEach((group, file) -> MEMBERS.forEach((replica, id) -> {
+                try (StoppedHost host = restored.stage.stopped(id)) {
+                    host.importSnapshot(GroupConfig.founding(group, replica, MEMBERS), file);
+                }
+            }));
+            restored.bootstrap();
+            Shards shards = restored.on("h1");
+            var unused = shards.startResize(1 + (int) (seed % 5), TIMEOUT);
+            workload.repeatLastRequests(shards, startMs).forEach(restored::await);
+            restored.awaitSettled();
+            Workload.KEYS.forEach(
+                    key -> workload.checkList(key, restored.read(shards, key), startMs, "restored state"));
+            next.audit();
+            run.count("restore");
+        } catch (MovedMeanwhile e) {
+            run.count("failed backup");
+        } finally {
+            restored.close();
+            IoUtil.delete(directory.toFile(), false);
+        }
+    }
+
+    private Map<Long, Path> export(Path directory) {
+        Map<Long, Path> exports = new TreeMap<>();
+        ShardService service = cluster.service("h1");
+        try {
+            long token = cluster.await(service.beginBackup(TIMEOUT));
+            for (long group : cluster.await(cluster.stage.host("h1").groups().list(TIMEOUT))
+                    .keySet()) {
+                cluster.await(service.continueBackup(TIMEOUT));
+                NodeHost host = cluster.stage.host(
+                        cluster.await(cluster.stage.host("h1").groups().membership(group, TIMEOUT))
+                                .membership()
+                                .voters()
+                                .values()
+                                .iterator()
+                                .next());
+                cluster.await(host.read(group, new byte[] {Envelope.STATE}, TIMEOUT));
+                cluster.await(host.snapshot(group, TIMEOUT));
+                exports.put(group, directory.resolve("group-" + group));
+                host.exportSnapshot(group, exports.get(group));
+            }
+            cluster.await(service.finishBackup(token, TIMEOUT));
+        } catch (CompletionException e) {
+            throw new MovedMeanwhile(e);
+        }
+        return exports;
+    }
+
+    private static Path temporaryDirectory() {
+        try {
+            return Files.createTempDirectory("shards-backup");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** A replica or a key has moved during the backup. */
+    private static final class MovedMeanwhile extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        MovedMeanwhile(Throwable cause) {
+            super(cause);
+        }
+    }
+}

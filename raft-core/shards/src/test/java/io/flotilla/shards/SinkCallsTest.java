@@ -1,0 +1,89 @@
+package io.flotilla.shards;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Sinks that block, on real threads. */
+@Tag("slow")
+class SinkCallsTest {
+    private static final Duration TIMEOUT = Duration.ofMillis(1);
+
+    private final Shards shards = InMemoryShards.of(new Lists()).shards();
+    private final List<Event> events = List.of(new Event("1", new byte[1], new byte[0]));
+
+    @Test
+    void lateCallIsInterrupted() throws InterruptedException {
+        CountDownLatch interrupted = new CountDownLatch(1);
+        SinkCalls calls = new SinkCalls(
+                EventSink.forEach(event -> {
+                    try {
+                        new CountDownLatch(1).await();
+                    } finally {
+                        interrupted.countDown();
+                    }
+                }),
+                Duration.ofSeconds(1),
+                ShardScheduler.SYSTEM);
+
+        assertThatThrownBy(calls.deliver(events, shards, new AtomicInteger())::join)
+                .hasMessageContaining("has not finished within 1000 ms");
+        assertThat(interrupted.await(1, TimeUnit.MINUTES)).isTrue();
+        calls.close();
+    }
+
+    @Test
+    void callsThatIgnoreTheirInterruptTakeFewThreadsAndDelayNoOtherGroup() {
+        Semaphore gate = new Semaphore(0);
+        Semaphore entered = new Semaphore(0);
+        SinkCalls calls = new SinkCalls(
+                EventSink.forEach(event -> {
+                    if (event.payload().length == 0) {
+                        entered.release();
+                        gate.acquireUninterruptibly();
+                    }
+                }),
+                Duration.ofMinutes(1),
+                ShardScheduler.SYSTEM);
+        AtomicInteger blocked = new AtomicInteger();
+        for (int i = 0; i < 4; i++) {
+            var unused = calls.deliver(events, shards, blocked);
+        }
+        entered.acquireUninterruptibly(4);
+
+        assertThatThrownBy(() -> calls.deliver(events, shards, blocked).join()).hasMessageContaining("still block");
+        assertThat(calls.deliver(List.of(new Event("2", new byte[1], new byte[1])), shards, new AtomicInteger())
+                        .join())
+                .isTrue();
+        gate.release(4);
+        calls.close();
+    }
+
+    @Test
+    void groupsTakeTurnsForTheirBatches() {
+        SinkCalls calls = new SinkCalls(null, TIMEOUT, ShardScheduler.SYSTEM);
+        CompletableFuture<Boolean> end = new CompletableFuture<>();
+        AtomicInteger begun = new AtomicInteger();
+
+        List<CompletableFuture<Boolean>> all = IntStream.range(0, 1_000)
+                .mapToObj(i -> calls.inTurn(() -> {
+                    begun.incrementAndGet();
+                    return end;
+                }))
+                .toList();
+
+        assertThat(begun).hasValue(32);
+        end.complete(true);
+        assertThat(all).allMatch(CompletableFuture::join);
+    }
+}
