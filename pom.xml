@@ -19,6 +19,7 @@
     <module>raft-core/testkit</module>
     <module>raft-core/server</module>
     <module>raft-core/shards</module>
+    <module>raft-core/shards/testkit</module>
     <module>raft-core/cli</module>
     <module>raft-logdb</module>
     <module>raft-transport</module>
@@ -255,7 +256,7 @@
           <overview>${maven.multiModuleProjectDirectory}/raft-core/src/main/javadoc/overview.html</overview>
           <!-- Internal packages. -->
           <excludePackageNames>io.flotilla.codec:io.flotilla.engine:io.flotilla.engine.*:io.flotilla.host:io.flotilla.host.*:io.flotilla.logdb.journal:io.flotilla.logdb.store:io.flotilla.logdb.wal:io.flotilla.raft:io.flotilla.replica:io.flotilla.request:io.flotilla.rsm:io.flotilla.snapshot:io.flotilla.statemachine.directory:io.flotilla.statemachine.managed:io.flotilla.example.*</excludePackageNames>
-          <skippedModules>flotilla-bom,flotilla-testkit,flotilla-raft-transport-shaded,flotilla-examples,hello,counters,documents,client,kv,demo,ledger,jobs,ondisk,infrastructure,benchmark,chaos,compatibility</skippedModules>
+          <skippedModules>flotilla-bom,flotilla-testkit,flotilla-raft-transport-shaded,flotilla-examples,flotilla-shards-testkit,hello,counters,orders,documents,client,kv,demo,ledger,jobs,ondisk,infrastructure,benchmark,chaos,compatibility</skippedModules>
         </configuration>
         <executions>
           <execution>

@@ -40,10 +40,22 @@ final class ShardCommands {
         }
 
         final int show(ShardStatus status) {
-            Table table = new Table("GROUP", "SHARE", "SIZE", "RANGES");
-            status.groups()
-                    .forEach(group -> table.row(
-                            group.id(), percent(group.share()), size(group.bytes()), describe(group.ranges())));
+            boolean hidden = status.groups().stream().anyMatch(group -> group.hidden() != null);
+            Table table = hidden
+                    ? new Table("GROUP", "SHARE", "SIZE", "HIDDEN", "TIMERS", "EVENTS", "IDS", "TERMS", "RANGES")
+                    : new Table("GROUP", "SHARE", "SIZE", "RANGES");
+            for (ShardStatus.Group group : status.groups()) {
+                List<Object> cells = new ArrayList<>(List.of(group.id(), percent(group.share()), size(group.bytes())));
+                ShardStatus.Hidden rows = group.hidden();
+                if (rows != null) {
+                    cells.addAll(
+                            List.of(size(rows.bytes()), rows.timers(), rows.events(), rows.requestIds(), rows.terms()));
+                } else if (hidden) {
+                    cells.addAll(List.of("-", "-", "-", "-", "-"));
+                }
+                cells.add(describe(group.ranges()));
+                table.row(cells.toArray());
+            }
             List<String> problems = new ArrayList<>(status.problems());
             if (!status.lost().isEmpty()) {
                 problems.add("Lost: " + describe(status.lost()) + ". flotilla shards --accept-loss serves that empty.");

@@ -1,0 +1,140 @@
+package io.flotilla.shards.testkit;
+
+import io.flotilla.rocksdb.ReadView;
+import io.flotilla.rocksdb.WriteView;
+import io.flotilla.shards.Partition;
+import io.flotilla.shards.PartitionCommand;
+import io.flotilla.shards.PartitionMachine;
+import io.flotilla.statemachine.Result;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares every run of a command or a timer with its first, on any replica and in any replay. A comparison of the
+ * final states would miss a difference that a move or a snapshot has overwritten. Used by the simulator's one thread.
+ */
+final class ReplicaComparison {
+    private static final int MIN_LIFETIME = 10;
+
+    @FunctionalInterface
+    private interface Call {
+        Result run(Partition partition) throws Exception;
+    }
+
+    private final Map<String, Effects> firstRuns = new HashMap<>();
+    private @Nullable AssertionError failure;
+    private long timers;
+    private int replicas;
+
+    /** The first difference, or exception that has stopped a replica; null if there is none. */
+    @Nullable
+    AssertionError failure() {
+        return failure;
+    }
+
+    long timers() {
+        return timers;
+    }
+
+    /** Each replica replaces its instance at other commands, as a restart would, which shows state in fields. */
+    PartitionMachine watch(Supplier<? extends PartitionMachine> machines) {
+        int lifetime = MIN_LIFETIME + replicas++;
+        return new PartitionMachine() {
+            private PartitionMachine machine = machines.get();
+            private int commands;
+
+            @Override
+            public Result update(PartitionCommand command, WriteView view) throws Exception {
+                machine = ++commands % lifetime == 0 ? machines.get() : machine;
+                return compare("the command", Partition.of(view), partition -> machine.update(command, partition));
+            }
+
+            @Override
+            public Result onFailure(PartitionCommand command, Exception cause, Partition view) throws Exception {
+                return lastResort("the command", view, partition -> machine.onFailure(command, cause, partition));
+            }
+
+            @Override
+            public void onTimer(String name, Partition view) throws Exception {
+                int known = firstRuns.size();
+                compare("timer " + name, view, partition -> {
+                    machine.onTimer(name, partition);
+                    return Result.NONE;
+                });
+                timers += firstRuns.size() - known;
+            }
+
+            @Override
+            public void onTimerFailure(String name, Exception cause, Partition view) throws Exception {
+                lastResort("timer " + name, view, partition -> {
+                    machine.onTimerFailure(name, cause, partition);
+                    return Result.NONE;
+                });
+            }
+
+            @Override
+            public byte @Nullable [] lookup(byte[] query, ReadView partition) throws Exception {
+                return machine.lookup(query, partition);
+            }
+
+            @Override
+            public void checkCommand(ByteBuffer command, int version) throws Exception {
+                machine.checkCommand(command, version);
+            }
+
+            @Override
+            public void checkQuery(ByteBuffer query) throws Exception {
+                machine.checkQuery(query);
+            }
+        };
+    }
+
+    private Result lastResort(String what, Partition partition, Call call) throws Exception {
+        try {
+            return compare("the failure of " + what, partition, call);
+        } catch (Exception e) {
+            fail(describe(what, partition) + " threw, which stops its group: " + e, e);
+            throw e;
+        }
+    }
+
+    private Result compare(String what, Partition partition, Call call) throws Exception {
+        Effects effects = new Effects();
+        try {
+            Result result = call.run(effects.record(partition));
+            effects.put("the result", result.value() + " with " + Effects.describe(result.data()));
+            return result;
+        } catch (Exception e) {
+            effects = new Effects(); // its changes are undone
+            effects.put("the result", e.getClass().getName());
+            throw e;
+        } catch (Error e) {
+            fail(describe(what, partition) + " threw, which stops its group: " + e, e);
+            throw e;
+        } finally {
+            String id = HexFormat.of().formatHex(partition.key()) + "/" + partition.revision() + "/" + what;
+            Effects first = firstRuns.putIfAbsent(id, effects);
+            String difference = first == null ? "" : first.differenceFrom(effects);
+            if (!difference.isEmpty()) {
+                fail(
+                        "replicas differ after " + describe(what, partition) + ": " + difference
+                                + "; use no clock, randomness, hash order or state in fields",
+                        null);
+            }
+        }
+    }
+
+    private static String describe(String what, Partition partition) {
+        return what + " of key \"" + partition.keyText() + "\" at revision " + partition.revision();
+    }
+
+    private void fail(String message, @Nullable Throwable cause) {
+        if (failure == null) {
+            failure = new AssertionError(message, cause);
+        }
+    }
+}
