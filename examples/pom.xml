@@ -18,6 +18,7 @@
   <modules>
     <module>hello</module>
     <module>counters</module>
+    <module>orders</module>
     <module>ledger</module>
     <module>jobs</module>
     <module>documents</module>

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** The sharded service that wrote the sample of release 0.7. The data records its loopback ports. */
@@ -68,10 +69,21 @@ final class ReleasedService implements AutoCloseable {
     }
 
     void start() {
+        start(own -> new ShardService(own, Journal::new, 3));
+    }
+
+    /** Starts a later build, which adopts timers, events, index terms and request ids at the next version. */
+    void startWithFeatures() {
+        start(own -> ShardService.builder(own, Journal::new)
+                .adoptFeaturesAt(VERSION + 1)
+                .build());
+    }
+
+    private void start(Function<RocksDbStores, ShardService> services) {
         for (ServerSettings each : settings) {
             RocksDbStores own = new RocksDbStores(each.stateDirectory(), 16 << 20);
             stores.add(own);
-            servers.add(ShardServer.builder(each, new ShardService(own, Journal::new, 3))
+            servers.add(ShardServer.builder(each, services.apply(own))
                     .host(config -> config.applicationVersion(VERSION))
                     .start());
         }

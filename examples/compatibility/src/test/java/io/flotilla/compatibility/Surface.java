@@ -9,6 +9,7 @@ import io.flotilla.micrometer.FlotillaMetrics;
 import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.server.ClusterServer;
 import io.flotilla.shards.Shards;
+import io.flotilla.shards.testkit.LocalCluster;
 import io.flotilla.sim.Campaign;
 import io.flotilla.sim.ClientNetwork;
 import io.flotilla.sim.ClientProcess;
@@ -92,6 +93,19 @@ enum Surface {
         @Override
         Collection<Class<?>> types() throws IOException {
             return publicTypes(Shards.class, "io.flotilla.shards");
+        }
+    },
+
+    /** Local servers and the simulation, for tests of a sharded service. */
+    SHARDS_TESTKIT {
+        @Override
+        Collection<Class<?>> types() throws IOException {
+            return publicTypes(LocalCluster.class, "io.flotilla.shards.testkit");
+        }
+
+        @Override
+        boolean isReleased() {
+            return false;
         }
     },
 

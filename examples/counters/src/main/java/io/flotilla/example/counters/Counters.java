@@ -31,10 +31,11 @@ public final class Counters implements PartitionMachine {
 
     public static void main(String[] args) throws InterruptedException {
         var settings = ServerSettings.load(Path.of(args[0]), "COUNTERS_");
-        try (var stores = new RocksDbStores(settings.stateDirectory(), 64 << 20);
-                var server = ShardServer.builder(settings, new ShardService(stores, Counters::new, 2))
-                        .start()) {
-            server.awaitShutdown();
+        try (var stores = new RocksDbStores(settings.stateDirectory(), 64 << 20)) {
+            var service = ShardService.builder(stores, Counters::new).groups(2);
+            try (var server = ShardServer.builder(settings, service.build()).start()) {
+                server.awaitShutdown();
+            }
         }
     }
 }

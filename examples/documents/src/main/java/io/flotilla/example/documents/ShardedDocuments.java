@@ -35,10 +35,11 @@ public final class ShardedDocuments implements PartitionMachine {
 
     public static void main(String[] args) throws InterruptedException {
         var settings = ServerSettings.load(Path.of(args[0]), "DOCUMENTS_");
-        try (var stores = new RocksDbStores(settings.stateDirectory(), 64 << 20);
-                var server = ShardServer.builder(settings, new ShardService(stores, ShardedDocuments::new, 2))
-                        .start()) {
-            server.awaitShutdown();
+        try (var stores = new RocksDbStores(settings.stateDirectory(), 64 << 20)) {
+            var service = ShardService.builder(stores, ShardedDocuments::new).groups(2);
+            try (var server = ShardServer.builder(settings, service.build()).start()) {
+                server.awaitShutdown();
+            }
         }
     }
 }

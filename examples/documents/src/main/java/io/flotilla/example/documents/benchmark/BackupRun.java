@@ -4,9 +4,9 @@ import io.flotilla.ClusterClient;
 import io.flotilla.cli.Flotilla;
 import io.flotilla.example.documents.DocumentsClient;
 import io.flotilla.example.documents.DocumentsServer;
-import io.flotilla.example.documents.demo.Servers;
 import io.flotilla.example.infrastructure.ChildJvm;
 import io.flotilla.example.infrastructure.Hosts;
+import io.flotilla.example.infrastructure.Servers;
 import io.flotilla.server.Backup;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -31,7 +31,7 @@ final class BackupRun {
     private BackupRun() {}
 
     static String measure(Path directory) throws IOException {
-        try (var servers = new Servers(DocumentsServer.class, directory, 3);
+        try (var servers = new Servers("documents", DocumentsServer.class, directory, 3);
                 var client = servers.connect()) {
             for (String id : Servers.INITIAL) {
                 servers.start(id);

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.example.documents.ShardedDocuments;
-import io.flotilla.example.documents.demo.Servers;
 import io.flotilla.example.infrastructure.Ports;
+import io.flotilla.example.infrastructure.Servers;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.server.Backup;
 import io.flotilla.server.ClusterAdmin;
@@ -78,7 +78,7 @@ final class MaintenanceRun {
 
     /** Three servers serve, back up, are killed, and serve again. */
     static String limit(Path directory) throws IOException {
-        try (var servers = new Servers(ShardedDocuments.class, directory, 3);
+        try (var servers = new Servers("documents", ShardedDocuments.class, directory, 3);
                 var client = servers.connect()) {
             startAll(servers);
             Shards shards = Shards.of(client);

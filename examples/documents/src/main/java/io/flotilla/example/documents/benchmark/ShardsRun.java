@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.flotilla.ClusterClient;
 import io.flotilla.example.documents.DocumentsServer;
 import io.flotilla.example.documents.ShardedDocuments;
-import io.flotilla.example.documents.demo.Servers;
 import io.flotilla.example.infrastructure.Hosts;
+import io.flotilla.example.infrastructure.Servers;
 import io.flotilla.shards.ShardStatus;
 import io.flotilla.shards.Shards;
 import java.io.IOException;
@@ -98,7 +98,7 @@ final class ShardsRun {
     }
 
     private static Servers started(Class<?> main, Path directory) throws IOException {
-        Servers servers = new Servers(main, directory, 3);
+        Servers servers = new Servers("documents", main, directory, 3);
         for (String id : Servers.INITIAL) {
             servers.start(id);
         }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.flotilla.ClusterClient;
 import io.flotilla.example.documents.ShardedDocuments;
 import io.flotilla.example.infrastructure.Hosts;
+import io.flotilla.example.infrastructure.Servers;
 import io.flotilla.server.ClusterAdmin;
 import io.flotilla.shards.KeyPage;
 import io.flotilla.shards.ShardStatus;
@@ -36,7 +37,7 @@ public final class ShardedDemo {
     /** The argument is an empty directory. Exits with 1 if a write fails or is lost, or the replicas differ. */
     public static void main(String[] args) throws IOException {
         boolean passed;
-        try (var servers = new Servers(ShardedDocuments.class, Path.of(args[0]), 3);
+        try (var servers = new Servers("documents", ShardedDocuments.class, Path.of(args[0]), 3);
                 var client = servers.connect()) {
             passed = new ShardedDemo(client).run(servers);
         }

@@ -1,9 +1,7 @@
-package io.flotilla.example.documents.demo;
+package io.flotilla.example.infrastructure;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.config.ClientConfig;
-import io.flotilla.example.infrastructure.ChildJvm;
-import io.flotilla.example.infrastructure.Ports;
 import io.flotilla.transport.NettyTransport;
 import io.flotilla.transport.NettyTransportConfig;
 import java.io.IOException;
@@ -15,11 +13,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 
-/** The processes of the demo's servers, on loopback. Not thread safe. */
+/** The processes of an example's servers, on loopback. Not thread safe. */
 public final class Servers implements AutoCloseable {
     public static final List<String> INITIAL = List.of("h1", "h2", "h3");
-    static final List<String> ALL = List.of("h1", "h2", "h3", "h4");
+    public static final List<String> ALL = List.of("h1", "h2", "h3", "h4");
 
+    private final String deployment;
     private final Class<?> main;
     private final Path directory;
     private final int replicas;
@@ -27,7 +26,8 @@ public final class Servers implements AutoCloseable {
     private final Map<String, Process> running = new HashMap<>();
 
     /** @param main takes a settings file */
-    public Servers(Class<?> main, Path directory, int replicas) throws IOException {
+    public Servers(String deployment, Class<?> main, Path directory, int replicas) throws IOException {
+        this.deployment = deployment;
         this.main = main;
         this.replicas = replicas;
         this.directory = Files.createDirectories(directory);
@@ -36,7 +36,7 @@ public final class Servers implements AutoCloseable {
     public ClusterClient connect() {
         List<String> seeds = INITIAL.stream().map(this::address).toList();
         var transport = NettyTransport.factory(NettyTransportConfig.loopback());
-        return ClusterClient.connect(ClientConfig.builder("documents", seeds, transport)
+        return ClusterClient.connect(ClientConfig.builder(deployment, seeds, transport)
                 .maxMessageBytes(8 << 20)
                 .build());
     }
@@ -52,7 +52,7 @@ public final class Servers implements AutoCloseable {
         Path settings = Files.write(
                 directory.resolve(id + ".conf"),
                 List.of(
-                        "deployment = documents",
+                        "deployment = " + deployment,
                         "id = " + id,
                         "directory = " + id,
                         "listen = " + address(id),
@@ -71,7 +71,7 @@ public final class Servers implements AutoCloseable {
     }
 
     /** Sends SIGKILL and waits for the exit. */
-    void kill(String id) {
+    public void kill(String id) {
         ChildJvm.kill(Objects.requireNonNull(running.remove(id), id));
     }
 

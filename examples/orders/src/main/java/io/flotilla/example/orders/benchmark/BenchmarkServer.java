@@ -1,0 +1,133 @@
+package io.flotilla.example.orders.benchmark;
+
+import io.flotilla.ClientAccess;
+import io.flotilla.NodeHost;
+import io.flotilla.rocksdb.ReadView;
+import io.flotilla.rocksdb.RocksDbStores;
+import io.flotilla.rocksdb.WriteView;
+import io.flotilla.server.ServerSettings;
+import io.flotilla.shards.Event;
+import io.flotilla.shards.EventBatch;
+import io.flotilla.shards.Partition;
+import io.flotilla.shards.PartitionCommand;
+import io.flotilla.shards.PartitionMachine;
+import io.flotilla.shards.ShardServer;
+import io.flotilla.shards.ShardService;
+import io.flotilla.statemachine.Result;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One server of the benchmark. A command has its kind, a time of {@link System#nanoTime}, which all processes of a
+ * Linux machine share, and padding. The sink records how long after that time each event arrives.
+ */
+public final class BenchmarkServer {
+    /** Writes one row. */
+    static final byte PLAIN = 0;
+    /** Also adds an index term, a distant timer and an event. */
+    static final byte ORDER = 1;
+    /** Adds {@link #BULK_ITEMS} distant timers, and as many events. */
+    static final byte BULK = 2;
+    /** Sets a timer of {@link #SHORT_DELAY}, which emits an event. */
+    static final byte SHORT_TIMER = 3;
+
+    static final int BULK_ITEMS = 10;
+    static final Duration SHORT_DELAY = Duration.ofSeconds(5);
+
+    /** Returns the delays since the last call, in microseconds (i32 each). */
+    static final String DELAYS = "benchmark.delays";
+    /** Takes one byte: whether the sink fails. */
+    static final String FAIL = "benchmark.fail";
+    /** Returns the number of replicas that sleep (u8). */
+    static final String ASLEEP = "benchmark.asleep";
+
+    private static final byte[] ROW = {};
+    private static final int CUSTOMERS = 10_000;
+
+    private final ByteBuffer delays = ByteBuffer.allocate(800_000);
+    private volatile boolean failing;
+
+    private BenchmarkServer() {}
+
+    public static void main(String[] args) throws InterruptedException {
+        var settings = ServerSettings.load(Path.of(args[0]), "ORDERS_");
+        BenchmarkServer sink = new BenchmarkServer();
+        try (var stores = new RocksDbStores(settings.stateDirectory(), 64 << 20)) {
+            var service = ShardService.builder(stores, Machine::new).groups(4).sink(sink::deliver);
+            try (var server = ShardServer.builder(settings, service.build()).start()) {
+                sink.serve(server.host());
+                server.awaitShutdown();
+            }
+        }
+    }
+
+    private void serve(NodeHost host) {
+        host.calls()
+                .register(DELAYS, ClientAccess.Role.READER, request -> CompletableFuture.completedFuture(takeDelays()));
+        host.calls().register(FAIL, ClientAccess.Role.ADMIN, request -> {
+            failing = request[0] != 0;
+            return CompletableFuture.completedFuture(request);
+        });
+        host.calls().register(ASLEEP, ClientAccess.Role.READER, request -> {
+            long asleep = host.info().counters().getOrDefault("replicas_asleep", 0L);
+            return CompletableFuture.completedFuture(new byte[] {(byte) asleep});
+        });
+    }
+
+    private synchronized CompletableFuture<Boolean> deliver(EventBatch batch) {
+        if (failing) {
+            throw new IllegalStateException("the benchmark has stopped the sink");
+        }
+        for (Event event : batch.events()) {
+            if (delays.hasRemaining()) {
+                delays.putInt((int)
+                        ((System.nanoTime() - ByteBuffer.wrap(event.payload()).getLong(1)) / 1_000));
+            }
+        }
+        return CompletableFuture.completedFuture(true);
+    }
+
+    private synchronized byte[] takeDelays() {
+        byte[] all = new byte[delays.flip().remaining()];
+        delays.get(all).clear();
+        return all;
+    }
+
+    private static final class Machine implements PartitionMachine {
+        @Override
+        public Result update(PartitionCommand command, WriteView view) {
+            Partition partition = Partition.of(view);
+            byte[] payload = command.payload();
+            partition.put(ROW, payload);
+            if (payload[0] == ORDER) {
+                partition.index("customer-" + Math.floorMod(partition.keyText().hashCode(), CUSTOMERS));
+                partition.setTimer("unpaid", Duration.ofMinutes(30));
+                partition.emit(payload);
+            } else if (payload[0] == BULK) {
+                for (int i = 0; i < BULK_ITEMS; i++) {
+                    partition.setTimer("timer-" + i, Duration.ofDays(1));
+                    partition.emit(payload);
+                }
+            } else if (payload[0] == SHORT_TIMER) {
+                partition.setTimer("short", SHORT_DELAY);
+            }
+            return Result.NONE;
+        }
+
+        @Override
+        public void onTimer(String name, Partition partition) {
+            byte[] payload = partition.get(ROW);
+            if (payload != null) {
+                partition.emit(payload);
+            }
+        }
+
+        @Override
+        public byte @Nullable [] lookup(byte[] query, ReadView partition) {
+            return partition.get(ROW);
+        }
+    }
+}

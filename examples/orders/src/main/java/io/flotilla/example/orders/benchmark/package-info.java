@@ -1,0 +1,5 @@
+/** Measures what timers, events, index terms and request ids cost. */
+@NullMarked
+package io.flotilla.example.orders.benchmark;
+
+import org.jspecify.annotations.NullMarked;
