@@ -23,13 +23,13 @@ final class SimulatedCluster {
     static final List<String> HOSTS = List.of("h1", "h2", "h3", "h4");
     static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-    private record Process(ShardService service, AtomicBoolean alive) {}
+    private record Running(ShardService service, AtomicBoolean alive) {}
 
     final Stage stage;
     final ShardScheduler scheduler = schedulerWhile(() -> true);
 
     private final Function<ShardScheduler, ShardService> services;
-    private final Map<String, Process> running = new TreeMap<>();
+    private final Map<String, Running> running = new TreeMap<>();
 
     SimulatedCluster(long seed, int applicationVersion, Function<ShardScheduler, ShardService> services) {
         this.services = services;
@@ -87,7 +87,7 @@ final class SimulatedCluster {
     private void start(String id) {
         AtomicBoolean alive = new AtomicBoolean(true);
         ShardService service = services.apply(schedulerWhile(alive::get));
-        running.put(id, new Process(service, alive));
+        running.put(id, new Running(service, alive));
         NodeHost host = stage.start(id);
         service.start(host);
         var unused = host.groups().startAllAsync(service::factory);
