@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,7 +94,7 @@ public final class ReplicaMachine {
     /** Null unless this is a directory state machine. Set before the replica starts. */
     private @Nullable ReplicaDirectory directory;
 
-    private List<String> warnings = List.of();
+    private Supplier<List<String>> warnings = List::of;
 
     private volatile boolean busy;
     private volatile boolean saving;
@@ -166,13 +167,17 @@ public final class ReplicaMachine {
         return directory;
     }
 
-    /** Sets the problems that the state machine has tolerated when it opened. Call before the replica starts. */
-    public void setWarnings(List<String> lines) {
-        warnings = List.copyOf(lines);
+    /**
+     * Sets the problems that the state machine has tolerated when it opened, and the source of its later ones. Call
+     * before the replica starts.
+     */
+    public void setWarnings(List<String> lines, Supplier<List<String>> later) {
+        List<String> first = List.copyOf(lines);
+        warnings = () -> Stream.concat(first.stream(), later.get().stream()).toList();
     }
 
     public List<String> warnings() {
-        return warnings;
+        return warnings.get();
     }
 
     public StateDamage damage() {

@@ -53,6 +53,17 @@ public interface DirectoryStateMachine extends AutoCloseable {
         return List.of();
     }
 
+    /**
+     * Problems that come and go, such as background work that waits for disk space, each with its remedy. The host's
+     * health lists them. Any thread may call it at any time, also before {@code open} and after {@code close}, and it
+     * must not block.
+     *
+     * @since 0.8
+     */
+    default List<String> problems() {
+        return List.of();
+    }
+
     /** Applies committed commands in order, giving each its result. Need not be durable when it returns. */
     void update(CommandBatch batch) throws Exception;
 

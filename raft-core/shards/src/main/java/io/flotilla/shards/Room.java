@@ -8,9 +8,12 @@ import io.flotilla.StateInfo;
 import io.flotilla.placement.PlacementConfig;
 import io.flotilla.statemachine.OpenFiles;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.LongUnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -27,8 +30,54 @@ final class Room {
 
     /** What one server has. It must not block. */
     interface Gauge {
-        /** Says what is missing; empty if nothing is. */
-        String shortage(NodeHost host, long bytes, int descriptors);
+        /**
+         * Says what is missing; empty if nothing is.
+         *
+         * @param source the group that the bytes come from; 0 for none
+         */
+        String shortage(NodeHost host, long bytes, int descriptors, long source);
+    }
+
+    /**
+     * The {@link Gauge} of a real server. A move frees its source's space only by a compaction, so it must leave the
+     * space for that. Otherwise it could neither end nor be undone.
+     */
+    static final class ServerGauge implements Gauge {
+        /** The host measures its free space about once a second, so it may not show the steps of this period. */
+        private static final long UNMEASURED_MS = 2_000;
+
+        private record Grant(long atMs, long bytes) {}
+
+        private final ShardScheduler scheduler;
+        private final LongUnaryOperator compactionBytes;
+        private final Runnable reclaimMore;
+        private final Deque<Grant> grants = new ArrayDeque<>();
+
+        /** @param compactionBytes by source group */
+        ServerGauge(ShardScheduler scheduler, LongUnaryOperator compactionBytes, Runnable reclaimMore) {
+            this.scheduler = scheduler;
+            this.compactionBytes = compactionBytes;
+            this.reclaimMore = reclaimMore;
+        }
+
+        @Override
+        public String shortage(NodeHost host, long bytes, int descriptors, long source) {
+            String files = descriptors == 0 ? "" : Room.shortage(OpenFiles.measure(), descriptors);
+            return files.isEmpty() && bytes > 0 ? grant(host.info().state(), bytes, source) : files;
+        }
+
+        synchronized String grant(StateInfo disk, long bytes, long source) {
+            long nowMs = scheduler.nowMs();
+            grants.removeIf(grant -> nowMs - grant.atMs >= UNMEASURED_MS);
+            long unmeasured = grants.stream().mapToLong(Grant::bytes).sum();
+            String shortage = Room.shortage(disk, unmeasured + bytes, compactionBytes.applyAsLong(source));
+            if (shortage.isEmpty()) {
+                grants.add(new Grant(nowMs, bytes));
+            } else {
+                reclaimMore.run();
+            }
+            return shortage;
+        }
     }
 
     private final ShardScheduler scheduler;
@@ -44,14 +93,9 @@ final class Room {
             Wire.Reader in = new Wire.Reader(request);
             Wire.require(in.unsignedByte() == FORMAT, "it has a newer format");
             return CompletableFuture.completedFuture(
-                    gauge.shortage(host, in.number(), in.count()).getBytes(UTF_8));
+                    gauge.shortage(host, in.number(), in.count(), in.hasMore() ? in.number() : 0)
+                            .getBytes(UTF_8));
         });
-    }
-
-    /** The {@link Gauge} of a real server. */
-    static String measure(NodeHost host, long bytes, int descriptors) {
-        String files = descriptors == 0 ? "" : shortage(OpenFiles.measure(), descriptors);
-        return files.isEmpty() && bytes > 0 ? shortage(host.info().state(), bytes) : files;
     }
 
     /** A quarter stays free, for clients and for the files that the groups open as they grow. */
@@ -59,11 +103,12 @@ final class Room {
         return files.shortage(descriptors + files.limit() / 4);
     }
 
-    static String shortage(StateInfo disk, long bytes) {
-        return disk.freeBytes() < 0 || disk.freeBytes() - disk.reserveBytes() >= bytes
+    static String shortage(StateInfo disk, long bytes, long compactionBytes) {
+        long needed = disk.reserveBytes() + bytes + compactionBytes;
+        return disk.freeBytes() < 0 || disk.freeBytes() >= needed
                 ? ""
-                : "its state disk has " + disk.freeBytes() + " bytes free, and needs " + (disk.reserveBytes() + bytes)
-                        + "; free space";
+                : "its state disk has " + disk.freeBytes() + " bytes free, and needs " + needed + ", of which "
+                        + compactionBytes + " are for compacting the source; free space";
     }
 
     /** What keeps a group from being created; empty if nothing does. Placement may choose any server that stays. */
@@ -74,11 +119,11 @@ final class Room {
                 : config.hosts().entrySet().stream()
                         .filter(each -> !each.getValue().leaving())
                         .map(Map.Entry::getKey);
-        return ask(host, servers, 0, GROUP_DESCRIPTORS, "another group");
+        return ask(host, servers, 0, GROUP_DESCRIPTORS, 0, "another group");
     }
 
     /** What keeps a group from taking these bytes, which it stores as pieces and as rows; empty if nothing does. */
-    CompletableFuture<String> forRows(NodeHost host, long group, long bytes, Duration timeout) {
+    CompletableFuture<String> forRows(NodeHost host, long source, long group, long bytes, Duration timeout) {
         return host.groups()
                 .membership(group, timeout)
                 .thenCompose(entry -> ask(
@@ -88,14 +133,18 @@ final class Room {
                                 .map(member -> member.hostId()),
                         2 * bytes,
                         0,
+                        source,
                         "more keys"));
     }
 
     private CompletableFuture<String> ask(
-            NodeHost host, Stream<String> servers, long bytes, int descriptors, String what) {
+            NodeHost host, Stream<String> servers, long bytes, int descriptors, long source, String what) {
         silentMs.values().removeIf(sinceMs -> scheduler.nowMs() - sinceMs > SKIP_SILENT_MS);
-        byte[] request =
-                new Wire.Writer(FORMAT).number(bytes).number(descriptors).toBytes();
+        byte[] request = new Wire.Writer(FORMAT)
+                .number(bytes)
+                .number(descriptors)
+                .number(source)
+                .toBytes();
         return servers.sorted()
                 .filter(id -> !silentMs.containsKey(id))
                 .map(id -> host.calls().call(id, SERVICE, request, ASK).handle((answer, failure) -> {

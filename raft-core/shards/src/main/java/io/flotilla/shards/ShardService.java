@@ -29,7 +29,7 @@ public final class ShardService implements AutoCloseable {
     final ShardHealth health = new ShardHealth(this::host);
 
     /** Tests replace it before the start. */
-    volatile Room.Gauge gauge = Room::measure;
+    volatile Room.Gauge gauge;
 
     private final int firstGroups;
     private volatile Consumer<Meters> storeMeters = none -> {};
@@ -57,6 +57,7 @@ public final class ShardService implements AutoCloseable {
             ShardScheduler scheduler) {
         this(stores::factory, machines, firstGroups, scheduler, ShardLimits.DEFAULT);
         storeMeters = stores::register;
+        gauge = new Room.ServerGauge(scheduler, stores::compactionBytes, stores::reclaimMore);
     }
 
     ShardService(
@@ -70,6 +71,7 @@ public final class ShardService implements AutoCloseable {
         this.firstGroups = firstGroups;
         this.scheduler = Objects.requireNonNull(scheduler, "scheduler");
         this.limits = limits;
+        this.gauge = new Room.ServerGauge(scheduler, group -> 0, () -> {});
         this.factory = stores.apply((group, replica) -> group == Shards.MAP_GROUP
                 ? new MapMachine(health.watch(group, new LeaderTask(scheduler, mapRounds())), () -> repairsOf(group))
                 : new ShardMachine(

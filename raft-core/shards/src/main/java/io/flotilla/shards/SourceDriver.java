@@ -68,7 +68,7 @@ record SourceDriver(
 
     /** A group without rows needs none, so a new cluster gets its first groups on any disk. */
     private CompletableFuture<?> requireRoom(long target) {
-        return room.forRows(host, target, stepBytes(), calls.timeout())
+        return room.forRows(host, group, target, stepBytes(), calls.timeout())
                 .thenCompose(shortage -> shortage.isEmpty()
                         ? completedFuture(true)
                         : calls.report(group).thenApply(report -> {

@@ -65,9 +65,21 @@ class MovesTest {
     void shortagesLeaveTheReserves() {
         assertThat(Room.shortage(new OpenFiles(176, 256), 16)).isEmpty();
         assertThat(Room.shortage(new OpenFiles(177, 256), 16)).contains("177 of 256", "80 must be free");
-        assertThat(Room.shortage(new StateInfo(110, 100, 0, 0), 10)).isEmpty();
-        assertThat(Room.shortage(new StateInfo(109, 100, 0, 0), 10)).contains("109 bytes free, and needs 110");
-        assertThat(Room.shortage(new StateInfo(-1, -1, 0, 0), 10)).isEmpty();
+        assertThat(Room.shortage(new StateInfo(110, 100, 0, 0), 10, 0)).isEmpty();
+        assertThat(Room.shortage(new StateInfo(109, 100, 0, 0), 10, 0)).contains("109 bytes free, and needs 110");
+        assertThat(Room.shortage(new StateInfo(-1, -1, 0, 0), 10, 0)).isEmpty();
+    }
+
+    @Test
+    void stepLeavesSpaceForTheCompactionAndForStepsThatAreNotMeasuredYet() {
+        AtomicInteger hurried = new AtomicInteger();
+        Room.ServerGauge gauge = new Room.ServerGauge(
+                cluster.schedulerWhile(() -> true), source -> 50 * source, hurried::incrementAndGet);
+        StateInfo disk = new StateInfo(165, 100, 0, 0);
+        assertThat(gauge.grant(disk, 10, 2)).contains("needs 210, of which 100 are for compacting the source");
+        assertThat(hurried).hasValue(1);
+        assertThat(gauge.grant(disk, 10, 1)).isEmpty();
+        assertThat(gauge.grant(disk, 10, 1)).contains("needs 170");
     }
 
     @Test

@@ -124,7 +124,7 @@ final class ShardStage {
     void start(String id) {
         ShardService[] own = new ShardService[1];
         own[0] = services.apply(id, schedulerWhile(() -> Objects.equals(running.get(id), own[0])));
-        own[0].gauge = (host, bytes, descriptors) -> bytes > 0 && lowDisks.contains(id)
+        own[0].gauge = (host, bytes, descriptors, source) -> bytes > 0 && lowDisks.contains(id)
                 ? "no space"
                 : descriptors > 0 && fewDescriptors.contains(id) ? "no descriptors" : "";
         running.put(id, own[0]);
@@ -203,7 +203,7 @@ final class ShardStage {
         return status.groups().stream().anyMatch(group -> group.bytes() < 0);
     }
 
-    private ShardScheduler schedulerWhile(BooleanSupplier alive) {
+    ShardScheduler schedulerWhile(BooleanSupplier alive) {
         return new ShardScheduler() {
             @Override
             public long nowMs() {

@@ -108,7 +108,7 @@ public final class MachineOpener {
                     verify(files, opened.damage(), meter, stop);
                     rejectDamagedDownload(key, snapshot, opened.damage());
                 }
-                opened.setWarnings(files.warnings());
+                opened.setWarnings(files.warnings(), files::problems);
             }
             return opened;
         } catch (Throwable e) { // user code may throw anything

@@ -38,9 +38,10 @@ final class Database implements AutoCloseable {
     private final WalSequence walSequence;
     private final EmptyStarts emptyStarts = new EmptyStarts();
     private final HotKey hotKey = new HotKey();
-    private final Reclaimer reclaimer;
+    final Reclaimer reclaimer;
     private final Object reclaiming = new Object();
     private final List<String> warnings;
+    private final boolean compacts;
     private final long arenaBlockBytes;
     private final long fullMemtableBytes;
     /** The views of the hashes that have not begun. */
@@ -71,7 +72,8 @@ final class Database implements AutoCloseable {
             throw e;
         }
         this.unsynced = new WriteOptions();
-        this.reclaimer = new Reclaimer(db, directory.toFile()::getUsableSpace);
+        this.reclaimer = new Reclaimer(db, options.maxBytesForLevelBase(), directory.toFile()::getUsableSpace);
+        this.compacts = !options.disableAutoCompactions();
         // RocksDB applies the same minimum and the same default.
         this.fullMemtableBytes = Math.max(64 << 10, options.writeBufferSize());
         this.arenaBlockBytes =
@@ -248,7 +250,7 @@ final class Database implements AutoCloseable {
         }
         try {
             synchronized (reclaiming) {
-                if (!closing && !damaged && !options.disableAutoCompactions()) {
+                if (!closing && !damaged && compacts) {
                     reclaimer.run();
                 }
             }
@@ -257,6 +259,15 @@ final class Database implements AutoCloseable {
         } finally {
             inUse.readLock().unlock();
         }
+    }
+
+    /** See {@link RocksDbStores#compactionBytes}. Thread safe. */
+    long compactionBytes(Path root, long groupId) {
+        boolean own =
+                directory.toString().startsWith(root.resolve(groupId + "-").toString());
+        return compacts && (own || reclaimer.hasWork())
+                ? Reclaimer.spaceFor(diskBytes() + memtables().allBytes())
+                : 0;
     }
 
     void checkpoint(Path target) throws IOException {

@@ -82,6 +82,10 @@ final class Garbage {
                         : requested.remove(MAX_SPANS - 1).plus(range));
     }
 
+    synchronized boolean hasRequests() {
+        return !requested.isEmpty();
+    }
+
     synchronized List<Span> takeRequests() {
         List<Span> all = List.copyOf(requested);
         requested.clear();
@@ -93,9 +97,14 @@ final class Garbage {
         return sum(within(range).values());
     }
 
-    /** Forgets the garbage that begins in the range, and returns the range that covers it too. */
+    /** Extends the range over the garbage that begins in it. */
+    synchronized Span cover(Span range) {
+        return within(range).values().stream().reduce(range, Span::plus);
+    }
+
+    /** Forgets the garbage that begins in the range, and returns its {@link #cover}. */
     synchronized Span take(Span range) {
-        Span all = within(range).values().stream().reduce(range, Span::plus);
+        Span all = cover(range);
         within(range).clear();
         return all;
     }

@@ -1,7 +1,9 @@
 package io.flotilla.rocksdb;
 
 import io.flotilla.rocksdb.Garbage.Span;
+import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
@@ -17,21 +19,63 @@ final class Reclaimer implements AutoCloseable {
     private static final Span ALL = new Span(new byte[] {0}, Keys.storedBound(null), 0);
     private static final long MIN_BYTES = 1 << 20;
     private static final int MAX_READ_PER_FREED = 8;
-    /** A file of level 0 can draw all of the next level into its compaction. */
-    private static final long BASE_LEVEL_BYTES = 256 << 20;
+    /** While other work waits for space, less garbage is worth a compaction. */
+    private static final int URGENT_READ_PER_FREED = 64;
+    /** About the most that a compaction of one file's range reads, with RocksDB's default sizes. */
+    private static final long PIECE_BYTES = 512 << 20;
 
     final Garbage garbage = new Garbage();
     private final RocksDB db;
+    /** A file of level 0 can draw all of the next level into its compaction. */
+    private final long baseLevelBytes;
+
     private final LongSupplier freeBytes;
     private final CompactRangeOptions options = new CompactRangeOptions()
             .setExclusiveManualCompaction(false)
             .setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized);
+    private final AtomicBoolean urgent = new AtomicBoolean();
+    private volatile List<String> problems = List.of();
+    private volatile boolean compacting;
     private boolean begun;
+    /** Whether this run has compacted anything. */
+    private boolean advanced;
+    /** The least free space that a compaction of this run has lacked; 0 for none. */
+    private long lackedBytes;
 
-    Reclaimer(RocksDB db, LongSupplier freeBytes) {
+    Reclaimer(RocksDB db, long baseLevelBytes, LongSupplier freeBytes) {
         this.db = db;
+        this.baseLevelBytes = baseLevelBytes;
         this.freeBytes = freeBytes;
         options.setCanceled(false);
+    }
+
+    /** The free space with which a database of this size can be compacted, piece by piece. */
+    static long spaceFor(long databaseBytes) {
+        long read = Math.min(databaseBytes, PIECE_BYTES);
+        return spaceFor(read, read);
+    }
+
+    /** The margin is for other writes, and for the error of the estimate. */
+    private static long spaceFor(long read, long written) {
+        return written + Math.min(written, read / 8) + MIN_BYTES;
+    }
+
+    /**
+     * Whether a compaction runs, or was asked for and is not known to lack space. Space that is kept for one that does
+     * not fit would only block other work. Thread safe.
+     */
+    boolean hasWork() {
+        return compacting || (garbage.hasRequests() && problems.isEmpty());
+    }
+
+    /** Makes the next run compact a smaller share of garbage too. Thread safe. */
+    void hurry() {
+        urgent.set(true);
+    }
+
+    /** Has a line if the last run has only waited for free space. Thread safe. */
+    List<String> problems() {
+        return problems;
     }
 
     /** Blocks until its compactions have ended. */
@@ -41,24 +85,61 @@ final class Reclaimer implements AutoCloseable {
             begun = true;
             findEarlierDeletes();
         }
+        advanced = false;
+        lackedBytes = 0;
         for (Span range : garbage.takeRequests()) {
-            if (!compact(range)) {
-                garbage.request(range);
-            }
+            compactInPieces(range);
         }
+        compactGarbage(urgent.getAndSet(false));
+        problems = advanced || lackedBytes == 0
+                ? List.of()
+                : List.of("cannot give the space of deleted data back: its disk has " + freeBytes.getAsLong()
+                        + " bytes free, and the compaction needs " + lackedBytes
+                        + "; free space, or enlarge the disk");
+    }
+
+    private void compactGarbage(boolean hurried) throws RocksDBException {
         if (garbage.bytesIn(ALL) < MIN_BYTES) {
             return;
         }
+        int storedPerFreed = hurried ? URGENT_READ_PER_FREED : 2;
+        int readPerFreed = hurried ? URGENT_READ_PER_FREED : MAX_READ_PER_FREED;
         List<Span> files = files(Sizes.of(db).expansion());
-        if (2 * garbage.bytesIn(ALL) >= overlap(files, ALL) + memtableBytes() && compact(ALL)) {
+        if (storedPerFreed * garbage.bytesIn(ALL) >= overlap(files, ALL) + memtableBytes() && compact(ALL)) {
             return;
         }
         for (Span file : files) {
             long freed = garbage.bytesIn(file);
-            if (freed >= MIN_BYTES && 2 * freed >= file.bytes() && MAX_READ_PER_FREED * freed >= overlap(files, file)) {
+            if (freed >= MIN_BYTES
+                    && storedPerFreed * freed >= file.bytes()
+                    && readPerFreed * freed >= overlap(files, file)) {
                 compact(file);
             }
         }
+    }
+
+    /** Each piece ends with a file, and frees space for the next. What does not fit waits for the next run. */
+    private void compactInPieces(Span range) throws RocksDBException {
+        for (Span rest = range; !compact(rest); ) {
+            List<byte[]> ends = fileEndsIn(rest);
+            int count = ends.size();
+            while (count > 0 && !compact(new Span(rest.low(), ends.get(count - 1), 0))) {
+                count /= 2;
+            }
+            if (count == 0) {
+                garbage.request(rest);
+                return;
+            }
+            rest = new Span(Keys.after(ends.get(count - 1)), rest.high(), 0);
+        }
+    }
+
+    private List<byte[]> fileEndsIn(Span range) {
+        return files(1).stream()
+                .map(Span::high)
+                .filter(end -> !Keys.isBefore(end, range.low()) && Keys.isBefore(end, range.high()))
+                .sorted(Arrays::compareUnsigned)
+                .toList();
     }
 
     /** A restart forgets the sizes of the deleted values, so they are taken to be average. */
@@ -75,13 +156,23 @@ final class Reclaimer implements AutoCloseable {
     private boolean compact(Span range) throws RocksDBException {
         List<Span> files = files(1);
         double expansion = Sizes.of(db).expansion();
-        long read = Math.min(overlap(files, ALL), overlap(files, range) + BASE_LEVEL_BYTES);
-        long written = Math.max(0, read - (long) (garbage.bytesIn(range) / expansion)) + memtableBytes();
-        if (freeBytes.getAsLong() < 2 * written + MIN_BYTES) {
+        long memtables = memtableBytes();
+        long read = Math.min(overlap(files, ALL), overlap(files, garbage.cover(range)) + baseLevelBytes);
+        long kept = Math.max(0, read - (long) (garbage.bytesIn(range) / expansion));
+        long needed = spaceFor(read + memtables, kept + memtables);
+        if (freeBytes.getAsLong() < needed) {
+            lackedBytes = lackedBytes == 0 ? needed : Math.min(lackedBytes, needed);
             return false;
         }
         Span all = garbage.take(range);
-        db.compactRange(db.getDefaultColumnFamily(), all.low(), all.high(), options);
+        problems = List.of();
+        compacting = true;
+        try {
+            db.compactRange(db.getDefaultColumnFamily(), all.low(), all.high(), options);
+        } finally {
+            compacting = false;
+        }
+        advanced = true;
         return true;
     }
 

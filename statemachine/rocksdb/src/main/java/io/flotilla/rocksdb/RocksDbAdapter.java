@@ -69,6 +69,12 @@ class RocksDbAdapter implements DirectoryStateMachine {
     }
 
     @Override
+    public final List<String> problems() {
+        Database open = database;
+        return open == null ? List.of() : open.reclaimer.problems();
+    }
+
+    @Override
     public final void update(CommandBatch batch) throws Exception {
         BatchView view = database().newBatch();
         try {

@@ -115,6 +115,29 @@ public final class RocksDbStores implements AutoCloseable {
         memtableLimit.databases().forEach(Database::reclaim);
     }
 
+    /**
+     * The free disk space with which the local replica of this group can give back the space of deleted data, and the
+     * compactions that are about to start can run. Work that can wait should leave it free. Reads no file.
+     *
+     * @since 0.8
+     */
+    public long compactionBytes(long groupId) {
+        return memtableLimit.databases().stream()
+                .mapToLong(database ->
+                        database.compactionBytes(root.toAbsolutePath().normalize(), groupId))
+                .reduce(0, Math::max);
+    }
+
+    /**
+     * Makes the next compactions also take files of which deletes have freed only a small share. Call it while work
+     * waits for disk space. Does not block.
+     *
+     * @since 0.8
+     */
+    public void reclaimMore() {
+        memtableLimit.databases().forEach(database -> database.reclaimer.hurry());
+    }
+
     /** Returns the factory for state machines that {@code maker} makes, each with a database of its own. */
     public StateMachineFactory factory(StateMachineFactory.Maker<? extends RocksDbStateMachine> maker) {
         return StateMachineFactory.inDirectory(

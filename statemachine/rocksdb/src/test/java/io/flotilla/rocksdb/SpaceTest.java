@@ -7,6 +7,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 
 /** Space comes back after deletes, and is estimated without compression. */
@@ -59,13 +61,55 @@ class SpaceTest extends Replicas {
         withDeletes(stableStores(), 50).close();
         AtomicLong freeBytes = new AtomicLong(LARGE);
         try (var db = RocksDB.open(root.resolve("a").toString());
-                Reclaimer reclaimer = new Reclaimer(db, freeBytes::get)) {
+                Reclaimer reclaimer = new Reclaimer(db, 256 << 20, freeBytes::get)) {
+            reclaimer.garbage.request(new Garbage.Span(Keys.stored(key(0)), Keys.stored(key(50)), 0));
+            assertThat(reclaimer.hasWork()).isTrue();
             reclaimer.run();
             assertThat(db.getLiveFilesMetaData()).hasSize(2);
+            assertThat(reclaimer.hasWork()).isFalse();
+            assertThat(reclaimer.problems()).singleElement().asString().contains("has 100000 bytes free");
             freeBytes.set(1L << 30);
             reclaimer.run();
             assertThat(db.getLiveFilesMetaData()).hasSize(1);
+            assertThat(reclaimer.problems()).isEmpty();
         }
+    }
+
+    @Test
+    void rangeThatDoesNotFitIsCompactedInPieces() throws Exception {
+        try (Options options = new Options()
+                        .setCreateIfMissing(true)
+                        .setDisableAutoCompactions(true)
+                        .setTargetFileSizeBase(10 * LARGE);
+                FlushOptions flush = new FlushOptions();
+                var db = RocksDB.open(options, root.toString());
+                Reclaimer reclaimer = new Reclaimer(db, LARGE, () -> 50 * LARGE)) {
+            for (int number = 0; number < 100; number++) {
+                db.put(Keys.stored(key(number)), Replica.noise(number, LARGE));
+                if (number % 10 == 9) {
+                    db.flush(flush);
+                }
+            }
+            db.compactRange();
+            for (int number = 0; number < 100; number += 10) {
+                db.delete(Keys.stored(key(number + 1)));
+                db.delete(Keys.stored(key(number + 2)));
+                db.flush(flush);
+            }
+            reclaimer.run();
+            assertThat(db.getLongProperty("rocksdb.live-sst-files-size")).isLessThan(81L * LARGE);
+            assertThat(reclaimer.garbage.hasRequests()).isFalse();
+        }
+    }
+
+    @Test
+    void smallShareIsCompactedWhileWorkWaitsForSpace() throws Exception {
+        RocksDbStores stores = stores(options -> {});
+        Replica replica = withDeletes(stores, 15);
+        stores.reclaimMore();
+        stores.reclaim();
+        assertThat(stores.metric(RocksDbMetric.DISK_BYTES)).isLessThan(46.0 * LARGE);
+        assertThat(replica.count()).isEqualTo(45);
     }
 
     @Test

@@ -59,6 +59,14 @@ final class DirectoryAdapter implements OnDiskStateMachine<Checkpoint> {
         return machine.warnings();
     }
 
+    List<String> problems() {
+        try {
+            return List.copyOf(machine.problems());
+        } catch (RuntimeException e) {
+            return List.of("cannot report its problems: " + e);
+        }
+    }
+
     @Override
     public void update(CommandBatch batch) throws Exception {
         machine.update(batch);

@@ -74,6 +74,11 @@ public final class ManagedDirectory implements ManagedStateMachine {
         return instance.adapter.warnings();
     }
 
+    /** See {@link DirectoryStateMachine#problems}. Thread safe. */
+    public List<String> problems() {
+        return instance.adapter.problems();
+    }
+
     @Override
     public void update(CommandBatch batch) throws Exception {
         instance.managed.update(batch);
