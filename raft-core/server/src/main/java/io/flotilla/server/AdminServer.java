@@ -179,7 +179,21 @@ final class AdminServer {
         if (!Await.get(ServiceState.read(host, timeout)).complete()) {
             throw new FlotillaException.Busy("the cluster has not created its first groups");
         }
-        List<String> tokens = server.extensions().beginBackup(timeout);
+        List<String> tokens = new ArrayList<>();
+        try {
+            server.extensions().beginBackup(tokens::add, timeout);
+            return planBackup(tokens, timeout);
+        } catch (RuntimeException e) {
+            try {
+                server.extensions().abortBackup(tokens, timeout); // the caller gets no tokens, so it cannot
+            } catch (RuntimeException also) {
+                e.addSuppressed(also);
+            }
+            throw e;
+        }
+    }
+
+    private AdminCall.BackupPlan planBackup(List<String> tokens, Duration timeout) {
         SortedMap<Long, GroupState> groups = Await.get(host.groups().listAll(timeout));
         groups.remove(ReservedGroups.SERVERS);
         if (groups.containsValue(GroupState.FAILED)) {

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -56,8 +57,8 @@ record Extensions(List<ServerExtension> all) implements Layers {
     }
 
     @Override
-    public List<String> beginBackup(Duration timeout) {
-        return all.stream().map(each -> each.beginBackup(timeout)).toList();
+    public void beginBackup(Consumer<String> tokens, Duration timeout) {
+        all.forEach(each -> tokens.accept(each.beginBackup(timeout)));
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.flotilla.statemachine.StateMachineFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,8 +28,8 @@ interface Layers {
 
     void onRecovery(List<String> survivors, Duration timeout);
 
-    /** Returns one token for each extension. */
-    List<String> beginBackup(Duration timeout);
+    /** Passes on one token for each extension, so that the caller has them even if a later one throws. */
+    void beginBackup(Consumer<String> tokens, Duration timeout);
 
     void continueBackup(List<String> tokens, Duration timeout);
 

@@ -107,6 +107,34 @@ class BackupTest {
 
     @Test
     @Tag("slow")
+    void backupThatCannotBeginIsAbortedWhereItHasBegun() {
+        List<String> aborted = new CopyOnWriteArrayList<>();
+        try (TestCluster alone = new TestCluster(root, "old")) {
+            alone.adjust = builder -> builder.extension(new ServerExtension() {
+                        @Override
+                        public String beginBackup(Duration timeout) {
+                            return "token";
+                        }
+
+                        @Override
+                        public void abortBackup(String begun, Duration timeout) {
+                            aborted.add(begun);
+                        }
+                    })
+                    .extension(new ServerExtension() {
+                        @Override
+                        public String beginBackup(Duration timeout) {
+                            throw new FlotillaException.InvalidRequest("not today");
+                        }
+                    });
+            ClusterAdmin admin = alone.startReady("a").admin();
+            assertThatThrownBy(() -> admin.backup(backup, TIMEOUT, line -> {})).hasMessageContaining("not today");
+            assertThat(aborted).containsExactly("token");
+        }
+    }
+
+    @Test
+    @Tag("slow")
     void badBackupIsRefusedBeforeAnythingIsWritten() throws IOException {
         takeBackup();
         Path manifest = backup.resolve(Backup.MANIFEST);

@@ -40,10 +40,9 @@ final class MapDriver {
     /** When the wait of each group began, on this host's clock, once the group has confirmed its retirement. */
     private final Map<Long, Long> retiredMs = new ConcurrentSkipListMap<>();
 
+    private final Suspensions suspensions = new Suspensions();
     private String loggedPhase = "";
     private long term;
-    private long suspension;
-    private long suspendedMs;
 
     MapDriver(
             NodeHost host, ShardLimits limits, ShardScheduler scheduler, int firstGroups, IntSupplier requiredVersion) {
@@ -66,6 +65,7 @@ final class MapDriver {
                 retiredMs.clear(); // another leader may have reconciled
             }
             logPhase(map);
+            long expired = suspensions.expired(map, scheduler.nowMs(), limits.suspensionMs());
             if (map.isNew()) {
                 return calls.change(map, this::initialize).thenApply(any -> 0L);
             } else if (map.needsReconciliation()) {
@@ -76,7 +76,7 @@ final class MapDriver {
             } else if (map.move != null) {
                 return advance(map, map.move);
             } else if (map.suspension != 0) {
-                return expireSuspension(map);
+                return endSuspensions(map, expired);
             }
             Move next = ResizePlanner.next(map);
             List<Long> emptied = ResizePlanner.emptied(map);
@@ -194,14 +194,10 @@ final class MapDriver {
         }
     }
 
-    private CompletableFuture<Long> expireSuspension(ShardMap map) {
-        if (suspension != map.suspension) {
-            suspension = map.suspension;
-            suspendedMs = scheduler.nowMs();
-        }
-        return scheduler.nowMs() - suspendedMs < limits.suspensionMs()
+    private CompletableFuture<Long> endSuspensions(ShardMap map, long expired) {
+        return expired == 0
                 ? completedFuture(TIMER_POLL_MS)
-                : calls.change(map, changed -> changed.suspension = 0).thenApply(any -> 0L);
+                : calls.change(map, changed -> changed.suspension &= ~expired).thenApply(any -> 0L);
     }
 
     /**

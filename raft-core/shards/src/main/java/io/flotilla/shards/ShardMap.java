@@ -50,7 +50,7 @@ final class ShardMap {
     long lastGroup = Shards.MAP_GROUP;
     /** The hashes that this resize cannot move. */
     List<Long> leftBehind = new ArrayList<>();
-    /** Not 0 while a backup suspends the moves. It changes with each sign of life of the backup. */
+    /** Not 0 while a backup suspends the moves; see {@link Suspensions}. */
     long suspension;
 
     @Nullable

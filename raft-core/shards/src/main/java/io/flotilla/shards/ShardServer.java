@@ -105,25 +105,29 @@ public final class ShardServer implements ServerExtension {
 
     @Override
     public String beginBackup(Duration timeout) {
-        return await(service.beginBackup(timeout)).toString();
+        return await(service.backups().begin(timeout)).text();
     }
 
     @Override
     public void continueBackup(String begun, Duration timeout) {
-        await(service.continueBackup(timeout));
+        await(service.backups().renew(tokenOf(begun), timeout));
     }
 
     @Override
     public void finishBackup(String begun, Duration timeout) {
-        if (!begun.matches("[0-9]{1,18}")) {
-            throw new FlotillaException.InvalidRequest("the backup was not begun by the shards");
-        }
-        await(service.finishBackup(Long.parseLong(begun), timeout));
+        await(service.backups().finish(tokenOf(begun), timeout));
     }
 
     @Override
     public void abortBackup(String begun, Duration timeout) {
         finishBackup(begun, timeout);
+    }
+
+    private static Suspensions.Token tokenOf(String begun) {
+        if (!begun.matches("[0-9]{1,18}")) {
+            throw new FlotillaException.InvalidRequest("the backup was not begun by the shards");
+        }
+        return Suspensions.Token.parse(begun);
     }
 
     /** Until then, the cluster may not know the groups of a restore. */

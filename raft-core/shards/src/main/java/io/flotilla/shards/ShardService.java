@@ -108,45 +108,22 @@ public final class ShardService implements AutoCloseable {
      * @return a token, once the move in progress has ended
      */
     public CompletableFuture<Long> beginBackup(Duration timeout) {
-        return Poll.within(scheduler, timeout)
-                .until(
-                        Outcome.NOT_APPLIED,
-                        attempt -> suspend(attempt).thenCompose(map -> {
-                            if (!map.isStill()) {
-                                throw ShardCalls.waiting(
-                                        "a move or a reconciliation of the shards has not ended; see flotilla shards");
-                            }
-                            return registry(attempt).requireReconciled(map).thenApply(any -> map.number);
-                        }));
+        return backups().begin(timeout).thenApply(Suspensions.Token::bits);
     }
 
-    /** Extends the suspension. */
+    /** Extends the suspensions of all backups that have begun. */
     public CompletableFuture<@Nullable Void> continueBackup(Duration timeout) {
-        return Poll.within(scheduler, timeout)
-                .until(Outcome.UNKNOWN, this::suspend)
-                .thenAccept(any -> {});
+        return backups().renewAll(timeout).thenAccept(any -> {});
     }
 
     /**
-     * Ends the suspension.
+     * Ends this backup's suspension. Those of other backups stay.
      *
      * @return fails with {@link FlotillaException.SnapshotFailed} if keys may have moved since {@link #beginBackup}.
      *     The exports may then lack keys, so discard them
      */
     public CompletableFuture<@Nullable Void> finishBackup(long token, Duration timeout) {
-        return Poll.within(scheduler, timeout)
-                .until(
-                        Outcome.UNKNOWN,
-                        attempt -> calls(attempt).map().thenCompose(map -> {
-                            if (!map.isStill() || map.number != token) {
-                                throw new FlotillaException.SnapshotFailed(
-                                        "the shards have changed during the backup; repeat it", null);
-                            }
-                            return registry(attempt)
-                                    .requireReconciled(map)
-                                    .thenCompose(any -> calls(attempt).change(map, next -> next.suspension = 0));
-                        }))
-                .thenAccept(any -> {});
+        return backups().finish(Suspensions.Token.of(token), timeout).thenAccept(any -> {});
     }
 
     /** Stops the background work. Close the host afterwards. */
@@ -216,20 +193,8 @@ public final class ShardService implements AutoCloseable {
         }
     }
 
-    /**
-     * A suspension expires only while the map is still. Until then it is not renewed, because each change would fail
-     * the compare-and-set of the work that the backup waits for.
-     */
-    private CompletableFuture<ShardMap> suspend(Duration timeout) {
-        return calls(timeout).map().thenCompose(map -> {
-            if (map.suspension != 0 && !map.isStill() && (map.move == null || map.move.cancelled())) {
-                return CompletableFuture.completedFuture(map);
-            }
-            return calls(timeout).change(map, next -> {
-                next.suspension = next.version + 1;
-                next.cancelMove();
-            });
-        });
+    Backups backups() {
+        return new Backups(scheduler, this::registry);
     }
 
     /** A replica can start before the host is attached, so its driver is made in the first round after that. */

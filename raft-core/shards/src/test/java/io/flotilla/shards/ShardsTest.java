@@ -21,6 +21,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -237,6 +238,32 @@ class ShardsTest {
         cluster.await(shards.resize(4, TIMEOUT));
         assertThatThrownBy(() -> cluster.await(service.finishBackup(stale, TIMEOUT)))
                 .hasCauseInstanceOf(FlotillaException.SnapshotFailed.class);
+    }
+
+    @Test
+    void eachBackupEndsOnlyItsOwnSuspension() {
+        Shards shards = cluster.bootstrap().on("h1");
+        Backups backups = cluster.service("h2").backups();
+        List<Suspensions.Token> tokens = Stream.generate(() -> cluster.await(backups.begin(TIMEOUT)))
+                .limit(Suspensions.MAX_BACKUPS)
+                .toList();
+        assertThatThrownBy(() -> cluster.await(backups.begin(Duration.ofMillis(500))))
+                .hasMessageContaining("5 backups are running");
+        Suspensions.Token last = tokens.get(4);
+        assertThat(Suspensions.Token.parse(last.text())).isEqualTo(last);
+        assertThat(Long.parseLong(last.text())).as("as release 0.7 reads it").isEqualTo(last.number());
+        CompletableFuture<ShardStatus> resize = shards.resize(3, TIMEOUT);
+
+        // One ends twice, as after a retry, and three fall silent.
+        cluster.await(backups.finish(tokens.get(0), TIMEOUT));
+        cluster.await(backups.finish(tokens.get(0), TIMEOUT));
+        for (long ms = 0; ms < 2 * cluster.limits.suspensionMs(); ms += 2_000) {
+            cluster.await(backups.renew(last, TIMEOUT));
+            cluster.stage.runFor(2_000);
+        }
+        assertThat(resize).isNotDone();
+        assertThat(cluster.await(backups.finish(last, TIMEOUT)).suspension).isZero();
+        cluster.await(resize);
     }
 
     @Test
