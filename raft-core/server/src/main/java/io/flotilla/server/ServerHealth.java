@@ -34,7 +34,7 @@ final class ServerHealth {
 
     ServerHealth(ServerParts server, ServerAgent agent, List<String> startWarnings) {
         this.server = server;
-        this.stopped = new StoppedGroups(server);
+        this.stopped = new StoppedGroups(server.host(), server.systemGroups().keySet(), AdminCall.FAILURES.name());
         this.agent = agent;
         this.startWarnings = List.copyOf(startWarnings);
         this.logger = Executors.newSingleThreadScheduledExecutor(task -> server.newThread("health", task));

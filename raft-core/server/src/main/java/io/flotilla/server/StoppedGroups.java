@@ -4,7 +4,10 @@ import io.flotilla.CommandFailure;
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupInfo;
 import io.flotilla.HostHealth;
+import io.flotilla.NodeHost;
+import io.flotilla.placement.ClusterView;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -13,6 +16,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,6 +34,9 @@ import org.slf4j.LoggerFactory;
 final class StoppedGroups {
     private static final Logger LOG = LoggerFactory.getLogger(StoppedGroups.class);
     private static final Duration ASK = Duration.ofSeconds(1);
+    /** The status of a replica of release 0.7 whose state machine has thrown, unless its storage was the cause. */
+    private static final Pattern THROWN = Pattern.compile("quarantined: state machine failed at or after index"
+            + " ([0-9]{1,18}): (?!.*(?:DamagedStateException|RocksDB failed in))");
 
     /**
      * The voters of one group.
@@ -46,26 +55,31 @@ final class StoppedGroups {
         }
     }
 
-    private final ServerParts server;
+    private final NodeHost host;
+    private final Set<Long> system;
+    private final String service;
     /** A group stays until its local replica serves, so that the last servers of a rolling restart stay ready. */
     private final Set<Long> excused = ConcurrentHashMap.newKeySet();
 
     /** The excused groups that surely had no quorum. The others are checked again: silent voters may return. */
     private final Set<Long> confirmed = ConcurrentHashMap.newKeySet();
 
-    StoppedGroups(ServerParts server) {
-        this.server = server;
+    /** @param service the name of {@link AdminCall#FAILURES} */
+    StoppedGroups(NodeHost host, Set<Long> system, String service) {
+        this.host = host;
+        this.system = system;
+        this.service = service;
     }
 
     /** Does not block. */
-    boolean isReady(HostHealth host) {
-        return host.readyApartFromGroups() && excused.containsAll(host.unreadyGroups());
+    boolean isReady(HostHealth health) {
+        return health.readyApartFromGroups() && excused.containsAll(health.unreadyGroups());
     }
 
     /** Asks other servers only while a local replica is not ready. Blocks. */
     void refresh() {
         try {
-            Set<Long> unready = new TreeSet<>(server.host().health().unreadyGroups());
+            Set<Long> unready = new TreeSet<>(host.health().unreadyGroups());
             excused.retainAll(unready);
             confirmed.retainAll(unready);
             unready.removeAll(confirmed);
@@ -84,10 +98,9 @@ final class StoppedGroups {
         }
     }
 
-    /** As {@link io.flotilla.NodeHost#checkStop}, without the groups that have no quorum to lose. */
+    /** As {@link NodeHost#checkStop}, without the groups that have no quorum to lose. */
     CompletableFuture<SortedMap<Long, String>> checkStop(Duration timeout) {
-        return server.host()
-                .checkStop(timeout)
+        return host.checkStop(timeout)
                 .thenCompose(risks -> poll(risks.keySet().stream()
                                 .filter(excused::contains)
                                 .collect(Collectors.toSet()))
@@ -116,15 +129,22 @@ final class StoppedGroups {
         if (groups.isEmpty()) {
             return CompletableFuture.completedFuture(Map.of());
         }
-        Set<Long> system = server.systemGroups().keySet();
+        // Taken once, and only if a server needs it.
+        CompletableFuture<Boolean> needed = new CompletableFuture<>();
+        CompletableFuture<ClusterView> view =
+                needed.thenCompose(any -> host.placement().observe(ASK));
+        Supplier<CompletableFuture<ClusterView>> observe = () -> {
+            needed.complete(true);
+            return view;
+        };
         Map<Long, List<CompletableFuture<List<CommandFailure>>>> byGroup = new TreeMap<>();
         Map<String, CompletableFuture<List<CommandFailure>>> byServer = new TreeMap<>();
-        for (GroupInfo group : server.host().info().groups()) {
+        for (GroupInfo group : host.info().groups()) {
             if (groups.contains(group.groupId()) && !system.contains(group.groupId())) {
                 byGroup.put(
                         group.groupId(),
                         group.membership().voters().values().stream()
-                                .map(id -> byServer.computeIfAbsent(id, this::ask))
+                                .map(id -> byServer.computeIfAbsent(id, any -> ask(id, observe)))
                                 .toList());
             }
         }
@@ -149,14 +169,26 @@ final class StoppedGroups {
         return new Voters(answers.size(), thrown, silent);
     }
 
-    /** A server of release 0.7 lacks the call, and counts as working. */
-    private CompletableFuture<List<CommandFailure>> ask(String id) {
-        return server.host()
-                .calls()
-                .call(id, AdminCall.FAILURES.name(), Json.encode(AdminCall.Request.NONE.to("", ASK)), ASK)
+    /** A server of release 0.7 lacks the call, but reports the status of its replicas to placement. */
+    private CompletableFuture<List<CommandFailure>> ask(String id, Supplier<CompletableFuture<ClusterView>> observe) {
+        return host.calls()
+                .call(id, service, Json.encode(AdminCall.Request.NONE.to("", ASK)), ASK)
                 .thenApply(bytes -> AdminCall.FAILURES.decode(bytes).commands())
                 .exceptionallyCompose(failure -> Await.unwrap(failure) instanceof FlotillaException.Unsupported
-                        ? CompletableFuture.completedFuture(List.of())
+                        ? observe.get().thenApply(view -> failuresOf(id, view))
                         : CompletableFuture.failedFuture(failure));
+    }
+
+    static List<CommandFailure> failuresOf(String id, ClusterView view) {
+        List<CommandFailure> failures = new ArrayList<>();
+        for (ClusterView.Group group : view.groups()) {
+            for (ClusterView.Replica replica : group.replicas()) {
+                Matcher thrown = THROWN.matcher(replica.problem());
+                if (replica.hostId().equals(id) && thrown.lookingAt()) {
+                    failures.add(new CommandFailure(group.groupId(), Long.parseLong(thrown.group(1)), ""));
+                }
+            }
+        }
+        return failures;
     }
 }
