@@ -82,6 +82,28 @@ class StoppedGroupsTest {
 
     @Test
     @Tag("long")
+    void serverWhoseReplicaFailedAloneIsUnreadyOnceTheOthersAnswer(@TempDir Path root) {
+        try (TestCluster cluster = new TestCluster(root, "orders", "a", "b", "c")) {
+            cluster.adjust = builder -> builder.groups(1);
+            cluster.startReady("a", "b", "c").awaitSettled();
+            ClusterServer failed = cluster.server("a");
+            cluster.throwing.add("a");
+            var unused = cluster.client().sessions().propose(1, new byte[1], TIMEOUT);
+            ServerStartTest.awaitProblem(failed, "quarantined");
+
+            // The silent voter may have thrown too.
+            cluster.stop("b");
+            failed.ready(TIMEOUT).join();
+
+            cluster.startReady("b");
+            await().atMost(TIMEOUT).until(() -> !failed.health().ready());
+            assertThat(failed.health().unreadyGroups()).containsExactly(1L);
+            cluster.server("c").ready(TIMEOUT).join();
+        }
+    }
+
+    @Test
+    @Tag("long")
     void serversWithoutTheCallAreJudgedByTheStatusOfTheirReplicas(@TempDir Path root) {
         try (TestCluster cluster = new TestCluster(root, "orders", "a", "b", "c")) {
             cluster.adjust = builder -> builder.groups(1);
