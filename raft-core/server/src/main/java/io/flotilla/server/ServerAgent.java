@@ -61,7 +61,7 @@ final class ServerAgent {
         this.upgrade = new ClusterUpgrade(server);
         this.recovery = new LocalRecovery(host, identity);
         this.thread = server.newThread("server", this::run);
-        this.starting = !identity.record().joined();
+        this.starting = !identity.record().joined() || identity.record().isInitializing();
         this.problem = starting ? problem : "";
     }
 
@@ -169,8 +169,9 @@ final class ServerAgent {
                     server.settings().deployment());
         }
         if (starting && !removed) {
-            if (identity.record().bootstrapStores() != null && identity.record().restore() == null) {
+            if (identity.record().isInitializing()) {
                 server.extensions().initialize(TIMEOUT);
+                identity.update(ServerRecord::asInitialized);
             }
             problem = "";
             starting = false;

@@ -73,8 +73,8 @@ public interface ServerExtension {
 
     /**
      * Creates what this layer needs to serve. Called on each initial member of a new, empty cluster once it has joined,
-     * and again after an exception, which says what it waits for. That server is not ready until this has returned, or
-     * it has restarted. May block for {@code timeout}.
+     * and again after a restart, or after an exception, which says what it waits for. That server is not ready until
+     * this has returned. May block for {@code timeout}.
      *
      * @since 0.8
      */

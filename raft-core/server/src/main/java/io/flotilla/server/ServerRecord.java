@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param cluster the text of the {@link ClusterId}; null until the server has one
  * @param bootstrapStores set if this directory is one of those that bootstrap the cluster
  * @param recovery set while this server's part of a recovery plan is unfinished
+ * @param initializing true from when an initial member of a new cluster has joined until its extensions are
+ *     initialized; otherwise null, which is not stored
  */
 record ServerRecord(
         int format,
@@ -31,7 +33,8 @@ record ServerRecord(
         @Nullable Restore restore,
         @Nullable String cluster,
         @Nullable BootstrapStores bootstrapStores,
-        @Nullable Recovery recovery) {
+        @Nullable Recovery recovery,
+        @Nullable Boolean initializing) {
     static final String NAME = "server.json";
     private static final int FORMAT = 1;
     /** Enough for the recovery of 100,000 replicas. */
@@ -133,6 +136,7 @@ record ServerRecord(
                 restore,
                 null,
                 null,
+                null,
                 null);
     }
 
@@ -173,7 +177,21 @@ record ServerRecord(
     }
 
     ServerRecord asJoined() {
-        return new ServerRecord(format, deployment, id, origin, true, restore, cluster, bootstrapStores, recovery);
+        return withProgress(bootstrapStores != null && restore == null ? true : null);
+    }
+
+    ServerRecord asInitialized() {
+        return withProgress(null);
+    }
+
+    /** After a recovery, the cluster is no longer new. */
+    boolean isInitializing() {
+        return initializing != null && initializing && bootstrapStores != null;
+    }
+
+    private ServerRecord withProgress(@Nullable Boolean next) {
+        return new ServerRecord(
+                format, deployment, id, origin, true, restore, cluster, bootstrapStores, recovery, next);
     }
 
     @Nullable
@@ -192,11 +210,13 @@ record ServerRecord(
                 restore,
                 next.toString(),
                 next.generation() == 0 ? bootstrapStores : null,
-                recovery);
+                recovery,
+                initializing);
     }
 
     ServerRecord withBootstrapStores(BootstrapStores stores) {
-        return new ServerRecord(format, deployment, id, origin, joined, restore, cluster, stores, recovery);
+        return new ServerRecord(
+                format, deployment, id, origin, joined, restore, cluster, stores, recovery, initializing);
     }
 
     ServerRecord withRecovery(Recovery rest) {
@@ -209,7 +229,8 @@ record ServerRecord(
                 restore,
                 cluster,
                 bootstrapStores,
-                rest.isFinished() ? null : rest);
+                rest.isFinished() ? null : rest,
+                initializing);
     }
 
     /** Whether a recovery has replaced this replica with another server's. */

@@ -13,7 +13,9 @@ class ServerFormatsTest {
     @Test
     void serverRecord() {
         var restore = new ServerRecord.Restore("b1", List.of("a"), 2, List.of(7L), null, null);
-        assertPinned(new ServerRecord(1, "d", "a", ServerRecord.Origin.RESTORED, true, restore, null, null, null), """
+        assertPinned(
+                new ServerRecord(1, "d", "a", ServerRecord.Origin.RESTORED, true, restore, null, null, null, null),
+                """
                 {"format":1,"deployment":"d","id":"a","origin":"RESTORED","joined":true,\
                 "restore":{"backupId":"b1","members":["a"],"requiredVersion":2,"destroyedGroups":[7]}}""");
         assertThat(ServerRecord.Origin.values())
@@ -35,7 +37,8 @@ class ServerFormatsTest {
                 new ServerRecord.Recovery(Map.of(1L, new ServerRecord.LogEnd(2, 3, 4)), Map.of(), List.of("a"), 1, id);
         var restore = new ServerRecord.Restore("b1", List.of("a"), 2, List.of(), "state", 5L);
         assertPinned(
-                new ServerRecord(2, "d", "a", ServerRecord.Origin.RESTORED, true, restore, id, stores, recovery), """
+                new ServerRecord(2, "d", "a", ServerRecord.Origin.RESTORED, true, restore, id, stores, recovery, null),
+                """
                 {"format":2,"deployment":"d","id":"a","origin":"RESTORED","joined":true,"restore":{"backupId":"b1",\
                 "members":["a"],"requiredVersion":2,"destroyedGroups":[],"stateDirectory":"state","store":5},\
                 "cluster":"0123456789abcdef","bootstrapStores":{"byServer":{"a":5},"requiredVersion":2},\

@@ -10,9 +10,11 @@ import io.flotilla.FlotillaException;
 import io.flotilla.NodeHost;
 import io.flotilla.placement.PlacementConfig;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -149,6 +151,31 @@ class ServerStartTest {
                 .resolver(group -> cluster.factory(id))
                 .placement(true)
                 .build());
+    }
+
+    @Test
+    @Tag("slow")
+    void restartedInitialMemberIsReadyOnlyOnceItsExtensionsAreInitialized() {
+        AtomicBoolean waits = new AtomicBoolean(true);
+        try (TestCluster alone = new TestCluster(root, "alone")) {
+            alone.adjust = builder -> builder.extension(new ServerExtension() {
+                @Override
+                public void initialize(Duration timeout) {
+                    if (waits.get()) {
+                        throw new FlotillaException.Busy("no tables yet");
+                    }
+                }
+            });
+            awaitProblem(alone.start("a"), "no tables yet");
+            alone.stop("a");
+            awaitProblem(alone.start("a"), "no tables yet");
+            waits.set(false);
+            alone.server("a").ready(TIMEOUT).join();
+
+            alone.stop("a");
+            waits.set(true);
+            alone.startReady("a");
+        }
     }
 
     static void awaitProblem(ClusterServer server, String text) {
