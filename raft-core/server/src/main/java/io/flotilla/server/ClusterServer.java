@@ -49,6 +49,7 @@ public final class ClusterServer implements AutoCloseable {
     private static final Duration DRAIN_ROUND = Duration.ofSeconds(2);
     private static final long READY_POLL_MS = 50;
     private static final long EXIT_WAIT_MS = 10_000;
+    private static final long SMALL_LOG_BUDGET_BYTES = 16 << 20;
 
     private final ServerParts parts;
     private final ServerAgent agent;
@@ -392,6 +393,11 @@ public final class ClusterServer implements AutoCloseable {
             NodeHostConfig asked = builder.build();
             List<String> warnings = new ArrayList<>(settings.doubts());
             warnings.addAll(ignoredParts(asked, resolver));
+            settings.logBudgetBytes()
+                    .filter(bytes -> bytes > 0 && bytes < SMALL_LOG_BUDGET_BYTES)
+                    .ifPresent(bytes -> warnings.add("log.budget.bytes is " + bytes + ", less than "
+                            + (SMALL_LOG_BUDGET_BYTES >> 20) + "MiB, so groups take snapshots all the time, and a"
+                            + " replica that lags needs one; give it a unit, as in 4GiB, or remove it"));
             settings.logBudgetBytes()
                     .ifPresent(bytes -> builder.engine(asked.engine().withLogBudgetBytes(bytes)));
             if (monitor != null) {

@@ -178,6 +178,22 @@ class ServerStartTest {
         }
     }
 
+    @Test
+    @Tag("slow")
+    void tinyLogBudgetIsAWarning() {
+        try (TestCluster alone = new TestCluster(root, "alone")) {
+            assertThat(alone.start(alone.settings("a").logBudgetBytes(1).build())
+                            .warnings())
+                    .anyMatch(line -> line.startsWith("log.budget.bytes is 1, less than 16MiB"));
+            for (long bytes : new long[] {0, 16 << 20}) {
+                alone.stop("a");
+                assertThat(alone.start(alone.settings("a").logBudgetBytes(bytes).build())
+                                .warnings())
+                        .noneMatch(line -> line.contains("log.budget.bytes"));
+            }
+        }
+    }
+
     static void awaitProblem(ClusterServer server, String text) {
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> assertThat(server.health().problems()).anyMatch(line -> line.contains(text)));
