@@ -26,11 +26,13 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -62,6 +64,9 @@ final class BackupWriter {
     private final Supplier<List<GroupStatus>> groups;
     /** Guarded by {@code this}, as is {@link #viewNs}. */
     private final Map<Long, GroupStatus> view = new TreeMap<>();
+
+    /** By group: why the last attempt has failed, until one succeeds. */
+    private final NavigableMap<Long, String> obstacles = new ConcurrentSkipListMap<>();
 
     private long viewNs;
 
@@ -199,7 +204,9 @@ final class BackupWriter {
             String problem = "no server that answers has a working replica";
             if (!servers.isEmpty()) {
                 try {
-                    return copyFrom(servers.get(round % servers.size()), groupId, progress);
+                    Backup.Group copied = copyFrom(servers.get(round % servers.size()), groupId, progress);
+                    obstacles.remove(groupId);
+                    return copied;
                 } catch (FlotillaException.BadDirectory | FlotillaException.SnapshotFailed e) {
                     throw e;
                 } catch (FlotillaException e) {
@@ -209,6 +216,7 @@ final class BackupWriter {
                     problem = String.valueOf(e.getMessage());
                 }
             } else if (isDestroyed(groupId)) {
+                obstacles.remove(groupId);
                 return null;
             }
             giveUp = giveUp == null ? soon() : giveUp;
@@ -216,6 +224,7 @@ final class BackupWriter {
                 throw new FlotillaException.Unavailable(
                         Outcome.NOT_APPLIED, "the backup failed at group " + groupId + ": " + problem, null);
             }
+            obstacles.put(groupId, problem);
             if (said.add(problem.replaceAll("[0-9]+", ""))) {
                 progress.say("waiting up to a minute for group " + groupId + ": " + problem);
             }
@@ -358,9 +367,16 @@ final class BackupWriter {
                 .handle((state, failure) -> state == GroupState.DESTROYED));
     }
 
+    /** More time is no remedy while attempts fail. */
     private void requireTimeLeft() {
         if (deadline.hasPassed()) {
-            throw new FlotillaException.DeadlineExceeded(Outcome.NOT_APPLIED, "the backup timed out; allow more time");
+            Map.Entry<Long, String> failed = obstacles.firstEntry();
+            throw new FlotillaException.DeadlineExceeded(
+                    Outcome.NOT_APPLIED,
+                    failed == null
+                            ? "the backup timed out; allow more time"
+                            : "the backup timed out after a failure of group " + failed.getKey() + ": "
+                                    + failed.getValue());
         }
     }
 

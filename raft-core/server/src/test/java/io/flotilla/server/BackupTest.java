@@ -5,6 +5,7 @@ import static io.flotilla.server.TestCluster.TIMEOUT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.flotilla.FlotillaException;
 import io.flotilla.GroupState;
@@ -13,6 +14,8 @@ import io.flotilla.StoppedHost;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.placement.ClusterView;
 import io.flotilla.placement.PlacementConfig;
+import io.flotilla.statemachine.DamagedStateException;
+import io.flotilla.statemachine.testkit.SmallDisk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -281,6 +284,45 @@ class BackupTest {
     }
 
     @Test
+    @Tag("slow")
+    void timeoutNamesTheFailureThatUsedUpTheTime() {
+        try (TestCluster alone = new TestCluster(root, "old")) {
+            alone.adjust = builder -> builder.groups(1);
+            alone.startReady("a").write(1);
+            alone.beforeCall = call -> {
+                throw new DamagedStateException("table 7 fails its checksum");
+            };
+            assertThatThrownBy(() -> backUpUntilTheSecondAttempt(alone))
+                    .hasMessageContainingAll("timed out", "table 7 fails its checksum")
+                    .hasMessageNotContaining("allow more time");
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void exportIsRefusedWhileTheStateDiskIsNearlyFull() throws Exception {
+        try (SmallDisk disk = SmallDisk.mount(root, 10);
+                TestCluster alone = new TestCluster(root, "old")) {
+            alone.adjust = builder -> builder.groups(1);
+            ClusterServer server =
+                    alone.start(alone.settings("a").stateDirectory(disk.path()).build());
+            server.ready(TIMEOUT).join();
+            disk.fill(400_000);
+            await().atMost(TIMEOUT).until(() -> server.host().info().state().freeBytes() < 500_000);
+            assertThatThrownBy(() -> backUpUntilTheSecondAttempt(alone))
+                    .hasMessageContainingAll("server a cannot export it", "an export needs 524288; free space");
+            assertThat(backup.resolve(Backup.MANIFEST)).doesNotExist();
+            assertThat(alone.write(1)).isOne();
+
+            // Half of the reserve is enough.
+            disk.free();
+            disk.fill(800_000);
+            assertThat(alone.admin().backup(backup, TIMEOUT, line -> {}).groups())
+                    .hasSize(1);
+        }
+    }
+
+    @Test
     void failedGroupIsOmittedOnlyIfNoServerCanHaveIt() {
         var failed = Map.of(7L, GroupState.FAILED);
         PlacementConfig config = PlacementConfig.ofRegistry(1, Map.of("a", new PlacementConfig.Host("", "", false)));
@@ -298,6 +340,16 @@ class BackupTest {
         byte[] bytes = Files.readAllBytes(file);
         bytes[bytes.length / 2] ^= 1;
         Files.write(file, bytes);
+    }
+
+    /** The timeout passes in the pause after the first failed attempt. */
+    private void backUpUntilTheSecondAttempt(TestCluster cluster) {
+        Duration timeout = Duration.ofSeconds(3);
+        cluster.admin().backup(backup, timeout, line -> {
+            if (line.startsWith("waiting up to a minute")) {
+                await().atMost(TIMEOUT).until(AdminCaller.Deadline.after(timeout)::hasPassed);
+            }
+        });
     }
 
     private Backup takeBackup() {
