@@ -3,6 +3,7 @@ package io.flotilla.shards;
 import static io.flotilla.shards.ShardStage.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.rocksdb.ReadView;
@@ -12,22 +13,26 @@ import io.flotilla.server.ClusterAdmin;
 import io.flotilla.server.ClusterStatus;
 import io.flotilla.server.ServerSettings;
 import io.flotilla.server.StoppedServer;
+import io.flotilla.spi.LockFile;
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.testkit.SmallDisk;
 import io.flotilla.transport.NettyTransport;
 import io.flotilla.transport.NettyTransportConfig;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,6 +44,7 @@ class ServerDisksTest {
 
     private final Path root;
     private final Path backup;
+    private @Nullable ShardService running;
 
     ServerDisksTest(@TempDir Path root) {
         this.root = root;
@@ -95,6 +101,83 @@ class ServerDisksTest {
     }
 
     @Test
+    void resizeWithoutSpaceToCompactWaitsAndCanBeUndone() throws Exception {
+        try (SmallDisk disk = SmallDisk.mount(root, 64)) {
+            run(settings("old", disk.path()), Lists::new, (shards, admin) -> {
+                fill(shards, 250);
+                leave(disk, 23 << 20);
+                await().atMost(TIMEOUT)
+                        .until(() ->
+                                admin.status(TIMEOUT).servers().get(0).report().stateFreeBytes() < 28 << 20);
+                shards.startResize(2, TIMEOUT).join();
+                awaitProblem(admin, "are for compacting the source");
+                assertThat(shards.resize(1, TIMEOUT).join().groups()).hasSize(1);
+                assertThat(disk.path().toFile().getUsableSpace()).isGreaterThan(20 << 20);
+                await().atMost(TIMEOUT).until(() -> admin.status(TIMEOUT).isHealthy());
+            });
+        }
+    }
+
+    @Test
+    void resizeThatNeedsTheSpaceOfItsOwnDeletesEnds() throws Exception {
+        try (SmallDisk disk = SmallDisk.mount(root, 64)) {
+            run(settings("old", disk.path()), Lists::new, (shards, admin) -> {
+                fill(shards, 230);
+                assertThat(shards.resize(2, TIMEOUT).join().groups()).hasSize(2);
+                await().atMost(TIMEOUT).until(() -> disk.path().toFile().getUsableSpace() > 34 << 20);
+            });
+        }
+    }
+
+    @Test
+    void compactionThatWaitsForSpaceIsAProblemUntilItRuns() throws Exception {
+        PartitionMachine values = new PartitionMachine() {
+            @Override
+            public Result update(PartitionCommand command, WriteView rows) {
+                if (command.payload().length == 1) {
+                    rows.delete(KEY);
+                } else {
+                    rows.put(KEY, command.payload());
+                }
+                return Result.NONE;
+            }
+
+            @Override
+            public byte[] lookup(byte[] query, ReadView rows) {
+                return query;
+            }
+        };
+        try (SmallDisk disk = SmallDisk.mount(root, 64)) {
+            run(settings("old", disk.path()), () -> values, (shards, admin) -> {
+                fill(shards, 250);
+                leave(disk, 9 << 20);
+                delete(shards, 0, 140);
+                awaitProblem(admin, "cannot give the space of deleted data back");
+                delete(shards, 140, 200);
+                await().atMost(TIMEOUT).until(() -> disk.path().toFile().getUsableSpace() > 25 << 20);
+                await().atMost(TIMEOUT).until(() -> admin.status(TIMEOUT).isHealthy());
+            });
+        }
+    }
+
+    @Test
+    void refusedBackupLeavesTheSuspensionOfTheRunningOne() throws IOException {
+        try (LockFile lock = LockFile.tryLock(Files.createDirectory(backup).resolve("incomplete"))) {
+            assertThat(lock).isNotNull();
+            run(settings("old", root), Lists::new, (shards, admin) -> {
+                ShardService service = Objects.requireNonNull(running);
+                long first = service.beginBackup(TIMEOUT).join();
+                shards.startResize(2, TIMEOUT).join();
+                assertThatThrownBy(() -> admin.backup(backup, TIMEOUT, line -> {}))
+                        .hasMessageContaining("another backup is writing");
+                assertThat(shards.status(TIMEOUT).join().problems()).anyMatch(line -> line.contains("backup"));
+                service.finishBackup(first, TIMEOUT).join();
+                assertThat(shards.status(TIMEOUT).join().problems()).noneMatch(line -> line.contains("backup"));
+            });
+        }
+    }
+
+    @Test
     void commandThatThrowsIsNamedToAdministratorsAndIsAppliedOnceByTheFix() throws IOException {
         CompletableFuture<Boolean> thrown = new CompletableFuture<>();
         PartitionMachine faulty = new PartitionMachine() {
@@ -132,6 +215,35 @@ class ServerDisksTest {
                         .isEqualTo(KEY));
     }
 
+    /** Writes 100 KB to each key. They do not compress. */
+    private static void fill(Shards shards, int keys) {
+        SplittableRandom random = new SplittableRandom(1);
+        for (int i = 0; i < keys; i++) {
+            byte[] value = new byte[100_000];
+            random.nextBytes(value);
+            shards.propose(Lists.bytes("key-" + i), value, TIMEOUT).join();
+        }
+    }
+
+    private static void leave(SmallDisk disk, long freeBytes) {
+        try {
+            disk.fill(freeBytes);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static void delete(Shards shards, int from, int to) {
+        for (int i = from; i < to; i++) {
+            shards.propose(Lists.bytes("key-" + i), new byte[1], TIMEOUT).join();
+        }
+    }
+
+    private static void awaitProblem(ClusterAdmin admin, String text) {
+        await().atMost(TIMEOUT)
+                .until(() -> admin.status(TIMEOUT), status -> status.toString().contains(text));
+    }
+
     private ServerSettings settings(String name, Path stateParent) throws IOException {
         try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return ServerSettings.builder(root.resolve(name))
@@ -143,10 +255,15 @@ class ServerDisksTest {
         }
     }
 
-    private static void run(
+    private ShardService newService(RocksDbStores stores, Supplier<PartitionMachine> machines) {
+        running = new ShardService(stores, machines, 1);
+        return running;
+    }
+
+    private void run(
             ServerSettings settings, Supplier<PartitionMachine> machines, BiConsumer<Shards, ClusterAdmin> test) {
         try (var stores = new RocksDbStores(settings.stateDirectory(), 16 << 20);
-                var server = ShardServer.builder(settings, new ShardService(stores, machines, 1))
+                var server = ShardServer.builder(settings, newService(stores, machines))
                         .start();
                 var client = ClusterClient.connect(
                         settings.deployment(),
