@@ -31,6 +31,7 @@ final class EventRelay {
     private static final long FIRST_BACKOFF_MS = 100;
     private static final long MAX_BACKOFF_MS = 10_000;
     private static final long STALLED_MS = 10_000;
+    private static final long LOG_EVERY_MS = 60_000;
     private static final long NEVER = Long.MAX_VALUE;
 
     /** What the relays of a host share. The suppliers throw while the host is not open. */
@@ -54,6 +55,7 @@ final class EventRelay {
     private byte[] position = {};
     private boolean leading;
     private long backoffMs;
+    private long nextLogMs = Long.MIN_VALUE;
     /** Since when the sink has had a batch without accepting it. */
     private long waitingSinceMs = NEVER;
 
@@ -150,7 +152,8 @@ final class EventRelay {
             String reason = cause instanceof SinkCalls.Failure
                     ? String.valueOf(cause.getMessage())
                     : ShardCalls.describe(cause);
-            if (leading && !reason.equals(failure)) {
+            if (leading && context.scheduler.nowMs() >= nextLogMs) {
+                nextLogMs = context.scheduler.nowMs() + LOG_EVERY_MS;
                 LOG.warn("the events of group {} will be delivered again: {}", group, reason, cause.getCause());
             }
             failure = reason;
