@@ -16,6 +16,7 @@ import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.EdECPublicKey;
 import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Instant;
@@ -45,6 +46,7 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
     private static final int MAX_FILE_BYTES = 4 << 20;
     private static final Pattern BEGIN = Pattern.compile("-BEGIN\\s[A-Z0-9 ]{0,20}CERTIFICATE");
     private static final Pattern END = Pattern.compile("-END\\s[A-Z0-9 ]{0,20}CERTIFICATE");
+    private static final Pattern ENCRYPTED = Pattern.compile("-BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: *4,ENCRYPTED");
 
     /** Exposes Netty's PEM parser. Never instantiated. */
     private abstract static class Pem extends SslContext {
@@ -69,8 +71,7 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
         try {
             X509Certificate[] chain = certificates("the certificate file " + files.certificate(), certificate);
             Instant end = checkedExpiry(files.certificate(), chain, now);
-            PrivateKey traditional = TraditionalKeys.read(key, chain[0].getPublicKey());
-            PrivateKey secret = traditional != null ? traditional : Pem.key(bytesOf(key));
+            PrivateKey secret = privateKey(files.key(), key, chain[0].getPublicKey());
             if (!keyMatches(secret, chain[0].getPublicKey())) {
                 throw new TransportException(
                         "tls.key " + files.key() + " is not the key of the certificate in " + files.certificate()
@@ -81,6 +82,28 @@ record CertificateFiles(X509Certificate[] authorities, X509Certificate[] chain, 
             return new CertificateFiles(certificates("tls.ca " + files.ca(), ca), chain, secret, end);
         } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
             throw unusable(files, e);
+        }
+    }
+
+    private static PrivateKey privateKey(Path file, String text, PublicKey certified)
+            throws GeneralSecurityException, IOException, TransportException {
+        try {
+            PrivateKey traditional = TraditionalKeys.read(text, certified);
+            return traditional != null ? traditional : Pem.key(bytesOf(text));
+        } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
+            if (ENCRYPTED.matcher(text).find()) {
+                throw new TransportException(
+                        "tls.key " + file + " is encrypted, and no passphrase can be given; decrypt it with openssl"
+                                + " pkey, into a file that only this user can read",
+                        e);
+            } else if (certified instanceof EdECPublicKey edwards) {
+                throw new TransportException(
+                        "tls.key " + file + " cannot be used, because its certificate is for "
+                                + edwards.getParams().getName()
+                                + ", whose keys need Bouncy Castle; issue a certificate with an ECDSA or RSA key",
+                        e);
+            }
+            throw e;
         }
     }
 

@@ -135,6 +135,13 @@ class TlsRenewalTest {
         assertThat(credentials.warnings()).singleElement().asString().contains("a.key is not the key");
         assertThat(lines()).singleElement().asString().contains("the previous ones stay in use");
 
+        Files.writeString(
+                files.key(),
+                "-----BEGIN EC PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-256-CBC,00\n\nAAAA\n"
+                        + "-----END EC PRIVATE KEY-----\n");
+        credentials.look();
+        assertThat(credentials.warnings()).singleElement().asString().contains("a.key is encrypted");
+
         Files.delete(files.key());
         credentials.look();
         assertThat(credentials.warnings()).singleElement().asString().contains("tls.key is not a readable file");
