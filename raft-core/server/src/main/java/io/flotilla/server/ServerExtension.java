@@ -30,6 +30,16 @@ public interface ServerExtension {
         return Map.of();
     }
 
+    /**
+     * Returns the least application version that the host must have for this layer. The server raises its own to that,
+     * and a new cluster requires it.
+     *
+     * @since 0.8
+     */
+    default int applicationVersion() {
+        return 0;
+    }
+
     /** Returns the check for clients' requests, given the server's. It must not block. */
     default ClientAccess access(ClientAccess server) {
         return server;
@@ -73,8 +83,8 @@ public interface ServerExtension {
 
     /**
      * Creates what this layer needs to serve. Called on each initial member of a new, empty cluster once it has joined,
-     * and again after an exception, which says what it waits for. That server is not ready until this has returned, or
-     * it has restarted. May block for {@code timeout}.
+     * and again after a restart, or after an exception, which says what it waits for. That server is not ready until
+     * this has returned. May block for {@code timeout}.
      *
      * @since 0.8
      */

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * try (var stores = new RocksDbStores(settings.stateDirectory(), 256 << 20);
- *         var server = ShardServer.builder(settings, new ShardService(stores, Carts::new, 4)).start()) {
+ *         var server = ShardServer.builder(settings, ShardService.builder(stores, Carts::new).build()).start()) {
  *     server.awaitShutdown();
  * }
  * }</pre>
@@ -57,6 +57,11 @@ public final class ShardServer implements ServerExtension {
     }
 
     @Override
+    public int applicationVersion() {
+        return service.applicationVersion();
+    }
+
+    @Override
     public ClientAccess access(ClientAccess server) {
         return service.access(server, keys);
     }
@@ -64,6 +69,7 @@ public final class ShardServer implements ServerExtension {
     @Override
     public void start(ClusterServer server) {
         service.setRequiredVersion(server::requiredVersion);
+        service.setClusterId(server::clusterId);
         service.attach(server.host());
         createMapWhenReady(server);
     }
@@ -105,25 +111,29 @@ public final class ShardServer implements ServerExtension {
 
     @Override
     public String beginBackup(Duration timeout) {
-        return await(service.beginBackup(timeout)).toString();
+        return await(service.backups().begin(timeout)).text();
     }
 
     @Override
     public void continueBackup(String begun, Duration timeout) {
-        await(service.continueBackup(timeout));
+        await(service.backups().renew(tokenOf(begun), timeout));
     }
 
     @Override
     public void finishBackup(String begun, Duration timeout) {
-        if (!begun.matches("[0-9]{1,18}")) {
-            throw new FlotillaException.InvalidRequest("the backup was not begun by the shards");
-        }
-        await(service.finishBackup(Long.parseLong(begun), timeout));
+        await(service.backups().finish(tokenOf(begun), timeout));
     }
 
     @Override
     public void abortBackup(String begun, Duration timeout) {
         finishBackup(begun, timeout);
+    }
+
+    private static Suspensions.Token tokenOf(String begun) {
+        if (!begun.matches("[0-9]{1,18}")) {
+            throw new FlotillaException.InvalidRequest("the backup was not begun by the shards");
+        }
+        return Suspensions.Token.parse(begun);
     }
 
     /** Until then, the cluster may not know the groups of a restore. */

@@ -57,9 +57,17 @@ record SourceDriver(
         }
         int version = host.info(group).membership().features().applicationVersion();
         CompletableFuture<?> spare = requireRoom(source.peer);
-        return answered.thenCompose(target -> requireVersion(source.peer, version)
-                .thenCompose(any -> spare)
-                .thenCompose(any -> give(source, target, version)));
+        return answered.thenCompose(target -> requireFeatures(source, target))
+                .thenCompose(target -> requireVersion(source.peer, version)
+                        .thenCompose(any -> spare)
+                        .thenCompose(any -> give(source, target, version)));
+    }
+
+    private CompletableFuture<ShardState> requireFeatures(ShardState source, ShardState target) {
+        return !source.hasFeatures() || target.hasFeatures()
+                ? completedFuture(target)
+                : Features.enable(host, calls, source.peer, source.featuresVersion)
+                        .thenApply(enabled -> requireTarget(source, enabled));
     }
 
     private CompletableFuture<?> requireVersion(long target, int version) {
@@ -68,7 +76,7 @@ record SourceDriver(
 
     /** A group without rows needs none, so a new cluster gets its first groups on any disk. */
     private CompletableFuture<?> requireRoom(long target) {
-        return room.forRows(host, target, stepBytes(), calls.timeout())
+        return room.forRows(host, group, target, stepBytes(), calls.timeout())
                 .thenCompose(shortage -> shortage.isEmpty()
                         ? completedFuture(true)
                         : calls.report(group).thenApply(report -> {
@@ -94,7 +102,8 @@ record SourceDriver(
 
     private CompletableFuture<ShardState> give(ShardState source, ShardState target, int version) {
         long startMs = scheduler.nowMs();
-        Step give = new Step.Give(source.move, source.given, stepBytes(), limits.partitionBytes(), version);
+        Step give = new Step.Give(
+                source.move, source.given, stepBytes(), limits.partitionBytes(), version, target.hasFeatures());
         return calls.step(group, give.encode())
                 .thenCompose(given -> given.isIn(source.move, Role.SOURCE) && given.dropped < given.given
                         ? copy(given, target).thenCompose(taken -> {

@@ -36,9 +36,10 @@ final class Database implements AutoCloseable {
     private final RocksDB db;
     private final WalSequence walSequence;
     private final RowCache rows;
-    private final Reclaimer reclaimer;
+    final Reclaimer reclaimer;
     private final Object reclaiming = new Object();
     private final List<String> warnings;
+    private final boolean compacts;
     private final long arenaBlockBytes;
     private final long fullMemtableBytes;
     /** The views of the hashes that have not begun. */
@@ -68,7 +69,8 @@ final class Database implements AutoCloseable {
             options.close();
             throw e;
         }
-        this.reclaimer = new Reclaimer(db, directory.toFile()::getUsableSpace);
+        this.reclaimer = new Reclaimer(db, options.maxBytesForLevelBase(), directory.toFile()::getUsableSpace);
+        this.compacts = !options.disableAutoCompactions();
         this.rows = new RowCache(db, directory, budget, reclaimer.garbage);
         // RocksDB applies the same minimum and the same default.
         this.fullMemtableBytes = Math.max(64 << 10, options.writeBufferSize());
@@ -251,7 +253,7 @@ final class Database implements AutoCloseable {
         }
         try {
             synchronized (reclaiming) {
-                if (!closing && !damaged && !options.disableAutoCompactions()) {
+                if (!closing && !damaged && compacts) {
                     reclaimer.run();
                 }
             }
@@ -260,6 +262,15 @@ final class Database implements AutoCloseable {
         } finally {
             inUse.readLock().unlock();
         }
+    }
+
+    /** See {@link RocksDbStores#compactionBytes}. Thread safe. */
+    long compactionBytes(Path root, long groupId) {
+        boolean own =
+                directory.toString().startsWith(root.resolve(groupId + "-").toString());
+        return compacts && (own || reclaimer.hasWork())
+                ? Reclaimer.spaceFor(diskBytes() + memtables().allBytes())
+                : 0;
     }
 
     /** Call directly after {@link #sync}, so that the row cache has nothing to write meanwhile. */

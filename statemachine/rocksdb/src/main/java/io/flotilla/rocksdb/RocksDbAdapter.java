@@ -65,6 +65,12 @@ class RocksDbAdapter implements DirectoryStateMachine {
     }
 
     @Override
+    public final List<String> problems() {
+        Database open = database;
+        return open == null ? List.of() : open.reclaimer.problems();
+    }
+
+    @Override
     public final void update(CommandBatch batch) throws Exception {
         BatchView view = database().newBatch();
         try {
@@ -181,6 +187,10 @@ class RocksDbAdapter implements DirectoryStateMachine {
 
     public final long lastTimeMs() {
         return timeMs;
+    }
+
+    public final boolean startsTimeAutomatically() {
+        return timed().startsTimeAutomatically();
     }
 
     public final long timerGraceMs() {
