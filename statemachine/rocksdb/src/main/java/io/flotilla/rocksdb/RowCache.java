@@ -46,7 +46,6 @@ final class RowCache implements AutoCloseable {
     // The lock guards the other fields.
     // These reach the garbage with the write-back, or a compaction could run before their deletes.
     private final List<Garbage.Span> deleted = new ArrayList<>();
-    private final List<Garbage.Span> requested = new ArrayList<>();
     private long spanBytes;
     /** This database's share of the budget. */
     private long heldBytes;
@@ -112,29 +111,26 @@ final class RowCache implements AutoCloseable {
     }
 
     /**
-     * Publishes the next state, and writes it back first if the budget has no room for it.
+     * Publishes the next state, and writes it back first if it asks for a compaction or exceeds the budget.
      *
      * @param changed the rows of the state on which the batch began, with its writes
      */
     synchronized void commit(
             ChangedRows changed, LastApplied progress, List<Garbage.Span> deletes, List<Garbage.Span> requests) {
         requireSound();
-        keep(deletes, deleted);
-        keep(requests, requested);
+        for (Garbage.Span span : deletes) {
+            deleted.add(span);
+            spanBytes += (long) SPAN_OVERHEAD_BYTES + span.low().length + span.high().length;
+        }
         long bytes = changed.heapBytes() + spanBytes;
-        if (budget.tryResize(heldBytes, bytes)) {
+        // Work that waits for disk space must see a requested compaction at once.
+        if (requests.isEmpty() && budget.tryResize(heldBytes, bytes)) {
             heldBytes = bytes;
             state = new State(state.stored, changed, state.version + 1);
             unwritten = progress;
         } else {
             write(changed, progress, state.version + 1);
-        }
-    }
-
-    private void keep(List<Garbage.Span> spans, List<Garbage.Span> kept) {
-        for (Garbage.Span span : spans) {
-            kept.add(span);
-            spanBytes += (long) SPAN_OVERHEAD_BYTES + span.low().length + span.high().length;
+            requests.forEach(garbage::request);
         }
     }
 
@@ -176,7 +172,6 @@ final class RowCache implements AutoCloseable {
         writtenSinceCheck = true;
         old.release();
         deleted.forEach(garbage::add);
-        requested.forEach(garbage::request);
         forgetUnwritten();
         afterWrite.accept(changed.heapBytes());
     }
@@ -184,7 +179,6 @@ final class RowCache implements AutoCloseable {
     private void forgetUnwritten() {
         unwritten = null;
         deleted.clear();
-        requested.clear();
         spanBytes = 0;
         budget.release(heldBytes);
         heldBytes = 0;

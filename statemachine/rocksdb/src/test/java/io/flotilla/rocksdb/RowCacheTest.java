@@ -258,6 +258,14 @@ class RowCacheTest extends Replicas {
     }
 
     @Test
+    void requestedCompactionIsKnownAtOnce() throws Exception {
+        RocksDbStores stores = stores(options -> {});
+        open(stores, "a").update(store -> store.reclaim(key(0), null));
+
+        assertThat(stores.compactionBytes(7)).isPositive();
+    }
+
+    @Test
     void negativeSizeIsRefused() {
         assertThatThrownBy(() -> storesWith(-1)).hasMessageContaining("rowCacheBytes must be at least 0");
     }
