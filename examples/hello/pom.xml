@@ -8,7 +8,7 @@
   <name>Flotilla example: hello</name>
 
   <dependencies>
-    <!-- The simulator, for the last step of embedding.md. -->
+    <!-- The simulator, for the last step of the tutorial on embedding. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-raft-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <!-- Free ports and child JVMs for tests. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-example-infrastructure</artifactId><version>${project.version}</version><scope>test</scope></dependency>

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The POM of a project outside this repository; see raft-core/docs/embed/embedding.md. -->
+<!-- The POM of a project outside this repository; see raft-core/docs/embed/tutorial.md. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>com.example</groupId>

@@ -47,7 +47,7 @@ class ModulePathTest {
 
     @Test
     void aHostOpensWithEveryJarOnTheModulePath(@TempDir Path directory) throws Exception {
-        assertThat(Path.of("../docs/start/getting-started.md")).content().contains(FLAGS);
+        assertThat(Path.of("../docs/start/install.md")).content().contains(FLAGS);
         Path lib = Files.createDirectory(directory.resolve("lib"));
         addFlotilla(lib);
         String requires = ModuleFinder.of(lib).findAll().stream()

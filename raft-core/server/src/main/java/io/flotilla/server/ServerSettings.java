@@ -90,7 +90,7 @@ public final class ServerSettings {
     /**
      * Returns a builder. With no other setting, the server runs alone on {@code 127.0.0.1:7001}, and accepts no joins.
      *
-     * @param directory {@code directory}: where the server keeps its log and snapshots
+     * <p>{@code directory}: where the server keeps its log and snapshots. It is the only required setting.
      */
     public static Builder builder(Path directory) {
         return new Builder(directory);
@@ -303,7 +303,7 @@ public final class ServerSettings {
             return this;
         }
 
-        /** {@code state.directory}: the default is {@code state} in the directory. */
+        /** {@code state.directory}: the files of the state machines. The default is {@code state} in the directory. */
         public Builder stateDirectory(Path path) {
             stateDirectory = Objects.requireNonNull(path, "path");
             return this;
@@ -325,7 +325,7 @@ public final class ServerSettings {
         }
 
         /**
-         * {@code initial.members}, as {@code id=host:port,...}: the servers that bootstrap the cluster. All must be up
+         * {@code initial.members}: the servers that bootstrap the cluster, as {@code id=host:port,...}. All must be up
          * for the first start. Any other server joins through them. Leave this unchanged afterwards.
          */
         public Builder initialMembers(Map<String, String> addressById) {
@@ -334,7 +334,7 @@ public final class ServerSettings {
         }
 
         /**
-         * {@code seeds}, as {@code id=host:port,...}: further servers to join through, once the first ones are gone.
+         * {@code seeds}: further servers to join through once the first ones are gone, in the same form.
          */
         public Builder seeds(Map<String, String> addressById) {
             seeds = Map.copyOf(addressById);
@@ -351,7 +351,8 @@ public final class ServerSettings {
         }
 
         /**
-         * {@code bootstrap}: {@code auto}, the default, or {@code manual}.
+         * {@code bootstrap}: {@code auto}, the default, or {@code manual}, with which empty directories form a cluster
+         * only on {@code flotilla init}. A sole initial member always needs that command.
          *
          * @since 0.8
          */
@@ -394,7 +395,8 @@ public final class ServerSettings {
         }
 
         /**
-         * {@code log.budget.bytes}: as {@link io.flotilla.config.EngineConfig#logBudgetBytes}, which it overrides.
+         * {@code log.budget.bytes}: how much applied log the server keeps. The default is 1 GiB plus the size of its
+         * states. It overrides {@link io.flotilla.config.EngineConfig#logBudgetBytes}.
          *
          * @since 0.8
          */
@@ -410,8 +412,10 @@ public final class ServerSettings {
         }
 
         /**
-         * {@code tls.ca}, {@code tls.certificate} and {@code tls.key} for mutual TLS, or {@code insecure = true} for
-         * plaintext on any address. The default is plaintext on loopback only.
+         * {@code tls.ca}, {@code tls.certificate} and {@code tls.key}: the PEM files for mutual TLS. Without them, only
+         * loopback addresses are allowed.
+         *
+         * <p>{@code insecure}: {@code true} allows plaintext on any address.
          */
         public Builder transport(NettyTransportConfig config) {
             transport = Objects.requireNonNull(config, "config");
@@ -419,8 +423,9 @@ public final class ServerSettings {
         }
 
         /**
-         * {@code clients.readers}, {@code clients.writers} and {@code clients.admins}: lists of client names. Without
-         * any, every client is an administrator on plaintext loopback, and is refused otherwise.
+         * {@code clients.readers}, {@code clients.writers} and {@code clients.admins}: lists of client names, in which
+         * {@code *} stands for all. Without any, every client is an administrator on plaintext loopback, and is refused
+         * otherwise.
          */
         public Builder roles(ClientAccess.Roles clients) {
             roles = Objects.requireNonNull(clients, "clients");

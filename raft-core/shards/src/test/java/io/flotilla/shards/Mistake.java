@@ -78,7 +78,10 @@ enum Mistake {
         ShardState before = ShardState.decode(store.get(RowKeys.state()));
         int kind = command.copyBytes()[0];
         List<ReadView.Entry> kept = this == DROP_LEAVES_A_ROW && kind == Step.Drop.KIND
-                ? store.scan(RowKeys.start(before.purged), RowKeys.start(before.given), 1)
+                ? store.scan(RowKeys.start(before.purged), RowKeys.start(before.given), Integer.MAX_VALUE).stream()
+                        .filter(row -> !HiddenKeys.isHidden(row.key()))
+                        .limit(1)
+                        .toList()
                 : List.of();
         Result right = update.call();
         kept.forEach(row -> store.put(row.key(), row.value()));

@@ -38,9 +38,8 @@ class ManualTest extends DirectoryStateMachineContract {
                 sources.append(withoutSpace(Files.readString(file)));
             }
         }
-        String page = Files.readString(Path.of("../../raft-core/docs/embed/directories.md"))
-                + Files.readString(Path.of("../../raft-core/docs/build/rocksdb.md"))
-                + Files.readString(Path.of("../../raft-core/docs/build/server.md"))
+        String page = Files.readString(Path.of("../../raft-core/docs/embed/own-storage.md"))
+                + Files.readString(Path.of("../../raft-core/docs/build/plain-groups.md"))
                 + Files.readString(Path.of("../../raft-core/docs/build/shards.md"));
 
         assertThat(Pattern.compile("(?s)```java\n(.*?)```").matcher(page).results())

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The page on embedding shows the compiled code, and what its programs print. */
 @Tag("slow")
 class EmbeddingPageTest {
-    private static final Path PAGE = Path.of("../../raft-core/docs/embed/embedding.md");
+    private static final Path PAGE = Path.of("../../raft-core/docs/embed/tutorial.md");
     private static final Pattern SNIPPET = Pattern.compile("(?s)```java\n(.*?)```");
 
     @Test

@@ -131,7 +131,7 @@ class RollingUpgradeTest {
         Path sources = Path.of("src/test/java/io/flotilla/example/ledger/upgrade");
         String code = withoutIndentation(Files.readString(sources.resolve("Orders.java"))
                 + Files.readString(sources.resolve("OrderServer.java")));
-        String page = Files.readString(Path.of("../../raft-core/docs/build/application-versions.md"));
+        String page = Files.readString(Path.of("../../raft-core/docs/embed/application-versions.md"));
 
         assertThat(SNIPPET.matcher(page).results().map(match -> withoutIndentation(match.group(1))))
                 .isNotEmpty()
