@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enables the {@link Features} in the groups of an existing service, once a group requires their version and all
- * servers name it. One instance serves all groups of a host. Thread safe.
+ * Enables the {@link Features} once all servers name the same: in the first group of a new service, and in each group
+ * of an existing one that requires their version. One instance serves all groups of a host. Thread safe.
  */
 final class Adoption {
     /** Answers a format byte and the version that the server names. Release 0.7 lacks it. */
@@ -45,10 +45,15 @@ final class Adoption {
         }
         return calls.state(group)
                 .thenCompose(state -> state.hasFeatures()
-                        ? completedFuture(state)
-                        : requireAllServers(host)
-                                .thenCompose(any -> Features.enable(host, calls, group, features.version())))
-                .thenApply(any -> LeaderTask.IDLE);
+                        ? completedFuture(LeaderTask.IDLE)
+                        : enable(host, calls, group).thenApply(any -> LeaderTask.IDLE));
+    }
+
+    /** Does nothing for a service without features. */
+    CompletableFuture<?> enable(NodeHost host, ShardCalls calls, long group) {
+        return features.equals(Features.OFF)
+                ? completedFuture(group)
+                : requireAllServers(host).thenCompose(any -> Features.enable(host, calls, group, features.version()));
     }
 
     private synchronized CompletableFuture<?> requireAllServers(NodeHost host) {
@@ -74,8 +79,8 @@ final class Adoption {
                 if (named != features.version()) {
                     throw waitingFor(
                             id,
-                            "adopts them at version " + named + ", not " + features.version()
-                                    + "; give all builds the same");
+                            "has " + describe(named) + ", and this one " + describe(features.version())
+                                    + "; give all servers the same build");
                 }
             } else if (ShardCalls.cause(failure) instanceof FlotillaException.Unsupported) {
                 throw waitingFor(id, "runs release 0.7; upgrade it");
@@ -84,6 +89,12 @@ final class Adoption {
             }
             return true;
         });
+    }
+
+    private static String describe(long version) {
+        return version < 0
+                ? "new ShardService"
+                : version == 0 ? "ShardService.builder" : "adoptFeaturesAt(" + version + ")";
     }
 
     private static FlotillaException waitingFor(String server, String reason) {

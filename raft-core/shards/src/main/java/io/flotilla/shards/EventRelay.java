@@ -54,6 +54,12 @@ final class EventRelay {
     private final List<byte[]> undeleted = new ArrayList<>();
     private byte[] position = {};
     private boolean leading;
+    /**
+     * The most events of a batch. It halves after a failure, so a slow sink advances, and so do the events before a bad
+     * one.
+     */
+    private int limit = EventTable.MAX_PAGE_EVENTS;
+
     private long backoffMs;
     private long nextLogMs = Long.MIN_VALUE;
     /** Since when the sink has had a batch without accepting it. */
@@ -107,7 +113,7 @@ final class EventRelay {
             if (undeleted.size() >= MAX_UNDELETED) {
                 return completedFuture(GATHER_MS);
             }
-            query = EventTable.query(position);
+            query = EventTable.query(position, limit);
         }
         return context.sink.inTurn(() -> context.host
                 .get()
@@ -128,9 +134,18 @@ final class EventRelay {
             }
             waitingSinceMs = Math.min(waitingSinceMs, context.scheduler.nowMs());
         }
+        long startMs = context.scheduler.nowMs();
         return completedFuture(page.events())
                 .thenCompose(events -> context.sink.deliver(events, context.shards.get(), blockedCalls))
-                .handle((done, cause) -> cause == null ? onAccepted(page) : onFailure(ShardCalls.cause(cause)));
+                .handle((done, cause) -> {
+                    adjustLimit(page.events().size(), cause == null, context.scheduler.nowMs() - startMs);
+                    return cause == null ? onAccepted(page) : onFailure(ShardCalls.cause(cause));
+                });
+    }
+
+    private synchronized void adjustLimit(int events, boolean accepted, long tookMs) {
+        int larger = context.sink.hasTimeToSpare(tookMs) ? 2 * events : events + 1 + events / 16;
+        limit = accepted ? Math.min(EventTable.MAX_PAGE_EVENTS, Math.max(limit, larger)) : Math.max(1, events / 2);
     }
 
     private long onAccepted(EventTable.Page page) {

@@ -10,7 +10,7 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>It runs on threads of its own, may block, and delays no command. Calls for different groups overlap, so it must be
  * thread safe. A group has one batch in flight. If a call fails or exceeds {@link ShardService.Builder#sinkTimeout},
- * its events are delivered again after a pause, and the group's later events wait.
+ * its events are delivered again after a pause, in smaller batches, and the group's later events wait.
  *
  * @since 0.8
  */

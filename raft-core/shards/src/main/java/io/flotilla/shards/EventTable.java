@@ -10,7 +10,8 @@ import java.util.Objects;
 
 /** The query that reads a group's undelivered events, and the command that deletes delivered ones. */
 final class EventTable {
-    private static final int PAGE_EVENTS = 1_000;
+    static final int MAX_PAGE_EVENTS = 1_000;
+
     private static final int PAGE_BYTES = 256 << 10;
     private static final int RECEIPT_BYTES = HiddenKeys.ARRIVAL_BYTES + HiddenKeys.EVENT_ID_BYTES;
 
@@ -27,12 +28,12 @@ final class EventTable {
     private EventTable() {}
 
     /** @param from empty for the first event, or else {@link Page#next} */
-    static byte[] query(byte[] from) {
-        return new Wire.Writer(Envelope.EVENTS).bytes(from).toBytes();
+    static byte[] query(byte[] from, int limit) {
+        return new Wire.Writer(Envelope.EVENTS).bytes(from).number(limit).toBytes();
     }
 
     /** Answers {@link #query}. */
-    static byte[] read(ReadView store, ShardState state, byte[] from) {
+    static byte[] read(ReadView store, ShardState state, byte[] from, int limit) {
         Wire.Writer rows = new Wire.Writer(Envelope.EVENTS);
         byte[][] next = {from};
         int[] entries = {0};
@@ -41,9 +42,9 @@ final class EventTable {
                 rows.flag(true).bytes(row).bytes(Objects.requireNonNull(store.get(row)));
             }
             next[0] = Arrays.copyOf(HiddenKeys.name(row), HiddenKeys.ARRIVAL_BYTES + 1);
-            return !isFull(++entries[0], rows);
+            return !isFull(++entries[0], limit, rows);
         });
-        boolean full = isFull(entries[0], rows);
+        boolean full = isFull(entries[0], limit, rows);
         return rows.flag(false).bytes(next[0]).flag(full).toBytes();
     }
 
@@ -88,8 +89,8 @@ final class EventTable {
         }
     }
 
-    private static boolean isFull(int entries, Wire.Writer rows) {
-        return entries >= PAGE_EVENTS || rows.size() >= PAGE_BYTES;
+    private static boolean isFull(int entries, int limit, Wire.Writer rows) {
+        return entries >= limit || rows.size() >= PAGE_BYTES;
     }
 
     private static byte[] receiptOf(byte[] row, byte[] value) {

@@ -8,28 +8,34 @@ import java.util.concurrent.CompletableFuture;
 /**
  * When a service turns on timers, events, index terms and request ids.
  *
- * <p><b>Safety.</b> Release 0.7 ignores {@link Step.Enable}, and would then diverge silently. So that step holds only
- * under an application version that no build on 0.7 has: such a build stops applying before it. A new service has no
- * such build, and an older one must name the version. The first group is enabled before it gets keys, and a move
- * enables its target, so hidden rows reach only groups that know them.
+ * <p><b>Safety.</b> Release 0.7 ignores {@link Step.Enable}, and would then diverge silently. So that step needs all
+ * servers to run a later release, and holds only under an application version that no build on 0.7 has: such a build
+ * stops applying before it. A new service has no such build, so it leaves all versions to the application. The first
+ * group is enabled before it gets keys, and a move enables its target, so hidden rows reach only groups that know them.
  *
- * @param version the application version that an enabled group requires; 0 if the service enables none by itself
- * @param adopted whether the application has named it, so that groups which already have keys may be enabled
+ * @param version the application version that an enabled group requires; 0 for a new service, and {@link #NONE} if the
+ *     service enables nothing by itself
  */
-record Features(int version, boolean adopted) {
-    static final Features OFF = new Features(0, false);
-    static final Features NEW_SERVICE = new Features(1, false);
+record Features(int version) {
+    static final int NONE = -1;
+    static final Features OFF = new Features(NONE);
+    static final Features NEW_SERVICE = new Features(0);
+
+    /** Whether groups that already have keys may be enabled. */
+    boolean adopted() {
+        return version > 0;
+    }
 
     /** Whether a group that requires this application version will enable itself. */
     boolean isDueAt(int requiredVersion) {
-        return adopted && requiredVersion >= version;
+        return adopted() && requiredVersion >= version;
     }
 
     /** Makes a group require {@code version}, and enables it. */
     static CompletableFuture<ShardState> enable(NodeHost host, ShardCalls calls, long group, int version) {
-        return host.groups()
-                .requireVersion(group, version, calls.timeout())
-                .thenCompose(any -> calls.step(group, new Step.Enable(version).encode()))
+        CompletableFuture<?> required =
+                version == 0 ? completedFuture(group) : host.groups().requireVersion(group, version, calls.timeout());
+        return required.thenCompose(any -> calls.step(group, new Step.Enable(version).encode()))
                 .thenCompose(state -> {
                     if (!state.hasFeatures()) {
                         throw ShardCalls.waiting("group " + group + " does not require version " + version + " yet");

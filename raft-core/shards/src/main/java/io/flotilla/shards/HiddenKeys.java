@@ -131,10 +131,6 @@ final class HiddenKeys {
         return deadlineEntry(deadlineMs, new byte[0]);
     }
 
-    static byte[] deadlinesEnd() {
-        return new byte[] {TABLE, DEADLINES + 1};
-    }
-
     static long deadlineOfEntry(byte[] entry) {
         return ByteBuffer.wrap(entry).getLong(TABLE_BYTES);
     }

@@ -3,7 +3,6 @@ package io.flotilla.shards;
 import io.flotilla.rocksdb.ReadView;
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.statemachine.Command;
-import io.flotilla.statemachine.TimedStateMachine;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 final class HiddenRows {
     /** Request ids expire together, so that they need few timer entries. */
     private static final long EXPIRY_STEP_MS = 1_000;
+
+    private static final long FIRST_WINDOW_MS = 2 * EXPIRY_STEP_MS;
+    private static final int WINDOW_GROWTH = 8;
 
     private final WriteView store;
     private final Command entry;
@@ -54,7 +56,11 @@ final class HiddenRows {
     void add(byte[] row, byte[] value) {
         store.put(row, value);
         store.put(HiddenKeys.entry(row, value), HiddenKeys.entryValue(row));
-        totals().count(row, value, 1);
+        HiddenTotals totals = totals();
+        totals.count(row, value, 1);
+        if (HiddenKeys.hasDeadline(row)) {
+            totals.nextDeadlineMs = Math.min(totals.nextDeadlineMs, entry.timeMs() + HiddenTotals.MAX_WINDOW_MS);
+        }
     }
 
     /** Removes a row of an owned hash, and returns whether it existed. */
@@ -120,12 +126,23 @@ final class HiddenRows {
         return deleted[0];
     }
 
-    /** Finds the next deadline, once all entries below {@code from} are deleted. */
-    void findNextDeadline(byte[] from) {
-        List<ReadView.Entry> next = store.scan(from, HiddenKeys.deadlinesEnd(), 1);
-        totals().nextDeadlineMs = next.isEmpty()
-                ? TimedStateMachine.NO_DEADLINE
-                : HiddenKeys.deadlineOfEntry(next.get(0).key());
+    /**
+     * Looks for the next deadline within a window, and takes the window's end if there is none. A scan must pass the
+     * entries of replaced timers, so the window is short while timers fire, and then grows.
+     *
+     * @param fromMs no entry has an earlier deadline
+     */
+    void findNextDeadline(long fromMs, boolean fired) {
+        HiddenTotals totals = totals();
+        if (totals.timers + totals.requestIds == 0) {
+            return;
+        }
+        totals.windowMs =
+                fired ? FIRST_WINDOW_MS : Math.min(HiddenTotals.MAX_WINDOW_MS, WINDOW_GROWTH * totals.windowMs);
+        long endMs = Math.max(fromMs, entry.timeMs() + totals.windowMs);
+        List<ReadView.Entry> next = store.scan(HiddenKeys.deadlineStart(fromMs), HiddenKeys.deadlineStart(endMs), 1);
+        totals.nextDeadlineMs =
+                next.isEmpty() ? endMs : HiddenKeys.deadlineOfEntry(next.get(0).key());
     }
 
     void setSavepoint() {

@@ -6,13 +6,18 @@ import org.jspecify.annotations.Nullable;
 
 /** What a group's lookup tables hold. It is stored with them, so that no reader has to scan them. */
 final class HiddenTotals {
+    /**
+     * The most by which the next deadline lies ahead. An idle leader records the time after a quarter of that, which
+     * bounds what crashes of all replicas in turn can take from a timer.
+     */
+    static final long MAX_WINDOW_MS = 20 * 60_000;
+
     private static final int FORMAT = 1;
 
-    /**
-     * No entry has an earlier deadline. After a cancellation it can be too early, until a timer entry corrects it.
-     * Scans start here, and so pass no deleted entry twice.
-     */
+    /** No entry has an earlier deadline. A timer entry at this time may find nothing due. */
     long nextDeadlineMs = TimedStateMachine.NO_DEADLINE;
+    /** How far ahead the last timer entry has looked for the next deadline. */
+    long windowMs = MAX_WINDOW_MS;
 
     long timers;
     long requestIds;
@@ -32,6 +37,7 @@ final class HiddenTotals {
             Wire.Reader in = new Wire.Reader(stored);
             in.unsignedByte();
             totals.nextDeadlineMs = in.number();
+            totals.windowMs = in.number();
             totals.timers = in.number();
             totals.requestIds = in.number();
             totals.events = in.number();
@@ -44,6 +50,7 @@ final class HiddenTotals {
     byte[] encode() {
         return new Wire.Writer(FORMAT)
                 .number(nextDeadlineMs)
+                .number(windowMs)
                 .number(timers)
                 .number(requestIds)
                 .number(events)

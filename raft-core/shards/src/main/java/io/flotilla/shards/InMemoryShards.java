@@ -141,7 +141,7 @@ public final class InMemoryShards {
     }
 
     private synchronized EventTable.Page nextEvents() {
-        return EventTable.decode(EventTable.read(store, store.state(), new byte[0]));
+        return EventTable.decode(EventTable.read(store, store.state(), new byte[0], EventTable.MAX_PAGE_EVENTS));
     }
 
     private synchronized CompletableFuture<Result> send(long hash, byte[] request, boolean command, long timeoutMs) {

@@ -37,7 +37,7 @@ final class MapDriver {
     private final ShardScheduler scheduler;
     private final int firstGroups;
     private final IntSupplier requiredVersion;
-    private final Features features;
+    private final Adoption adoption;
     /** When the wait of each group began, on this host's clock, once the group has confirmed its retirement. */
     private final Map<Long, Long> retiredMs = new ConcurrentSkipListMap<>();
 
@@ -51,7 +51,7 @@ final class MapDriver {
             ShardScheduler scheduler,
             int firstGroups,
             IntSupplier requiredVersion,
-            Features features) {
+            Adoption adoption) {
         this.host = host;
         this.calls = new ShardCalls(host, limits.step());
         this.registry = new Registry(host, calls);
@@ -60,7 +60,7 @@ final class MapDriver {
         this.scheduler = scheduler;
         this.firstGroups = firstGroups;
         this.requiredVersion = requiredVersion;
-        this.features = features;
+        this.adoption = adoption;
     }
 
     /** Returns the pause until the next round. */
@@ -77,7 +77,7 @@ final class MapDriver {
                 return calls.change(map, this::initialize).thenApply(any -> 0L);
             } else if (map.needsReconciliation()) {
                 retiredMs.clear();
-                return new Reconciliation(host, calls, requiredVersion.getAsInt(), features)
+                return new Reconciliation(host, calls, requiredVersion.getAsInt(), adoption)
                         .run(map)
                         .thenApply(any -> 0L);
             } else if (map.move != null) {

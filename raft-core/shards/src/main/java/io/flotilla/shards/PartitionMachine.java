@@ -62,8 +62,8 @@ public interface PartitionMachine {
     }
 
     /**
-     * Checks a client's command before it reaches a log. A service from {@link ShardService#builder} calls it on an
-     * instance of its own. It must not block.
+     * Checks a command of a client or of the sink before it reaches a log. A service from {@link ShardService#builder}
+     * calls it on an instance of its own, on several threads at once. It must not block.
      *
      * @param command read-only, and valid during the call
      * @param version the application version that the command says it needs; 0 for none

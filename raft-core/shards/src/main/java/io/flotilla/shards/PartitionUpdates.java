@@ -39,8 +39,9 @@ record PartitionUpdates(PartitionMachine application) {
         byte[] row = HiddenKeys.row(hash, header.key(), HiddenKeys.REQUEST, header.requestId());
         byte[] digest = Arrays.copyOf(RowKeys.sha256(payload), HiddenKeys.DIGEST_BYTES);
         byte[] stored = scope.store().get(row);
+        long expiryMs = scope.hidden().expiryAfter(header.retentionSeconds() * 1_000L);
         if (stored != null) {
-            return repeat(stored, digest);
+            return repeat(scope, row, stored, digest, expiryMs);
         }
         Result result = run(scope, hash, header.key(), payload);
         if (result != null && Envelope.isAnswer(result.data())) {
@@ -49,7 +50,7 @@ record PartitionUpdates(PartitionMachine application) {
                     .add(
                             row,
                             ByteBuffer.allocate(ANSWER_OFFSET + answer.length)
-                                    .putLong(scope.hidden().expiryAfter(header.retentionSeconds() * 1_000L))
+                                    .putLong(expiryMs)
                                     .put(digest)
                                     .putLong(result.value())
                                     .put(answer)
@@ -61,12 +62,11 @@ record PartitionUpdates(PartitionMachine application) {
     /** Fires the first timers that are due, and deletes expired request ids. */
     void onTimer(Scope scope) {
         long nextMs = HiddenTotals.read(scope.store()).nextDeadlineMs;
-        if (nextMs > scope.entry().timeMs()) {
-            return; // the entry only records the time
-        }
-        byte[] handled = HiddenKeys.deadlineStart(nextMs);
-        byte[] end = HiddenKeys.deadlineStart(scope.entry().timeMs() + 1);
-        List<ReadView.Entry> due = scope.store().scan(handled, end, TIMERS_PER_ENTRY);
+        long nowMs = scope.entry().timeMs();
+        List<ReadView.Entry> due = nextMs > nowMs
+                ? List.of()
+                : scope.store()
+                        .scan(HiddenKeys.deadlineStart(nextMs), HiddenKeys.deadlineStart(nowMs + 1), TIMERS_PER_ENTRY);
         for (ReadView.Entry entry : due) {
             byte[] row = HiddenKeys.rowOfDeadlineEntry(entry.key());
             byte[] value = scope.store().get(row);
@@ -77,15 +77,23 @@ record PartitionUpdates(PartitionMachine application) {
                     fire(scope, row);
                 }
             }
-            handled = entry.key();
         }
-        scope.hidden().findNextDeadline(due.size() < TIMERS_PER_ENTRY ? end : handled);
+        long fromMs = due.size() < TIMERS_PER_ENTRY
+                ? Math.max(nextMs, nowMs + 1)
+                : HiddenKeys.deadlineOfEntry(due.get(due.size() - 1).key());
+        scope.hidden().findNextDeadline(fromMs, !due.isEmpty());
     }
 
-    private static Result repeat(byte[] stored, byte[] digest) {
+    /** Renews the id, so that it cannot expire while a caller keeps repeating it. */
+    private static Result repeat(Scope scope, byte[] row, byte[] stored, byte[] digest, long expiryMs) {
         if (!Arrays.equals(stored, Long.BYTES, VALUE_OFFSET, digest, 0, digest.length)) {
             return Result.of(Envelope.error(
                     "this key has applied another command under the same request id; give each command its own id"));
+        }
+        if (expiryMs > HiddenKeys.deadline(stored)) {
+            scope.hidden().remove(row, stored);
+            HiddenKeys.setDeadline(stored, expiryMs);
+            scope.hidden().add(row, stored);
         }
         return new Result(
                 ByteBuffer.wrap(stored).getLong(VALUE_OFFSET),

@@ -32,7 +32,7 @@ final class PayloadChecks {
             } else {
                 application.checkQuery(payload);
             }
-        } catch (Exception e) {
+        } catch (Exception | OutOfMemoryError | StackOverflowError e) { // a false length or depth causes these errors
             String reason = e.toString();
             throw new FlotillaException.InvalidRequest("the server cannot accept the " + (command ? "command" : "query")
                     + ": " + reason.substring(0, Math.min(reason.length(), MAX_REASON_CHARS))

@@ -46,7 +46,7 @@ import java.util.stream.Stream;
  * keys in transit to it have an older copy in their source, which would win without a report. So that waits until an
  * operator asks for the reconciliation. A repair can make more groups go missing, so it ends that request.
  */
-record Reconciliation(NodeHost host, ShardCalls calls, int requiredVersion, Features features) {
+record Reconciliation(NodeHost host, ShardCalls calls, int requiredVersion, Adoption adoption) {
     /** Far more groups than a map creates while one of its replicas is behind. The ids last for 10,000 repairs. */
     private static final long SKIPPED_IDS_PER_REPAIR = 100_000;
 
@@ -180,7 +180,7 @@ record Reconciliation(NodeHost host, ShardCalls calls, int requiredVersion, Feat
                     return each(routes.sizeOf(ShardMap.LOST) == 0 ? gone : List.of(), this::destroy)
                             .thenCompose(any -> each(
                                     added.sizeOf(Ranges.IN) > 0 ? active.subList(0, 1) : List.of(),
-                                    id -> prepare(id, featuresVersion(states, winners))))
+                                    id -> prepare(id, states, winners)))
                             .thenCompose(any -> each(groups, id -> resolve(id, resolution.apply(id))))
                             .thenCompose(any -> calls.map())
                             .thenCompose(now -> now.number != map.number
@@ -195,23 +195,20 @@ record Reconciliation(NodeHost host, ShardCalls calls, int requiredVersion, Feat
     }
 
     /** Keys that start empty have no source from which a move would pass on the version and the features. */
-    private CompletableFuture<Long> prepare(long group, int featuresVersion) {
+    private CompletableFuture<Long> prepare(long group, Map<Long, ShardState> states, Ranges winners) {
         CompletableFuture<?> required = requiredVersion == 0
                 ? completedFuture(group)
                 : host.groups().requireVersion(group, requiredVersion, calls.timeout());
-        return required.thenCompose(any -> featuresVersion == 0
-                ? completedFuture(group)
-                : Features.enable(host, calls, group, featuresVersion).thenApply(state -> group));
-    }
-
-    /** That of the groups; for a new service, its own. 0 for none. */
-    private int featuresVersion(Map<Long, ShardState> states, Ranges winners) {
         int stored = states.values().stream()
                 .mapToInt(state -> state.featuresVersion)
                 .max()
-                .orElse(0);
-        boolean hasNoKeys = winners.sizeOf(ShardMap.LOST) == Ranges.END;
-        return stored == 0 && hasNoKeys ? features.version() : stored;
+                .orElse(Features.NONE);
+        if (stored != Features.NONE) {
+            required = required.thenCompose(any -> Features.enable(host, calls, group, stored));
+        } else if (winners.sizeOf(ShardMap.LOST) == Ranges.END) { // a new service
+            required = required.thenCompose(any -> adoption.enable(host, calls, group));
+        }
+        return required.thenApply(any -> group);
     }
 
     private CompletableFuture<Long> destroy(long group) {

@@ -116,7 +116,7 @@ final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAware {
                 case Envelope.STATE -> Envelope.answer(current(store).encode());
                 case Envelope.REPORT -> Envelope.answer(report(store).encode());
                 case Envelope.PAGE -> page(in.number(), in.position(), in.count(), in.count(), store);
-                case Envelope.EVENTS -> events(in.bytes(), store);
+                case Envelope.EVENTS -> events(in.bytes(), in.count(), store);
                 case Envelope.TOTALS -> Envelope.answer(HiddenTotals.read(store).encode());
                 default -> throw new Wire.Malformed("it has the unknown kind " + kind);
             };
@@ -208,10 +208,10 @@ final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAware {
                 : Envelope.refusal();
     }
 
-    private byte @Nullable [] events(byte[] from, ReadView store) {
+    private byte @Nullable [] events(byte[] from, int limit, ReadView store) {
         ShardState state = shared(store);
         return state.reconciledRepairs == context.repairs.getAsInt()
-                ? Envelope.answer(EventTable.read(store, state, from))
+                ? Envelope.answer(EventTable.read(store, state, from, limit))
                 : Envelope.refusal();
     }
 

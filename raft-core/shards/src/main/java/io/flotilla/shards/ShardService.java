@@ -9,6 +9,7 @@ import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.rocksdb.RocksDbStores;
 import io.flotilla.statemachine.Meters;
 import io.flotilla.statemachine.StateMachineFactory;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -86,7 +87,7 @@ public final class ShardService implements AutoCloseable {
         this.features = features;
         this.adoption = new Adoption(features, scheduler);
         this.sink = new SinkCalls(settings.sink, settings.sinkTimeout, scheduler);
-        this.checker = features.version() == 0 ? null : machines.get();
+        this.checker = features.equals(Features.OFF) ? null : machines.get();
         this.factory = settings.stores.apply((group, replica) -> group == Shards.MAP_GROUP
                 ? new MapMachine(health.watch(group, new LeaderTask(scheduler, mapRounds())), () -> repairsOf(group))
                 : new ShardMachine(machines.get(), contextOf(group)));
@@ -114,12 +115,25 @@ public final class ShardService implements AutoCloseable {
 
     /**
      * The least {@linkplain io.flotilla.config.NodeHostConfig.Builder#applicationVersion application version} that the
-     * host must have. A {@link ShardServer} sets it; on a bare host, do that yourself.
+     * host must have: that of {@link Builder#adoptFeaturesAt}, or 0. A {@link ShardServer} sets it; on a bare host, do
+     * that yourself.
      *
      * @since 0.8
      */
     public int applicationVersion() {
-        return features.version();
+        return Math.max(0, features.version());
+    }
+
+    /**
+     * Returns the calls of this host, for code inside the server. Unlike {@code Shards.of(host)}, they pass {@link
+     * PartitionMachine#checkCommand} first, on the calling thread, so an invalid command cannot stop a group.
+     *
+     * @throws FlotillaException.Unavailable before the service has started, and after it is closed
+     * @since 0.8
+     */
+    public Shards shards() {
+        host();
+        return Objects.requireNonNull(own);
     }
 
     /** Returns the state machines of the map group and of the groups with keys; null for any other group. */
@@ -233,7 +247,11 @@ public final class ShardService implements AutoCloseable {
         RouteSurvey.serve(openHost, scheduler);
         Room.serve(openHost, gauge);
         adoption.serve(openHost);
-        own = Shards.of(openHost, scheduler);
+        own = Shards.of(openHost, scheduler, (request, command) -> {
+            if (checker != null) {
+                PayloadChecks.check(checker, ByteBuffer.wrap(request), command);
+            }
+        });
         host = openHost;
     }
 
@@ -260,7 +278,7 @@ public final class ShardService implements AutoCloseable {
             public CompletableFuture<Long> get() {
                 NodeHost open = host();
                 driver = driver == null
-                        ? new MapDriver(open, limits, scheduler, firstGroups, requiredVersion, features)
+                        ? new MapDriver(open, limits, scheduler, firstGroups, requiredVersion, adoption)
                         : driver;
                 return driver.round();
             }
@@ -277,9 +295,7 @@ public final class ShardService implements AutoCloseable {
                                 ? adoption.round(host(), calls(limits.step()), group)
                                 : CompletableFuture.completedFuture(LeaderTask.IDLE)),
                 new EventRelay(
-                        group,
-                        new EventRelay.Context(
-                                this::host, () -> Objects.requireNonNull(own), sink, scheduler, limits.step())));
+                        group, new EventRelay.Context(this::host, this::shards, sink, scheduler, limits.step())));
         return new ShardMachine.Context(
                 group,
                 features,
@@ -386,7 +402,7 @@ public final class ShardService implements AutoCloseable {
          */
         public Builder adoptFeaturesAt(int version) {
             ShardLimits.requireWithin("the application version", version, Integer.MAX_VALUE);
-            features = new Features(version, true);
+            features = new Features(version);
             return this;
         }
 

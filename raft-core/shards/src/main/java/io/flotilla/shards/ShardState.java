@@ -57,8 +57,8 @@ final class ShardState {
     /** How many bytes of the rows from {@link #taken} it has stored as pieces. */
     long takenBytes;
 
-    /** The application version under which it has enabled its {@link Features}; 0 if it has not. */
-    int featuresVersion;
+    /** The application version under which it has enabled its {@link Features}; negative if it has not. */
+    int featuresVersion = Features.NONE;
     /** The group time at which it has last given, if it had features. */
     long givenTimeMs;
 
@@ -135,7 +135,7 @@ final class ShardState {
     }
 
     boolean hasFeatures() {
-        return featuresVersion > 0;
+        return featuresVersion != Features.NONE;
     }
 
     boolean owns(long hash) {

@@ -12,6 +12,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -73,7 +74,10 @@ public final class Shards {
         this.retentionSeconds = retentionSeconds;
     }
 
-    /** @param caller a client or a host, which the caller still owns */
+    /**
+     * @param caller a client or a host, which the caller still owns. Nothing checks the commands of a host; {@link
+     *     ShardService#shards} does
+     */
     public static Shards of(GroupCaller caller) {
         return of(caller, ShardScheduler.SYSTEM);
     }
@@ -82,6 +86,18 @@ public final class Shards {
     public static Shards of(GroupCaller caller, ShardScheduler scheduler) {
         Objects.requireNonNull(caller, "caller");
         return create(caller, scheduler, new Router(caller, Objects.requireNonNull(scheduler, "scheduler")));
+    }
+
+    /** As the other methods, with a check that gets each request, and whether it is a command. It may throw. */
+    static Shards of(GroupCaller caller, ShardScheduler scheduler, BiConsumer<byte[], Boolean> check) {
+        Router router = new Router(caller, scheduler);
+        return create(
+                caller,
+                scheduler,
+                (hash, request, command, timeoutMs) -> checked(() -> {
+                    check.accept(request, command);
+                    return router.send(hash, request, command, timeoutMs);
+                }));
     }
 
     /** A client for keys without a cluster. */
@@ -137,7 +153,7 @@ public final class Shards {
     /**
      * As {@link #propose(byte[], byte[], Duration)}, but safe to repeat, from any process and after any outcome. While
      * the key retains the id, a repetition changes nothing, and returns the first result. The {@linkplain
-     * #withRetention retention} counts from the call that was applied. The outcome {@code NOT_APPLIED} concerns only
+     * #withRetention retention} counts from the last call with that id. The outcome {@code NOT_APPLIED} concerns only
      * this call.
      *
      * @param requestId 1 to {@value #MAX_NAME_BYTES} bytes in UTF-8; each key has its own ids

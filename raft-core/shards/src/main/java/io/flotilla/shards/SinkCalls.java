@@ -99,6 +99,11 @@ final class SinkCalls {
         return done.whenComplete((result, failure) -> forget(call));
     }
 
+    /** Whether a batch that has taken this long could be twice as large, and still meet the timeout. */
+    boolean hasTimeToSpare(long tookMs) {
+        return 2 * tookMs < timeout.toMillis();
+    }
+
     /** Interrupts the calls in flight. */
     void close() {
         if (threads != null) {

@@ -34,7 +34,7 @@ sealed interface Step {
             case Retire.KIND -> new Retire(move);
             case Fence.KIND -> new Fence(move);
             case Resolve.KIND -> new Resolve(move, in.count(), Ranges.read(in), Ranges.read(in));
-            case Enable.KIND -> new Enable((int) Math.min(move, Integer.MAX_VALUE));
+            case Enable.KIND -> new Enable((int) Math.min(move - 1, Integer.MAX_VALUE));
             default -> throw new Wire.Malformed("it has the unknown kind " + kind);
         };
     }
@@ -312,7 +312,10 @@ sealed interface Step {
         }
     }
 
-    /** Turns on the {@link Features} permanently, if the group requires this application version. It has no move. */
+    /**
+     * Turns on the {@link Features} permanently, if the group requires this application version. In place of a move, it
+     * has that version plus one.
+     */
     record Enable(int version) implements Step {
         static final int KIND = 25;
 
@@ -325,7 +328,7 @@ sealed interface Step {
 
         @Override
         public byte[] encode() {
-            return start(KIND, version).toBytes();
+            return start(KIND, version + 1L).toBytes();
         }
     }
 }

@@ -24,7 +24,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Timers, events, search and request ids on simulated hosts. */
-@Tag("slow")
+@Tag("long")
+@Tag("virtual")
 class FeaturesTest {
     private static final long FIRST = Shards.MAP_GROUP + 1;
     private static final List<String> KEYS = Workload.KEYS.subList(0, 20);
@@ -106,6 +107,68 @@ class FeaturesTest {
     }
 
     @Test
+    void slowSinkWorksOffABacklog() {
+        cluster.sink = batch -> {
+            CompletableFuture<Boolean> done = new CompletableFuture<>();
+            cluster.scheduler.schedule(40L * batch.events().size(), () -> done.complete(true));
+            return done;
+        };
+        cluster.bootstrap();
+        run("k", "emit e;".repeat(500));
+
+        cluster.stage.runFor(3 * 40 * 500);
+
+        assertThat(hidden()).extracting(ShardStatus.Hidden::events).containsOnly(0L);
+    }
+
+    @Test
+    void eventsBeforeABadOneAreDeleted() {
+        cluster.sink = EventSink.forEach(event -> assertThat(event.payload()).isNotEqualTo(bytes("bad")));
+        cluster.bootstrap();
+        run("k", "emit e;".repeat(20) + "emit bad;emit e");
+
+        cluster.stage.runFor(30_000);
+
+        assertThat(hidden()).extracting(ShardStatus.Hidden::events).containsOnly(2L);
+    }
+
+    @Test
+    void commandsOfTheSinkAreChecked() {
+        cluster.sink = batch -> batch.shards().propose(bytes("k"), new byte[1], TIMEOUT);
+        cluster.bootstrap();
+
+        run("k", "emit e");
+        cluster.stage.runFor(15_000);
+
+        assertThat(problems()).contains("the sink has failed with", "InvalidRequest");
+        assertThat(run("k", "put a")).isEqualTo("a");
+    }
+
+    @Test
+    void crashesOfAllHostsInTurnDelayADistantTimerByMinutesAtMost() {
+        cluster.bootstrap();
+        long startMs = cluster.stage.nowMs();
+        run("k", "timer emit_e 2400000");
+        cluster.stage.runFor(540_000);
+
+        HOSTS.forEach(this::restart);
+
+        assertThat(cluster.stage.runUntil(() -> !events.isEmpty(), 2_400_000)).isTrue();
+        assertThat(cluster.stage.nowMs() - startMs).isBetween(2_400_000L, 2_400_000L + 330_000);
+    }
+
+    @Test
+    void newServiceLeavesAllVersionsToTheApplication() {
+        cluster.applicationVersion = 1;
+        cluster.bootstrap();
+        resize(2);
+
+        assertThat(hidden()).hasSize(2);
+        assertThat(cluster.stage.hosts().values().stream().flatMap(host -> host.info().groups().stream()))
+                .allMatch(group -> group.membership().features().applicationVersion() == 0);
+    }
+
+    @Test
     void missingSinkIsAProblemOnlyOnceThereAreEvents() {
         cluster.sink = null;
         cluster.bootstrap().stage.runFor(15_000);
@@ -151,7 +214,7 @@ class FeaturesTest {
         for (CompletableFuture<?> call : List.<CompletableFuture<?>>of(
                 web.propose(FIRST, EventTable.deletion(List.of()), TIMEOUT),
                 web.propose(FIRST, new Step.Enable(1).encode(), TIMEOUT),
-                web.query(FIRST, EventTable.query(new byte[0]), TIMEOUT),
+                web.query(FIRST, EventTable.query(new byte[0], 1), TIMEOUT),
                 TypedShards.of(Shards.of(cluster.client("viewer"), cluster.scheduler), Scripts.CODEC)
                         .propose("k", "id", new Script("put a"), TIMEOUT))) {
             assertThatThrownBy(() -> cluster.await(call)).hasCauseInstanceOf(FlotillaException.PermissionDenied.class);
@@ -201,7 +264,7 @@ class FeaturesTest {
         cluster.applicationVersion = 2;
         cluster.bootstrap();
         run("k", "put a");
-        cluster.features = new Features(2, true);
+        cluster.features = new Features(2);
         List.of("h1", "h2", "h3").forEach(this::restart);
         assertThatThrownBy(() -> run("k", "emit e")).hasCauseInstanceOf(FlotillaException.Unsupported.class);
 
@@ -223,7 +286,7 @@ class FeaturesTest {
         cluster.bootstrap();
         run("k", "emit e");
         MemoryStore store = MemoryStore.decode(dump());
-        byte[] receipt = EventTable.decode(EventTable.read(store, store.state(), new byte[0]))
+        byte[] receipt = EventTable.decode(EventTable.read(store, store.state(), new byte[0], 1))
                 .receipts()
                 .get(0);
         byte[] ofAnotherTerm = receipt.clone();

@@ -48,6 +48,18 @@ class PartitionTest {
     }
 
     @Test
+    void timersBeyondTheWindowOfAScanFireOnTime() {
+        run("k", "timer put_a 1;timer put_b 2001;timer put_c 86400000");
+
+        advance(2_000);
+        assertThat(read("k")).isEqualTo("k=a");
+        advance(86_400_000 - 2_001);
+        assertThat(read("k")).isEqualTo("k=ab");
+        advance(1);
+        assertThat(read("k")).isEqualTo("k=abc");
+    }
+
+    @Test
     void moreTimersThanOneEntryHandlesAllFire() {
         IntStream.range(0, 2_500).forEach(i -> run("k" + i, "timer emit_e 0"));
 
@@ -57,7 +69,7 @@ class PartitionTest {
     }
 
     @Test
-    void requestIdReturnsTheFirstResultUntilItExpires() {
+    void requestIdReturnsTheFirstResultUntilItsLastUseHasExpired() {
         var shards = TypedShards.of(memory.shards().withRetention(Duration.ofSeconds(10)), Scripts.CODEC);
         Script put = new Script("put a");
         shards.propose("k", "id", put, TIMEOUT).join();
@@ -72,7 +84,9 @@ class PartitionTest {
                         shards.propose("k", "id", new Script("put c"), TIMEOUT).join())
                 .hasCauseInstanceOf(FlotillaException.InvalidRequest.class)
                 .hasMessageContaining("another command under the same request id");
-        advance(1_000);
+        advance(10_000);
+        assertThat(shards.propose("k", "id", put, TIMEOUT).join()).isEqualTo("a");
+        advance(11_000);
         assertThat(shards.propose("k", "id", put, TIMEOUT).join()).isEqualTo("aba");
     }
 

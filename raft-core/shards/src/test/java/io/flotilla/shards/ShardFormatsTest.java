@@ -80,7 +80,7 @@ class ShardFormatsTest {
                 .forEach(row -> add(HexFormat.of().formatHex(row.key()), row.value()));
         add(
                 "delivered",
-                EventTable.deletion(EventTable.decode(EventTable.read(store, state, new byte[0]))
+                EventTable.deletion(EventTable.decode(EventTable.read(store, state, new byte[0], 1))
                         .receipts()));
         add("report", new Report(bytes("s"), 1, "o", new ShardStatus.Hidden(2, 3, 4, 5, 6)).encode());
 

@@ -236,7 +236,7 @@ final class ShardRun {
      */
     private void adoptFeatures() {
         heal();
-        cluster.features = new Features(ADOPTED_VERSION, true);
+        cluster.features = new Features(ADOPTED_VERSION);
         for (String id : HOSTS) {
             cluster.crash(id);
             start(id);

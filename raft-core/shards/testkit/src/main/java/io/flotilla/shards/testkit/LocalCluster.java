@@ -174,7 +174,7 @@ public final class LocalCluster implements AutoCloseable {
                 .deployment(DEPLOYMENT)
                 .id(id)
                 .listenAddress(Objects.requireNonNull(addresses.get(id)))
-                .initialMembers(addresses)
+                .initialMembers(addresses.size() == 1 ? Map.of() : addresses) // one server runs alone
                 .replicas(Math.min(3, addresses.size()))
                 .build();
         RocksDbStores stores = new RocksDbStores(settings.stateDirectory(), MEMORY_BYTES);

@@ -43,7 +43,7 @@ public final class ShardSimulation {
     public interface Workload {
         /**
          * Starts one call, about 50 times in a simulated second. Its future may fail with a {@link FlotillaException};
-         * any other failure ends the run.
+         * {@code Unsupported} or any other failure ends the run.
          */
         CompletionStage<?> call(Shards shards, RandomGenerator random);
     }
@@ -195,7 +195,8 @@ public final class ShardSimulation {
                     .whenComplete((result, failure) -> {
                         if (failure == null) {
                             succeeded++;
-                        } else if (unwrap(failure) instanceof FlotillaException refusal) {
+                        } else if (unwrap(failure) instanceof FlotillaException refusal
+                                && !(refusal instanceof FlotillaException.Unsupported)) {
                             failed++;
                             lastRefusal = refusal;
                         } else if (unexpected == null) {
