@@ -1,5 +1,6 @@
 package io.flotilla.example.orders.benchmark;
 
+import io.flotilla.server.ClusterAdmin;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.ClusterClient;
@@ -183,7 +184,7 @@ public final class OrdersBenchmark {
 
     private long logEntries() {
         return shards.status(TIMEOUT).join().groups().stream()
-                .mapToLong(group -> client.nextIndex(group.id(), TIMEOUT).join())
+                .mapToLong(group -> ClusterAdmin.of(client).group(group.id(), TIMEOUT).orElseThrow().commitIndex())
                 .sum();
     }
 
