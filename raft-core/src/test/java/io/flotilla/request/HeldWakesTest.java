@@ -7,12 +7,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class HeldWakesTest {
-    private final List<String> woken = new ArrayList<>();
-    private final Runnable first = () -> woken.add("first");
-    private final Runnable second = () -> woken.add("second");
-
     @Test
     void batchWakesEachSenderOnceAtItsEnd() {
+        List<String> woken = new ArrayList<>();
+        Runnable first = () -> woken.add("first");
+        Runnable second = () -> woken.add("second");
         HeldWakes.hold();
         try {
             List.of(first, first, first, second).forEach(HeldWakes::run);
