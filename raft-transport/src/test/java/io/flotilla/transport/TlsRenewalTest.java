@@ -135,10 +135,14 @@ class TlsRenewalTest {
         assertThat(credentials.warnings()).singleElement().asString().contains("a.key is not the key");
         assertThat(lines()).singleElement().asString().contains("the previous ones stay in use");
 
-        Files.writeString(
-                files.key(),
-                "-----BEGIN EC PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-256-CBC,00\n\nAAAA\n"
-                        + "-----END EC PRIVATE KEY-----\n");
+        Files.writeString(files.key(), """
+                -----BEGIN EC PRIVATE KEY-----
+                Proc-Type: 4,ENCRYPTED
+                DEK-Info: AES-256-CBC,00
+
+                AAAA
+                -----END EC PRIVATE KEY-----
+                """);
         credentials.look();
         assertThat(credentials.warnings()).singleElement().asString().contains("a.key is encrypted");
 

@@ -177,7 +177,7 @@ record ServerRecord(
     }
 
     ServerRecord asJoined() {
-        return withProgress(bootstrapStores != null && restore == null ? true : null);
+        return withProgress((bootstrapStores != null && restore == null) ? true : null);
     }
 
     ServerRecord asInitialized() {

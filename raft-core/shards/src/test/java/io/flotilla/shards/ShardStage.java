@@ -102,7 +102,8 @@ final class ShardStage {
 
     /** Keeps the state in RocksDB instead of memory. Call it before the start, and {@link #close} at the end. */
     void useRocksDb(Path directory) {
-        HOSTS.forEach(id -> databases.put(id, new RocksDbStores(directory.resolve(id), 16 << 20, 16 << 10, options -> {})));
+        HOSTS.forEach(
+                id -> databases.put(id, new RocksDbStores(directory.resolve(id), 16 << 20, 16 << 10, options -> {})));
     }
 
     RocksDbStores databases(String id) {

@@ -1,10 +1,10 @@
 package io.flotilla.example.orders.benchmark;
 
-import io.flotilla.server.ClusterAdmin;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.ClusterClient;
 import io.flotilla.example.infrastructure.Servers;
+import io.flotilla.server.ClusterAdmin;
 import io.flotilla.shards.ShardStatus;
 import io.flotilla.shards.Shards;
 import java.io.IOException;
@@ -184,7 +184,10 @@ public final class OrdersBenchmark {
 
     private long logEntries() {
         return shards.status(TIMEOUT).join().groups().stream()
-                .mapToLong(group -> ClusterAdmin.of(client).group(group.id(), TIMEOUT).orElseThrow().commitIndex())
+                .mapToLong(group -> ClusterAdmin.of(client)
+                        .group(group.id(), TIMEOUT)
+                        .orElseThrow()
+                        .commitIndex())
                 .sum();
     }
 
