@@ -4,26 +4,20 @@ import io.flotilla.FlotillaException;
 import io.flotilla.request.HeldWakes;
 import io.flotilla.request.ReadRequest;
 import java.util.List;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the state machine's lookup for reads whose index is applied, and completes them. */
 public final class LookupTask implements GroupWork {
-    /** Once a lookup ends this long after the first began, the answers so far are sent. */
-    private static final long MAX_HOLD_NS = 1_000_000;
-
     private final ReplicaHandle handle;
-    private final LongSupplier clockNs;
     private final List<ReadRequest> reads;
     private final Completions completions;
     private volatile boolean done;
 
     /** @param reads must not change afterwards */
-    LookupTask(ReplicaHandle handle, List<ReadRequest> reads, Completions completions, LongSupplier clockNs) {
+    LookupTask(ReplicaHandle handle, List<ReadRequest> reads, Completions completions) {
         this.handle = handle;
         this.reads = reads;
         this.completions = completions;
-        this.clockNs = clockNs;
     }
 
     @Override
@@ -44,7 +38,6 @@ public final class LookupTask implements GroupWork {
 
     @Override
     public void run() {
-        long heldSinceNs = clockNs.getAsLong();
         try {
             for (int i = 0; i < reads.size(); i++) {
                 ReadRequest read = reads.get(i);
@@ -56,13 +49,8 @@ public final class LookupTask implements GroupWork {
                     serve(read);
                     continue;
                 }
-                HeldWakes.hold();
+                HeldWakes.hold(i < reads.size() - 1);
                 serve(read);
-                long nowNs = clockNs.getAsLong();
-                if (nowNs - heldSinceNs >= MAX_HOLD_NS) {
-                    HeldWakes.release();
-                    heldSinceNs = nowNs;
-                }
             }
         } finally {
             HeldWakes.release();

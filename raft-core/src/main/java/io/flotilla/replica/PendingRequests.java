@@ -372,7 +372,7 @@ final class PendingRequests {
 
     private void serve(List<ReadRequest> ready) {
         if (!ready.isEmpty()) {
-            lookup(new LookupTask(handle, ready, services.completions(), services::clockNs));
+            lookup(new LookupTask(handle, ready, services.completions()));
         }
     }
 

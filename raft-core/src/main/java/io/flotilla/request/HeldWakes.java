@@ -13,20 +13,37 @@ public final class HeldWakes {
 
     private final List<Runnable> held = new ArrayList<>();
     private boolean holding;
+    private boolean mayTakeLong;
 
     private HeldWakes() {}
 
     /** Holds this thread's wake-ups until {@link #release}, which must follow in a {@code finally} block. */
     public static void hold() {
-        OF_THREAD.get().holding = true;
+        hold(false);
     }
 
-    /** Runs {@code wake} now, or at the release. It must be idempotent, and must not block. */
-    public static void run(Runnable wake) {
+    /** @param mayTakeLong whether user code can run between the next answer and the release */
+    public static void hold(boolean mayTakeLong) {
+        HeldWakes own = OF_THREAD.get();
+        own.holding = true;
+        own.mayTakeLong = mayTakeLong;
+    }
+
+    /**
+     * Runs {@code wake} now, or at the release. Both tasks must be idempotent, and must not block.
+     *
+     * @param wakeSoon runs now if the release may take long, and must start a timer for the wake-up
+     */
+    public static void run(Runnable wake, Runnable wakeSoon) {
         HeldWakes own = OF_THREAD.get();
         if (!own.holding) {
             wake.run();
-        } else if (own.held.isEmpty() || !wake.equals(own.held.get(own.held.size() - 1))) {
+            return;
+        }
+        if (own.mayTakeLong) {
+            wakeSoon.run();
+        }
+        if (own.held.isEmpty() || !wake.equals(own.held.get(own.held.size() - 1))) {
             own.held.add(wake);
         }
     }

@@ -14,7 +14,7 @@ class HeldWakesTest {
         Runnable second = () -> woken.add("second");
         HeldWakes.hold();
         try {
-            List.of(first, first, first, second).forEach(HeldWakes::run);
+            List.of(first, first, first, second).forEach(wake -> HeldWakes.run(wake, () -> {}));
             assertThat(woken).isEmpty();
         } finally {
             HeldWakes.release();
@@ -22,7 +22,7 @@ class HeldWakesTest {
         assertThat(woken).containsExactly("first", "second");
 
         HeldWakes.release();
-        HeldWakes.run(first);
+        HeldWakes.run(first, () -> {});
         assertThat(woken).containsExactly("first", "second", "first");
     }
 }

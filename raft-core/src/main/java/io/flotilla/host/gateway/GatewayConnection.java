@@ -48,6 +48,8 @@ final class GatewayConnection implements ClientChannel.Listener {
     private final Queue<byte[]> frames = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private final Runnable wake = this::schedule;
+    private final Runnable wakeSoon = this::scheduleSoon;
+    private final AtomicBoolean timerSet = new AtomicBoolean();
     private final Runnable turn = this::takeTurn;
     /** Whether bytes have arrived since the last turn. */
     private final AtomicBoolean received = new AtomicBoolean();
@@ -105,7 +107,7 @@ final class GatewayConnection implements ClientChannel.Listener {
         public void succeed(HostResponse.ProposeOk response) {
             end();
             responses.add(response, mayHaveEffect);
-            HeldWakes.run(wake);
+            HeldWakes.run(wake, wakeSoon);
         }
 
         @Override
@@ -193,8 +195,7 @@ final class GatewayConnection implements ClientChannel.Listener {
 
     /** Checks the timeouts. */
     void sweep(long passedNs) {
-        // A lookup that hangs holds the wake-up for the answers before it.
-        if (postponed || responses.hasWaiting()) {
+        if (postponed) {
             schedule();
         }
         silentNs += passedNs;
@@ -212,6 +213,18 @@ final class GatewayConnection implements ClientChannel.Listener {
     private void schedule() {
         if (!scheduled.get() && !scheduled.getAndSet(true)) {
             gateway.loop.execute(turn);
+        }
+    }
+
+    /** Sends held answers after a millisecond, even if the next lookup of their batch hangs. */
+    private void scheduleSoon() {
+        if (!timerSet.get() && !timerSet.getAndSet(true)) {
+            gateway.loop.execute(() -> gateway.loop.schedule(1, () -> {
+                timerSet.set(false);
+                if (responses.hasWaiting()) {
+                    schedule();
+                }
+            }));
         }
     }
 

@@ -97,7 +97,7 @@ class BatchedAnswersTest {
     void answerArrivesAlthoughTheNextLookupHangs() {
         var first = query(0);
         var second = query(20_000);
-        stage.runFor(1_100);
+        stage.runFor(30);
 
         assertThat(first).isCompleted();
         assertThat(second).isNotDone();

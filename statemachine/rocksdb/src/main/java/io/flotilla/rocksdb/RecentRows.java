@@ -130,11 +130,7 @@ class RecentRows {
         Value copy = new Value(value == null ? null : value.clone(), version);
         synchronized (this) {
             if (version == owner.version) {
-                Slot known = slots.putIfAbsent(slot, slot);
-                if (known == null) {
-                    clock.add(slot);
-                }
-                set(known == null ? slot : known, copy);
+                put(slot, copy);
             }
         }
     }
@@ -154,7 +150,7 @@ class RecentRows {
             synchronized (this) {
                 Slot slot = slots.get(wanted);
                 if (slot != null) {
-                    set(slot, fits(row.key, row.value) ? new Value(row.value, version) : UNKNOWN);
+                    put(slot, fits(row.key, row.value) ? new Value(row.value, version) : UNKNOWN);
                 }
             }
         }
@@ -162,6 +158,27 @@ class RecentRows {
 
     final synchronized long heapBytes() {
         return heapBytes;
+    }
+
+    /**
+     * A lack of heap can interrupt any step. All groups share the rows, so they are then dropped, which is always safe.
+     */
+    private void put(Slot slot, Value value) {
+        boolean done = false;
+        try {
+            Slot known = slots.putIfAbsent(slot, slot);
+            if (known == null) {
+                clock.add(slot);
+            }
+            set(known == null ? slot : known, value);
+            done = true;
+        } finally {
+            if (!done) {
+                slots.clear();
+                clock.clear();
+                heapBytes = 0;
+            }
+        }
     }
 
     private void set(Slot slot, Value value) {

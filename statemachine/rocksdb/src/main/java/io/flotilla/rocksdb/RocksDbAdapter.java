@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs a {@link RocksDbStateMachine} on the database in its replica's directory. */
 class RocksDbAdapter implements DirectoryStateMachine {
+    private static final long MAX_PART_BYTES = 4 << 20;
+
     private final RocksDbStateMachine machine;
     private final RocksDbStores stores;
     private volatile @Nullable Database database;
@@ -72,20 +74,39 @@ class RocksDbAdapter implements DirectoryStateMachine {
 
     @Override
     public final void update(CommandBatch batch) throws Exception {
+        for (boolean ended = false; !ended; ) {
+            ended = updatePart(batch);
+        }
+    }
+
+    /**
+     * Applies and commits commands until their writes take much heap, because the engine limits a batch only by the
+     * size of its commands. Returns whether the batch has ended.
+     */
+    private boolean updatePart(CommandBatch batch) {
         BatchView view = database().newBatch();
         try {
+            long fullBytes = view.changed().heapBytes() + MAX_PART_BYTES;
             View.Call<Result, Exception> update = () -> machine.update(batch.command(), view);
             while (batch.next()) {
+                long applied = batch.command().index();
                 timeMs = batch.command().timeMs();
                 batch.result(run(view, update));
+                if (view.changed().heapBytes() > fullBytes) {
+                    commit(view, applied);
+                    return false;
+                }
             }
             commit(view, batch.lastIndex());
+            return true;
         } finally {
             view.release();
         }
     }
 
-    /** Tells the application's failures, after which the database is as before the batch, from those of the storage. */
+    /**
+     * Tells the application's failures, after which the database has only earlier commands, from those of the storage.
+     */
     private static Result run(BatchView view, View.Call<Result, Exception> call) {
         try {
             view.setSavepoint();

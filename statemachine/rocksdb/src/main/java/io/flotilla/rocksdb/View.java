@@ -1,5 +1,6 @@
 package io.flotilla.rocksdb;
 
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,10 +66,15 @@ abstract class View implements ReadView {
     @Override
     public final byte @Nullable [] get(byte[] key) {
         requireUsable();
+        byte[] storedKey = Keys.stored(key);
         try {
-            return cache.get(stored, changed(), Keys.stored(key));
+            return cache.get(stored, changed(), storedKey);
         } catch (RocksDBException e) {
             throw fail(e);
+        } catch (RuntimeException e) { // only this replica gets it, so the application must not handle it
+            failure =
+                    new UncheckedIOException(new IOException("the row cache of " + cache.directory + " has failed", e));
+            throw failure;
         }
     }
 

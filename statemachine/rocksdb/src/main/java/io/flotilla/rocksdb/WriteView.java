@@ -4,8 +4,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The view of an update. Its reads see all earlier writes, also those of the same command. The writes of a batch of
- * commands become visible to lookups together, with the applied index. The arrays are copied.
+ * The view of an update. Its reads see all earlier writes, also those of the same command. The writes of a
+ * command become visible to lookups together, with the applied index. The arrays are copied.
  */
 public interface WriteView extends ReadView {
     /** Sets the value of a key. */

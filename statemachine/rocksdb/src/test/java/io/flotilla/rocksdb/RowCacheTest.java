@@ -8,6 +8,7 @@ import io.flotilla.statemachine.CommandFailedException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -17,6 +18,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.RocksDB;
@@ -268,5 +270,24 @@ class RowCacheTest extends Replicas {
     @Test
     void negativeSizeIsRefused() {
         assertThatThrownBy(() -> storesWith(-1)).hasMessageContaining("rowCacheBytes must be at least 0");
+    }
+
+    @Test
+    void batchThatWritesMuchIsCommittedInPartsOfWholeCommands(@TempDir Path root) throws Exception {
+        try (RocksDbStores own = new RocksDbStores(root, 64 << 20)) {
+            int[] commands = {0};
+            try (Replica replica = new Replica(own, root.resolve("1-1"))) {
+                assertThatThrownBy(() -> replica.update(100, store -> {
+                            store.put(Replica.key(++commands[0]), new byte[256 << 10]);
+                            if (commands[0] == 100) {
+                                throw new ArithmeticException();
+                            }
+                        }))
+                        .hasCauseInstanceOf(ArithmeticException.class);
+            }
+            try (Replica reopened = new Replica(own, root.resolve("1-1"))) {
+                assertThat(reopened.index).isBetween(80L, 99L).isEqualTo(reopened.count());
+            }
+        }
     }
 }
