@@ -154,7 +154,9 @@ class ServerDisksTest {
                 delete(shards, 0, 140);
                 awaitProblem(admin, "cannot give the space of deleted data back");
                 delete(shards, 140, 200);
-                await().atMost(TIMEOUT).until(() -> disk.path().toFile().getUsableSpace() > 25 << 20);
+                assertThat(disk.path().toFile().getUsableSpace()).isGreaterThan(8 << 20);
+                free(disk);
+                await().atMost(TIMEOUT).until(() -> disk.path().toFile().getUsableSpace() > 55 << 20);
                 await().atMost(TIMEOUT).until(() -> admin.status(TIMEOUT).isHealthy());
             });
         }
@@ -228,6 +230,14 @@ class ServerDisksTest {
     private static void leave(SmallDisk disk, long freeBytes) {
         try {
             disk.fill(freeBytes);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static void free(SmallDisk disk) {
+        try {
+            disk.free();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -51,13 +51,15 @@ final class Reclaimer implements AutoCloseable {
 
     /** The free space with which a database of this size can be compacted, piece by piece. */
     static long spaceFor(long databaseBytes) {
-        long read = Math.min(databaseBytes, PIECE_BYTES);
-        return spaceFor(read, read);
+        return spaceToRewrite(Math.min(databaseBytes, PIECE_BYTES));
     }
 
-    /** The margin is for other writes, and for the error of the estimate. */
-    private static long spaceFor(long read, long written) {
-        return written + Math.min(written, read / 8) + MIN_BYTES;
+    /**
+     * The garbage is only an estimate, which can be far too high, so the whole input must fit, with a margin for other
+     * writes.
+     */
+    private static long spaceToRewrite(long read) {
+        return read + read / 8 + MIN_BYTES;
     }
 
     /**
@@ -155,11 +157,8 @@ final class Reclaimer implements AutoCloseable {
     /** Returns false if the disk lacks the room, because a compaction that fills it fails all later writes. */
     private boolean compact(Span range) throws RocksDBException {
         List<Span> files = files(1);
-        double expansion = Sizes.of(db).expansion();
-        long memtables = memtableBytes();
         long read = Math.min(overlap(files, ALL), overlap(files, garbage.cover(range)) + baseLevelBytes);
-        long kept = Math.max(0, read - (long) (garbage.bytesIn(range) / expansion));
-        long needed = spaceFor(read + memtables, kept + memtables);
+        long needed = spaceToRewrite(read + memtableBytes());
         if (freeBytes.getAsLong() < needed) {
             lackedBytes = lackedBytes == 0 ? needed : Math.min(lackedBytes, needed);
             return false;

@@ -64,14 +64,31 @@ class SpaceTest extends Replicas {
                 Reclaimer reclaimer = new Reclaimer(db, 256 << 20, freeBytes::get)) {
             reclaimer.garbage.request(new Garbage.Span(Keys.stored(key(0)), Keys.stored(key(50)), 0));
             assertThat(reclaimer.hasWork()).isTrue();
+            int files = db.getLiveFilesMetaData().size();
             reclaimer.run();
-            assertThat(db.getLiveFilesMetaData()).hasSize(2);
+            assertThat(db.getLiveFilesMetaData()).hasSizeGreaterThan(1).hasSize(files);
             assertThat(reclaimer.hasWork()).isFalse();
             assertThat(reclaimer.problems()).singleElement().asString().contains("has 100000 bytes free");
             freeBytes.set(1L << 30);
             reclaimer.run();
             assertThat(db.getLiveFilesMetaData()).hasSize(1);
             assertThat(reclaimer.problems()).isEmpty();
+        }
+    }
+
+    @Test
+    void estimateOfTheGarbageNeverMakesACompactionFit() throws Exception {
+        try (Options options = new Options().setCreateIfMissing(true);
+                FlushOptions flush = new FlushOptions();
+                var db = RocksDB.open(options, root.toString());
+                Reclaimer reclaimer = new Reclaimer(db, 256 << 20, () -> 50 * LARGE)) {
+            for (int number = 0; number < 100; number++) {
+                db.put(Keys.stored(key(number)), Replica.noise(number, LARGE));
+            }
+            db.flush(flush);
+            reclaimer.garbage.add(new Garbage.Span(Keys.stored(key(1)), Keys.stored(key(1)), 1_000L * LARGE));
+            reclaimer.run();
+            assertThat(reclaimer.problems()).singleElement().asString().contains("cannot give the space");
         }
     }
 
