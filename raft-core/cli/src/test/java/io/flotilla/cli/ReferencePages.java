@@ -37,7 +37,8 @@ final class ReferencePages {
         CommandSpec tool = new CommandLine(Flotilla.class).getCommandSpec();
         StringBuilder page = new StringBuilder("\n## Exit codes\n\n| Code | Meaning |\n| --- | --- |\n");
         tool.usageMessage().exitCodeList().forEach((code, meaning) -> page.append(row(code, meaning)));
-        List<String> connection = rowsOf(tool.subcommands().get("groups"));
+        List<String> connection =
+                rowsOf(Objects.requireNonNull(tool.subcommands().get("groups")));
         page.append("\n## Options of all commands that call a cluster\n").append(optionTable(connection));
         for (Map.Entry<String, CommandLine> each : tool.subcommands().entrySet()) {
             CommandSpec command = each.getValue().getCommandSpec();
