@@ -3,6 +3,8 @@ package io.flotilla.rocksdb;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDB;
@@ -41,6 +43,7 @@ final class RowCache implements AutoCloseable {
     private final RowBudget budget;
     private final RecentRows.Owner owner = new RecentRows.Owner();
     private final WriteOptions unsynced = new WriteOptions();
+    private final Set<StoredState> snapshots = ConcurrentHashMap.newKeySet();
     private volatile State state;
 
     // The lock guards the other fields.
@@ -61,7 +64,7 @@ final class RowCache implements AutoCloseable {
         this.directory = directory;
         this.budget = budget;
         this.garbage = garbage;
-        this.state = new State(new StoredState(db, 0), ChangedRows.NONE, 0);
+        this.state = new State(new StoredState(db, 0, snapshots), ChangedRows.NONE, 0);
     }
 
     /** @param listener gets about the memory that a write-back has added to the memtable. It may block */
@@ -161,7 +164,7 @@ final class RowCache implements AutoCloseable {
             progress.addTo(batch);
             db.write(unsynced, batch);
             budget.recent.advance(owner, changed, version);
-            state = new State(new StoredState(db, version), ChangedRows.NONE, version);
+            state = new State(new StoredState(db, version, snapshots), ChangedRows.NONE, version);
         } catch (RocksDBException e) {
             failure = Failures.of(directory, e);
             throw failure;
@@ -213,7 +216,7 @@ final class RowCache implements AutoCloseable {
         } finally {
             failure = new IllegalStateException("the RocksDB database in " + directory + " is closed");
             forgetUnwritten();
-            state.stored.release();
+            snapshots.forEach(StoredState::close); // a call that hangs may still hold one
         }
     }
 }

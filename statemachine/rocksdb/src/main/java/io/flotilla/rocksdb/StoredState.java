@@ -1,5 +1,6 @@
 package io.flotilla.rocksdb;
 
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -19,23 +20,44 @@ final class StoredState {
     private final Snapshot snapshot;
     private final AtomicInteger users = new AtomicInteger(1);
 
-    /** The caller is the first user. */
-    StoredState(RocksDB db, long version) {
+    private final Set<StoredState> open;
+
+    /**
+     * The caller is the first user.
+     *
+     * @param open holds this state until it is closed
+     */
+    StoredState(RocksDB db, long version, Set<StoredState> open) {
+        this.open = open;
         this.db = db;
         this.version = version;
         this.snapshot = db.getSnapshot();
         this.reads = new ReadOptions().setSnapshot(snapshot);
+        open.add(this);
     }
 
     /** Adds a user, unless the last one has left. */
     boolean tryRetain() {
-        return users.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
+        return users.getAndUpdate(count -> count <= 0 ? count : count + 1) > 0;
     }
 
     void release() {
         if (users.decrementAndGet() == 0) {
+            close();
+        }
+    }
+
+    boolean isClosed() {
+        return users.get() <= 0;
+    }
+
+    /** Frees the snapshot once, even if users remain. They must not touch the database after it is closed. */
+    synchronized void close() {
+        if (open.contains(this)) {
+            users.set(0);
             reads.close();
             db.releaseSnapshot(snapshot);
+            open.remove(this);
         }
     }
 }

@@ -51,6 +51,9 @@ abstract class View implements ReadView {
         if (Thread.currentThread() != owner || closed) {
             throw new IllegalStateException("a view is valid only during the call that received it, on that thread");
         }
+        if (stored.isClosed()) {
+            throw new IllegalStateException("the RocksDB database in " + cache.directory + " is closed");
+        }
         if (failure != null) {
             throw failure;
         }

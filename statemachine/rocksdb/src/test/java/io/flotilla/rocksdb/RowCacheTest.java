@@ -96,6 +96,19 @@ class RowCacheTest extends Replicas {
     }
 
     @Test
+    void callThatOutlivesItsDatabaseFailsWithoutTouchingIt() throws Exception {
+        RocksDbStores stores = stores(options -> {});
+        Replica first = open(stores, "a");
+        first.fill(0, 3, 10);
+        assertThatThrownBy(() -> first.update(store -> {
+                    first.close();
+                    store.get(key(7));
+                }))
+                .hasMessageContaining("is closed");
+        assertThat(reopen(stores, first).count()).isEqualTo(3);
+    }
+
+    @Test
     void callersCannotChangeACachedValue() throws Exception {
         Replica replica = open("a");
         byte[] value = {7};
