@@ -29,8 +29,8 @@ final class Cursor implements AutoCloseable {
 
     private @Nullable ChangedRows searched;
     private @Nullable StoredCursor stored;
-    /** Whether {@link #stored} ends at a changed row, and so serves only one move. */
-    private boolean shortened;
+    /** The changed row at which {@link #stored} ends early, if it does. It then serves only one move. */
+    private byte @Nullable [] storedEnd;
     /** Null if the position is that of {@link #stored}. */
     private byte @Nullable [] changedValue;
 
@@ -45,7 +45,7 @@ final class Cursor implements AutoCloseable {
 
     /** Returns the next key, which the caller must not modify; null at the end. */
     byte @Nullable [] next() throws RocksDBException {
-        if (shortened) {
+        if (storedEnd != null) {
             close();
         }
         for (long skipped = 0; Keys.isBefore(low, high); skipped++) {
@@ -65,6 +65,9 @@ final class Cursor implements AutoCloseable {
             }
             searched = null;
             pass(row.key);
+            if (Arrays.equals(row.key, storedEnd)) {
+                close();
+            }
             if (row.value != null) {
                 changedValue = row.value;
                 return row.key;
@@ -91,7 +94,7 @@ final class Cursor implements AutoCloseable {
         return nextRow;
     }
 
-    /** The first key of the snapshot in the range. It may be null if a changed row that exists comes before it. */
+    /** The first key of the snapshot in the range. It may be null if a changed row comes before it. */
     private byte @Nullable [] nextStored(boolean rowsAhead) throws RocksDBException {
         if (stored == null) {
             long limit = maxSkipped == UNLIMITED && rowsAhead ? LOOK_AHEAD_KEYS : maxSkipped;
@@ -105,8 +108,8 @@ final class Cursor implements AutoCloseable {
             }
         }
         close();
-        byte[] end = nextPut();
-        shortened = end != null;
+        byte[] end = lookAhead();
+        storedEnd = end;
         stored = new StoredCursor(
                 view.stored,
                 end != null && !ascending ? end : low,
@@ -116,10 +119,11 @@ final class Cursor implements AutoCloseable {
         return stored.firstIn(low, high);
     }
 
-    private byte @Nullable [] nextPut() {
+    /** The next changed row that exists, or a deleted one if many come first, so that a move passes few of them. */
+    private byte @Nullable [] lookAhead() {
         ChangedRows changed = view.changed();
         Row row = nextRow();
-        while (row != null && row.value == null) {
+        for (long left = LOOK_AHEAD_KEYS; left > 0 && row != null && row.value == null; left--) {
             row = ascending ? changed.first(Keys.after(row.key), high) : changed.last(low, row.key);
         }
         return row == null ? null : row.key;
@@ -145,6 +149,6 @@ final class Cursor implements AutoCloseable {
             stored.close();
         }
         stored = null;
-        shortened = false;
+        storedEnd = null;
     }
 }

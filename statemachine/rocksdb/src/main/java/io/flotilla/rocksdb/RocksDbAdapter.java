@@ -74,31 +74,31 @@ class RocksDbAdapter implements DirectoryStateMachine {
 
     @Override
     public final void update(CommandBatch batch) throws Exception {
-        for (boolean ended = false; !ended; ) {
-            ended = updatePart(batch);
-        }
+        boolean more = batch.next();
+        do {
+            more = updatePart(batch, more);
+        } while (more);
     }
 
     /**
      * Applies and commits commands until their writes take much heap, because the engine limits a batch only by the
-     * size of its commands. Returns whether the batch has ended.
+     * size of its commands. Takes and returns whether the batch is at a command that is not applied yet.
      */
-    private boolean updatePart(CommandBatch batch) {
+    private boolean updatePart(CommandBatch batch, boolean atCommand) {
         BatchView view = database().newBatch();
         try {
             long fullBytes = view.changed().heapBytes() + MAX_PART_BYTES;
             View.Call<Result, Exception> update = () -> machine.update(batch.command(), view);
-            while (batch.next()) {
-                long applied = batch.command().index();
+            long applied = index;
+            boolean more = atCommand;
+            while (more && view.changed().heapBytes() <= fullBytes) {
+                applied = batch.command().index();
                 timeMs = batch.command().timeMs();
                 batch.result(run(view, update));
-                if (view.changed().heapBytes() > fullBytes) {
-                    commit(view, applied);
-                    return false;
-                }
+                more = batch.next();
             }
-            commit(view, batch.lastIndex());
-            return true;
+            commit(view, more ? applied : batch.lastIndex());
+            return more;
         } finally {
             view.release();
         }

@@ -131,8 +131,7 @@ class CostTest extends Replicas {
         for (; batches < 20 && stores.metric(RocksDbMetric.STALL_SECONDS) == 0; batches++) {
             replica.fill(90 * batches, 90 * (batches + 1), 100_000);
         }
-        // No value remains. A large batch is committed in parts, and its last part writes only the applied index.
-        assertThat(stores.metric(RocksDbMetric.MEMTABLE_BYTES)).isLessThan(40_000);
+        assertThat(stores.metric(RocksDbMetric.MEMTABLE_BYTES)).isZero();
         reopen(stores, replica).update(store -> assertThat(store.get(key(50))).isEqualTo(store.get(key(50))));
 
         assertThat(stores.metric(RocksDbMetric.STALL_SECONDS)).isPositive();

@@ -17,6 +17,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -261,6 +263,28 @@ class RowCacheTest extends Replicas {
                     key(0), null, (key, value) -> seen.add(ByteBuffer.wrap(key).getLong()));
         });
         assertThat(seen).containsExactly(500L, 2_000L, 3_000L, 4_000L, 4_000L, 3_000L, 2_000L, 500L);
+    }
+
+    @Test
+    void scansFindStoredRowsAmongMoreCachedDeletesThanTheyLookAhead() throws Exception {
+        Replica replica = open(storesWith(64 << 20), "a");
+        replica.fill(0, 6_000, 1);
+        replica.adapter.sync();
+        List<Long> kept = List.of(1_500L, 1_502L, 4_000L);
+        Consumer<WriteView> deletes = store -> LongStream.range(0, 6_000)
+                .filter(number -> !kept.contains(number))
+                .forEach(number -> store.delete(key(number)));
+        replica.update(deletes::accept);
+        replica.adapter.sync();
+        replica.update(deletes::accept); // now both RocksDB and the cache have them
+        List<Long> seen = new ArrayList<>();
+        replica.update(store -> {
+            store.scan(
+                    key(0), null, (key, value) -> seen.add(ByteBuffer.wrap(key).getLong()));
+            store.scanBackward(
+                    key(0), null, (key, value) -> seen.add(ByteBuffer.wrap(key).getLong()));
+        });
+        assertThat(seen).containsExactly(1_500L, 1_502L, 4_000L, 4_000L, 1_502L, 1_500L);
     }
 
     @Test
