@@ -193,6 +193,11 @@ final class Database implements AutoCloseable {
         return property("rocksdb.total-sst-files-size") + property("rocksdb.total-blob-file-size");
     }
 
+    /** Whether a write would now wait for a flush or a compaction. Thread safe. */
+    boolean isStalled() {
+        return property("rocksdb.is-write-stopped") > 0;
+    }
+
     /** Returns 0 once the database is closing, and does not wait for that. */
     private long property(String name) {
         if (!inUse.readLock().tryLock()) {

@@ -37,6 +37,8 @@ final class Reclaimer implements AutoCloseable {
     private volatile List<String> problems = List.of();
     private volatile boolean compacting;
     private boolean begun;
+    /** Whether the files may have deletes from before the start, for which no compaction was requested. */
+    private boolean earlierDeletes = true;
     /** Whether this run has compacted anything. */
     private boolean advanced;
     /** The least free space that a compaction of this run has lacked; 0 for none. */
@@ -83,16 +85,17 @@ final class Reclaimer implements AutoCloseable {
     /** Blocks until its compactions have ended. */
     void run() throws RocksDBException {
         garbage.beginPeriod();
-        if (!begun) {
-            begun = true;
-            findEarlierDeletes();
+        boolean hurried = urgent.getAndSet(false);
+        if (earlierDeletes && (hurried || !begun)) {
+            findEarlierDeletes(hurried ? URGENT_READ_PER_FREED : MAX_READ_PER_FREED);
         }
+        begun = true;
         advanced = false;
         lackedBytes = 0;
         for (Span range : garbage.takeRequests()) {
             compactInPieces(range);
         }
-        compactGarbage(urgent.getAndSet(false));
+        compactGarbage(hurried);
         problems = advanced || lackedBytes == 0
                 ? List.of()
                 : List.of("cannot give the space of deleted data back: its disk has " + freeBytes.getAsLong()
@@ -145,11 +148,13 @@ final class Reclaimer implements AutoCloseable {
     }
 
     /** A restart forgets the sizes of the deleted values, so they are taken to be average. */
-    private void findEarlierDeletes() {
+    private void findEarlierDeletes(int readPerFreed) {
         List<LiveFileMetaData> files = db.getLiveFilesMetaData();
         long deleted = files.stream().mapToLong(LiveFileMetaData::numDeletions).sum();
         long values = files.stream().mapToLong(LiveFileMetaData::numEntries).sum() - deleted;
-        if (deleted > 0 && MAX_READ_PER_FREED * deleted >= values && overlap(files(1), ALL) >= MIN_BYTES) {
+        earlierDeletes = deleted > 0 && overlap(files(1), ALL) >= MIN_BYTES;
+        if (earlierDeletes && readPerFreed * deleted >= values) {
+            earlierDeletes = false;
             garbage.request(ALL);
         }
     }

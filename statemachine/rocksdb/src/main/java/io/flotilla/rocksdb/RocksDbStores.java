@@ -135,10 +135,21 @@ public final class RocksDbStores implements AutoCloseable {
         return Math.max(0, Math.min(memoryBytes / 4, Runtime.getRuntime().maxMemory() / 8));
     }
 
-    /** One database at a time, so that these compactions need little spare disk and one core. Blocks. */
+    /**
+     * One database at a time, so that these compactions need little spare disk and one core. Blocks, but leaves out a
+     * stalled database, which would hold up all others.
+     */
     void reclaim() {
-        memtableLimit.databases().forEach(Database::writeBackIfDue); // a compaction must find the deletes
-        memtableLimit.databases().forEach(Database::reclaim);
+        forEachWritable(Database::writeBackIfDue); // a compaction must find the deletes
+        forEachWritable(Database::reclaim);
+    }
+
+    private void forEachWritable(Consumer<Database> work) {
+        for (Database database : memtableLimit.databases()) {
+            if (!database.isStalled()) {
+                work.accept(database);
+            }
+        }
     }
 
     /**

@@ -3,12 +3,17 @@ package io.flotilla.rocksdb;
 import static io.flotilla.rocksdb.Replica.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.Options;
+import org.rocksdb.RateLimiter;
 import org.rocksdb.RocksDB;
 
 /** Space comes back after deletes, and is estimated without compression. */
@@ -46,6 +51,49 @@ class SpaceTest extends Replicas {
         reopen(stores, withDeletes(stableStores(), 50));
         stores.reclaim();
         assertThat(stores.metric(RocksDbMetric.DISK_BYTES)).isLessThan(11.0 * LARGE);
+    }
+
+    @Test
+    void fewDeletesBeforeARestartAreFoundWhileWorkWaitsForSpace() throws Exception {
+        RocksDbStores stores = stores(options -> {});
+        reopen(stores, withDeletes(stableStores(), 5));
+        stores.reclaim();
+        assertThat(stores.metric(RocksDbMetric.DISK_BYTES)).isGreaterThan(60.0 * LARGE);
+        stores.reclaimMore();
+        stores.reclaim();
+        assertThat(stores.metric(RocksDbMetric.DISK_BYTES)).isLessThan(56.0 * LARGE);
+    }
+
+    @Test
+    void stalledDatabaseHoldsNoOtherUp() throws Exception {
+        RateLimiter slowDisk = closeLater(new RateLimiter(1_000));
+        AtomicBoolean slow = new AtomicBoolean();
+        RocksDbStores stores = closeLater(new RocksDbStores(root, 256 << 20, 0, options -> {
+            if (slow.get()) {
+                options.setRateLimiter(slowDisk).setWriteBufferSize(LARGE);
+            }
+        }));
+        reopen(stores, withDeletes(stores, 50)); // needs no flush, for which the databases share a thread
+        slow.set(true);
+        Replica stalled = open(stores, "b");
+        FutureTask<Boolean> writer = new FutureTask<>(() -> {
+            for (int number = 0; number < 10; number++) {
+                stalled.fill(number, number + 1, 2 * LARGE);
+            }
+            return true;
+        });
+        new Thread(writer).start();
+        try {
+            while (stores.memtableLimit().databases().stream().noneMatch(Database::isStalled)) {
+                assertThat(writer).isNotDone();
+                Thread.sleep(5);
+            }
+            CompletableFuture.runAsync(stores::reclaim).get(1, TimeUnit.MINUTES);
+            assertThat(stores.metric(RocksDbMetric.DISK_BYTES)).isLessThan(11.0 * LARGE);
+        } finally {
+            slowDisk.setBytesPerSecond(1L << 30);
+            writer.get();
+        }
     }
 
     @Test
