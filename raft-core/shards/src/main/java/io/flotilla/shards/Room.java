@@ -30,17 +30,17 @@ final class Room {
 
     /** What one server has. It must not block. */
     interface Gauge {
-        /**
-         * Says what is missing; empty if nothing is.
-         *
-         * @param source the group that the bytes come from; 0 for none
-         */
-        String shortage(NodeHost host, long bytes, int descriptors, long source);
+        /** Says what is missing; empty if nothing is. */
+        String shortage(NodeHost host, Need need);
     }
 
+    /** Disk space for a move between two groups, which are 0 if there is none, and file descriptors. */
+    record Need(long bytes, int descriptors, long source, long target) {}
+
     /**
-     * The {@link Gauge} of a real server. A move frees its source's space only by a compaction, so it must leave the
-     * space for that. Otherwise it could neither end nor be undone.
+     * The {@link Gauge} of a real server. A move frees its source's space only by a compaction, and RocksDB compacts
+     * the target as it grows, so a step must leave the space for both. It leaves an eighth more for the target, with
+     * which the opposite move can begin.
      */
     static final class ServerGauge implements Gauge {
         /** The host measures its free space about once a second, so it may not show the steps of this period. */
@@ -53,7 +53,7 @@ final class Room {
         private final Runnable reclaimMore;
         private final Deque<Grant> grants = new ArrayDeque<>();
 
-        /** @param compactionBytes by source group */
+        /** @param compactionBytes by group */
         ServerGauge(ShardScheduler scheduler, LongUnaryOperator compactionBytes, Runnable reclaimMore) {
             this.scheduler = scheduler;
             this.compactionBytes = compactionBytes;
@@ -61,18 +61,20 @@ final class Room {
         }
 
         @Override
-        public String shortage(NodeHost host, long bytes, int descriptors, long source) {
-            String files = descriptors == 0 ? "" : Room.shortage(OpenFiles.measure(), descriptors);
-            return files.isEmpty() && bytes > 0 ? grant(host.info().state(), bytes, source) : files;
+        public String shortage(NodeHost host, Need need) {
+            String files = need.descriptors == 0 ? "" : Room.shortage(OpenFiles.measure(), need.descriptors);
+            return files.isEmpty() && need.bytes > 0 ? grant(host.info().state(), need) : files;
         }
 
-        synchronized String grant(StateInfo disk, long bytes, long source) {
+        synchronized String grant(StateInfo disk, Need need) {
             long nowMs = scheduler.nowMs();
             grants.removeIf(grant -> nowMs - grant.atMs >= UNMEASURED_MS);
             long unmeasured = grants.stream().mapToLong(Grant::bytes).sum();
-            String shortage = Room.shortage(disk, unmeasured + bytes, compactionBytes.applyAsLong(source));
+            long target = compactionBytes.applyAsLong(need.target);
+            long compactions = compactionBytes.applyAsLong(need.source) + target + target / 8;
+            String shortage = Room.shortage(disk, unmeasured + need.bytes, compactions);
             if (shortage.isEmpty()) {
-                grants.add(new Grant(nowMs, bytes));
+                grants.add(new Grant(nowMs, need.bytes));
             } else {
                 reclaimMore.run();
             }
@@ -92,9 +94,8 @@ final class Room {
         host.calls().register(SERVICE, request -> {
             Wire.Reader in = new Wire.Reader(request);
             Wire.require(in.unsignedByte() == FORMAT, "it has a newer format");
-            return CompletableFuture.completedFuture(
-                    gauge.shortage(host, in.number(), in.count(), in.hasMore() ? in.number() : 0)
-                            .getBytes(UTF_8));
+            Need need = new Need(in.number(), in.count(), in.number(), in.number());
+            return CompletableFuture.completedFuture(gauge.shortage(host, need).getBytes(UTF_8));
         });
     }
 
@@ -108,7 +109,7 @@ final class Room {
         return disk.freeBytes() < 0 || disk.freeBytes() >= needed
                 ? ""
                 : "its state disk has " + disk.freeBytes() + " bytes free, and needs " + needed + ", of which "
-                        + compactionBytes + " are for compacting the source; free space";
+                        + compactionBytes + " are for compactions; free space";
     }
 
     /** What keeps a group from being created; empty if nothing does. Placement may choose any server that stays. */
@@ -119,7 +120,7 @@ final class Room {
                 : config.hosts().entrySet().stream()
                         .filter(each -> !each.getValue().leaving())
                         .map(Map.Entry::getKey);
-        return ask(host, servers, 0, GROUP_DESCRIPTORS, 0, "another group");
+        return ask(host, servers, new Need(0, GROUP_DESCRIPTORS, 0, 0), "another group");
     }
 
     /** What keeps a group from taking these bytes, which it stores as pieces and as rows; empty if nothing does. */
@@ -131,19 +132,17 @@ final class Room {
                         entry.membership().members().values().stream()
                                 .filter(member -> !member.witness())
                                 .map(member -> member.hostId()),
-                        2 * bytes,
-                        0,
-                        source,
+                        new Need(2 * bytes, 0, source, group),
                         "more keys"));
     }
 
-    private CompletableFuture<String> ask(
-            NodeHost host, Stream<String> servers, long bytes, int descriptors, long source, String what) {
+    private CompletableFuture<String> ask(NodeHost host, Stream<String> servers, Need need, String what) {
         silentMs.values().removeIf(sinceMs -> scheduler.nowMs() - sinceMs > SKIP_SILENT_MS);
         byte[] request = new Wire.Writer(FORMAT)
-                .number(bytes)
-                .number(descriptors)
-                .number(source)
+                .number(need.bytes)
+                .number(need.descriptors)
+                .number(need.source)
+                .number(need.target)
                 .toBytes();
         return servers.sorted()
                 .filter(id -> !silentMs.containsKey(id))

@@ -71,15 +71,15 @@ class MovesTest {
     }
 
     @Test
-    void stepLeavesSpaceForTheCompactionAndForStepsThatAreNotMeasuredYet() {
+    void stepLeavesSpaceForBothCompactionsAndForStepsThatAreNotMeasuredYet() {
         AtomicInteger hurried = new AtomicInteger();
-        Room.ServerGauge gauge = new Room.ServerGauge(
-                cluster.schedulerWhile(() -> true), source -> 50 * source, hurried::incrementAndGet);
+        Room.ServerGauge gauge =
+                new Room.ServerGauge(cluster.schedulerWhile(() -> true), group -> 50 * group, hurried::incrementAndGet);
         StateInfo disk = new StateInfo(165, 100, 0, 0);
-        assertThat(gauge.grant(disk, 10, 2)).contains("needs 210, of which 100 are for compacting the source");
+        assertThat(gauge.grant(disk, new Room.Need(10, 0, 1, 8))).contains("needs 610, of which 500 are for compact");
         assertThat(hurried).hasValue(1);
-        assertThat(gauge.grant(disk, 10, 1)).isEmpty();
-        assertThat(gauge.grant(disk, 10, 1)).contains("needs 170");
+        assertThat(gauge.grant(disk, new Room.Need(10, 0, 1, 0))).isEmpty();
+        assertThat(gauge.grant(disk, new Room.Need(10, 0, 1, 0))).contains("needs 170");
     }
 
     @Test

@@ -25,6 +25,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -110,10 +111,33 @@ class ServerDisksTest {
                         .until(() ->
                                 admin.status(TIMEOUT).servers().get(0).report().stateFreeBytes() < 28 << 20);
                 shards.startResize(2, TIMEOUT).join();
-                awaitProblem(admin, "are for compacting the source");
+                awaitProblem(admin, "are for compactions");
                 assertThat(shards.resize(1, TIMEOUT).join().groups()).hasSize(1);
                 assertThat(disk.path().toFile().getUsableSpace()).isGreaterThan(20 << 20);
                 await().atMost(TIMEOUT).until(() -> admin.status(TIMEOUT).isHealthy());
+            });
+        }
+    }
+
+    @Test
+    @Tag("release")
+    void shrinkWithoutSpaceToCompactItsTargetWaitsAndCanBeUndone() throws Exception {
+        try (SmallDisk disk = SmallDisk.mount(root, 128)) {
+            run(settings("old", disk.path()), Lists::new, (shards, admin) -> {
+                shards.resize(8, TIMEOUT).join();
+                fill(shards, 560);
+                leave(disk, 48 << 20);
+                shards.startResize(1, TIMEOUT).join();
+                // Most waits end with a compaction of the source. This one lasts, because the target is too large.
+                await().atMost(TIMEOUT)
+                        .during(Duration.ofSeconds(7))
+                        .until(() -> shards.status(TIMEOUT)
+                                .join()
+                                .problems()
+                                .toString()
+                                .contains("for compactions"));
+                assertThat(shards.status(TIMEOUT).join().groups()).hasSizeBetween(2, 7);
+                assertThat(shards.resize(8, TIMEOUT).join().groups()).hasSize(8);
             });
         }
     }

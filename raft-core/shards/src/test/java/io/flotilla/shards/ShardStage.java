@@ -132,9 +132,9 @@ final class ShardStage {
     void start(String id) {
         ShardService[] own = new ShardService[1];
         own[0] = services.apply(id, schedulerWhile(() -> Objects.equals(running.get(id), own[0])));
-        own[0].gauge = (host, bytes, descriptors, source) -> bytes > 0 && lowDisks.contains(id)
+        own[0].gauge = (host, need) -> need.bytes() > 0 && lowDisks.contains(id)
                 ? "no space"
-                : descriptors > 0 && fewDescriptors.contains(id) ? "no descriptors" : "";
+                : need.descriptors() > 0 && fewDescriptors.contains(id) ? "no descriptors" : "";
         running.put(id, own[0]);
         NodeHost host = stage.start(id);
         own[0].start(host);
