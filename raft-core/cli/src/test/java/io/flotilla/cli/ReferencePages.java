@@ -28,7 +28,7 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /** Writes Markdown from the tool's own help, and from the Javadoc of the settings and of the JSON's records. */
 final class ReferencePages {
-    private static final Pattern JAVADOC = Pattern.compile("(?s)/\\*\\*(.*?)\\*/\\s*([^;{]*)");
+    private static final Pattern JAVADOC = Pattern.compile("(?s)/\\*\\*(.*?)\\*/\\s*([^;{/]*)");
     private static final Pattern SETTING = Pattern.compile("(`[a-z.]+`(?:(?:,| and) `[a-z.]+`)*): (.*)");
 
     private ReferencePages() {}
@@ -81,10 +81,11 @@ final class ReferencePages {
             for (RecordComponent field : type.getRecordComponents()) {
                 Matcher meaning = Pattern.compile("@param " + field.getName() + " (.*?)(?: @[a-z]+ |$)")
                         .matcher(comment);
-                page.append(row(
-                        "`" + field.getName() + "`",
-                        describe(field.getGenericType(), records),
-                        meaning.find() ? meaning.group(1) : "-"));
+                if (!meaning.find()) {
+                    throw new IllegalStateException(nameOf(type) + " needs a @param for " + field.getName());
+                }
+                page.append(
+                        row("`" + field.getName() + "`", describe(field.getGenericType(), records), meaning.group(1)));
             }
         }
         return page.toString();
@@ -116,7 +117,7 @@ final class ReferencePages {
     private static String commentOf(Class<?> type) throws IOException {
         return JAVADOC.matcher(sourceOf(type))
                 .results()
-                .filter(match -> match.group(2).contains("record " + type.getSimpleName() + "("))
+                .filter(match -> match.group(2).matches("(?s)(public )?record " + type.getSimpleName() + "\\(.*"))
                 .map(match -> markdown(match.group(1)))
                 .findFirst()
                 .orElse("");

@@ -29,12 +29,12 @@ import org.jspecify.annotations.Nullable;
  * manifest's own checksum.
  *
  * @param format 1
- * @param id random
+ * @param id a random text that names this backup
  * @param deployment the cluster that it was taken from
  * @param startedAt an ISO 8601 instant. The backup has every write that was acknowledged before it
  * @param replicas the copies of each group
  * @param requiredVersion the application version that a build must have to restore it
- * @param groups by id
+ * @param groups the exports, sorted by group id
  * @param destroyedGroups the ids that cannot be used again
  * @since 0.7
  */
@@ -69,8 +69,10 @@ public record Backup(
     /**
      * The export of one group.
      *
+     * @param id the group id
      * @param index the last log entry that it includes
      * @param file its name in the backup's directory
+     * @param bytes the size of the file
      * @param sha256 the hexadecimal SHA-256 of the file
      */
     public record Group(long id, long index, String file, long bytes, String sha256) {}

@@ -8,6 +8,7 @@ import java.util.stream.Stream;
  * The state of a cluster, as one server has found it by asking the others. Its texts come from the servers, so remove
  * control characters before you show them. Counts of groups and replicas leave out the two reserved groups.
  *
+ * @param deployment the name of the deployment
  * @param answeredBy the server that has asked
  * @param replicas the configured copies of each group; 0 before the first configuration, or for one on every server
  * @param groups the groups that the registry lists or a server has reported
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
  * @param moving the groups whose members are changing
  * @param plannedMoves the moves of replicas that placement has yet to start
  * @param requiredVersion the application version that all groups must require
+ * @param servers all servers that are known, up or not
  * @param problems what is wrong with the cluster or its groups, with remedies. Each server has its own list
  * @param clusterId the text of the {@link io.flotilla.ClusterId}; empty if the server has none yet
  * @param systemGroups the two reserved groups and those of the extensions; empty from a server of release 0.7
@@ -115,6 +117,7 @@ public record ClusterStatus(
      * A group that the cluster itself depends on.
      *
      * @param name such as "metadata", "servers" or "shard-map"
+     * @param group its leader and its members
      * @since 0.8
      */
     public record SystemGroup(String name, GroupStatus group) {}
@@ -129,12 +132,16 @@ public record ClusterStatus(
     /**
      * One server.
      *
+     * @param id its setting {@code id}
+     * @param address where the others reach it; empty if unknown
+     * @param zone its setting {@code zone}; empty if it has none, or is not in the configuration
      * @param up whether it has answered; otherwise {@code report} is {@link Report#NONE}
      * @param leaving whether it is being removed, or is not in the configuration
      * @param replicas the groups of which it is a member
      * @param leaders the groups that it leads
      * @param maxLag the most committed entries that one of its replicas has not applied
      * @param moves how far its joining or leaving has come, and what blocks it; empty if it does neither
+     * @param report what it says about itself
      */
     public record Server(
             String id,
@@ -151,6 +158,8 @@ public record ClusterStatus(
     /**
      * What a server says about itself.
      *
+     * @param ready whether its health check reports it ready
+     * @param draining whether it hands its leaderships to other servers, as before a stop
      * @param release the version of Flotilla
      * @param applicationVersion the highest that its build can apply
      * @param requiredVersion the required version that it has last read

@@ -5,7 +5,10 @@ import java.util.List;
 /**
  * One group, according to its leader, or else to the replica with the newest membership.
  *
+ * @param id the group id
  * @param leader the leader's server; empty if no server has reported that it leads
+ * @param term its current Raft term
+ * @param commitIndex the last log entry that is known to be committed
  * @param replicas empty if the registry lists the group, and no server that answered has a replica
  * @since 0.7
  */
@@ -17,6 +20,7 @@ public record GroupStatus(long id, String leader, long term, long commitIndex, L
     /**
      * One member.
      *
+     * @param server the id of its server
      * @param state as {@link io.flotilla.placement.GroupCondition#stateOf}, such as "follower", "lost" or "down"
      * @param move "joining", "leaving" or empty
      * @param lag the committed entries that it has not applied

@@ -21,12 +21,14 @@ import org.jspecify.annotations.Nullable;
  * prints it. Immutable.
  *
  * @param format 1
+ * @param deployment the name of the deployment
  * @param cluster the text of its {@code ClusterId}; empty if it has none
  * @param lastRanAs the id under which it last ran, which differs while it has a plan and has not started
+ * @param server the server's id
  * @param store the incarnation of its log store
  * @param disabled whether a peer has found it rolled back, so that its replicas cannot run
- * @param replicas by group id
- * @param checksum of the other fields
+ * @param replicas its stored replicas, sorted by group id
+ * @param checksum a digest of the other fields
  * @since 0.8
  */
 public record Inspection(
@@ -46,11 +48,17 @@ public record Inspection(
     /**
      * One stored replica.
      *
+     * @param group the group id
+     * @param lastTerm the term of its last log entry
+     * @param lastIndex the index of that entry
+     * @param commitIndex the last entry that it knows to be committed
      * @param members the servers in its newest membership
      * @param problem the damage that its verification has found; empty for none
+     * @param replicaId its id within the group
      * @param uid as {@link io.flotilla.Groups#uid}
      * @param history as {@link RepairPlan#history}
      * @param quorums the voters of that membership; two lists during joint consensus
+     * @param witness whether it votes without keeping the state
      * @param superseded whether an unfinished recovery keeps it stopped
      * @param obstacle why its group cannot continue from it alone; empty if it can
      */
@@ -77,6 +85,8 @@ public record Inspection(
     /**
      * A member that votes.
      *
+     * @param replicaId its id within the group
+     * @param server the id of its server
      * @param store the incarnation of its log store; 0 if the membership does not name it
      */
     public record Voter(long replicaId, String server, long store) {}

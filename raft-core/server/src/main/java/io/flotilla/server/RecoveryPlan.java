@@ -10,7 +10,7 @@ import java.util.List;
  * @param cluster the text of the cluster's id afterwards. Servers with data and another id are refused
  * @param survivors the inspected servers
  * @param lost the other servers that their memberships name. They can return only with empty directories
- * @param groups by id
+ * @param groups the plan for each group, sorted by id
  * @since 0.8
  */
 public record RecoveryPlan(String cluster, List<String> survivors, List<String> lost, List<Group> groups) {
@@ -31,6 +31,8 @@ public record RecoveryPlan(String cluster, List<String> survivors, List<String> 
     /**
      * The plan for one group.
      *
+     * @param id the group id
+     * @param step what happens to it
      * @param server the survivor with the newest usable log; empty if there is none
      * @param lastTerm the term of that log's last entry, or 0
      * @param lastIndex its index, or 0

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param wanted the number of groups that was last asked for; 0 before the first start has finished
  * @param settled whether all groups have answered, and there is nothing left to move or reconcile
  * @param remaining the share of all hashes that has yet to move, from 0 to 1
+ * @param groups the groups that have or may get keys
  * @param move the move in progress; null if there is none
  * @param leftBehind the hashes whose partitions were too large for the last resize. They stay in service
  * @param lost the ranges that have no owner after a repair; see {@link Shards#acceptLoss}
@@ -31,7 +32,12 @@ public record ShardStatus(
         problems = List.copyOf(problems);
     }
 
-    /** The hashes in {@code [from, to)}, of 0 to 2<sup>32</sup>. */
+    /**
+     * The hashes in {@code [from, to)}, of 0 to 2<sup>32</sup>.
+     *
+     * @param from the first hash
+     * @param to the hash after the last one
+     */
     public record Range(long from, long to) {
         /** Whether the routing key has one of these hashes. */
         public boolean contains(byte[] key) {
@@ -43,6 +49,7 @@ public record ShardStatus(
     /**
      * One group.
      *
+     * @param id the group id
      * @param ranges what it serves; if it does not answer, what it had after its last move
      * @param share their part of all hashes, from 0 to 1
      * @param bytes the estimated size of its keys and values, uncompressed; -1 if it does not answer
@@ -66,8 +73,10 @@ public record ShardStatus(
     /**
      * What a group stores for its keys beside their rows.
      *
-     * @param timers those that are pending
+     * @param timers the pending timers
      * @param events those that are not delivered and deleted yet
+     * @param requestIds the request ids that have not expired
+     * @param terms the index terms of all its keys
      * @param bytes the exact size of all four, which is a part of {@link Group#bytes}
      * @since 0.8
      */
@@ -76,6 +85,9 @@ public record ShardStatus(
     /**
      * A move of one range.
      *
+     * @param source the group that gives the keys
+     * @param target the group that takes them
+     * @param range the hashes that move
      * @param done the part of it that the source has given away, from 0 to 1
      */
     public record Move(long source, long target, Range range, double done) {}
