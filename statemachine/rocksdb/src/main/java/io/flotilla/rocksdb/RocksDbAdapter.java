@@ -19,8 +19,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs a {@link RocksDbStateMachine} on the database in its replica's directory. */
 class RocksDbAdapter implements DirectoryStateMachine {
-    private static final long MAX_PART_BYTES = 4 << 20;
-
     private final RocksDbStateMachine machine;
     private final RocksDbStores stores;
     private volatile @Nullable Database database;
@@ -74,10 +72,15 @@ class RocksDbAdapter implements DirectoryStateMachine {
 
     @Override
     public final void update(CommandBatch batch) throws Exception {
-        boolean more = batch.next();
-        do {
-            more = updatePart(batch, more);
-        } while (more);
+        stores.rowBudget().countBatch(1);
+        try {
+            boolean more = batch.next();
+            do {
+                more = updatePart(batch, more);
+            } while (more);
+        } finally {
+            stores.rowBudget().countBatch(-1);
+        }
     }
 
     /**
@@ -87,16 +90,19 @@ class RocksDbAdapter implements DirectoryStateMachine {
     private boolean updatePart(CommandBatch batch, boolean atCommand) {
         BatchView view = database().newBatch();
         try {
-            long fullBytes = view.changed().heapBytes() + MAX_PART_BYTES;
+            long startBytes = view.changed().heapBytes();
             View.Call<Result, Exception> update = () -> machine.update(batch.command(), view);
             long applied = index;
             boolean more = atCommand;
-            while (more && view.changed().heapBytes() <= fullBytes) {
+            while (more
+                    && view.changed().heapBytes() - startBytes
+                            <= stores.rowBudget().partBytes()) {
                 applied = batch.command().index();
                 timeMs = batch.command().timeMs();
                 batch.result(run(view, update));
                 more = batch.next();
             }
+            // The batch has moved on, so a failure from here does not count against a command that is stored.
             commit(view, more ? applied : batch.lastIndex());
             return more;
         } finally {

@@ -146,8 +146,12 @@ public final class RocksDbStores implements AutoCloseable {
 
     private void forEachWritable(Consumer<Database> work) {
         for (Database database : memtableLimit.databases()) {
-            if (!database.isStalled()) {
-                work.accept(database);
+            try {
+                if (!database.isStalled()) {
+                    work.accept(database);
+                }
+            } catch (RuntimeException | Error e) { // it would cancel the timer of all databases
+                Thread.currentThread().getUncaughtExceptionHandler().uncaughtException(Thread.currentThread(), e);
             }
         }
     }

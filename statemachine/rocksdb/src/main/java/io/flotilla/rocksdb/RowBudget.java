@@ -1,5 +1,6 @@
 package io.flotilla.rocksdb;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongFunction;
@@ -8,6 +9,8 @@ import java.util.function.LongFunction;
 final class RowBudget {
     /** Updates wait for a write-back, so it must be short. */
     private static final long MAX_CHANGED_BYTES_PER_DATABASE = 4 << 20;
+    /** The writes of the running batches, beside the cache. A batch that exceeds its share is committed in parts. */
+    private static final long RUNNING_BYTES = 16 << 20;
 
     final RecentRows recent;
     final LongAdder hits = new LongAdder();
@@ -15,6 +18,7 @@ final class RowBudget {
 
     private final long maxChangedBytes;
     private final AtomicLong changedBytes = new AtomicLong();
+    private final AtomicInteger runningBatches = new AtomicInteger();
 
     RowBudget(long bytes) {
         this(bytes, RecentRows::new);
@@ -45,6 +49,16 @@ final class RowBudget {
 
     void release(long bytes) {
         changedBytes.addAndGet(-bytes);
+    }
+
+    /** @param change 1 when a batch begins, and -1 when it ends */
+    void countBatch(int change) {
+        runningBatches.addAndGet(change);
+    }
+
+    /** How much a running batch may write now, before it commits a part. */
+    long partBytes() {
+        return Math.min(MAX_CHANGED_BYTES_PER_DATABASE, RUNNING_BYTES / Math.max(1, runningBatches.get()));
     }
 
     long heapBytes() {

@@ -18,6 +18,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -108,6 +109,28 @@ class RowCacheTest extends Replicas {
                 }))
                 .hasMessageContaining("is closed");
         assertThat(reopen(stores, first).count()).isEqualTo(3);
+    }
+
+    @Test
+    void scanThatOutlivesItsDatabaseEnds() throws Exception {
+        RocksDbStores stores = stores(options -> {});
+        Replica first = open(stores, "a");
+        first.fill(0, 100, 10_000);
+        Replica second = reopen(stores, first);
+        assertThatThrownBy(() -> second.update(store -> store.scan(key(0), null, (key, value) -> {
+                    second.close();
+                    return true;
+                })))
+                .hasMessageContaining("is closed");
+    }
+
+    @Test
+    void runningBatchesShareOneAllowance() {
+        RowBudget budget = new RowBudget(0);
+        budget.countBatch(1);
+        assertThat(budget.partBytes()).isEqualTo(4 << 20);
+        IntStream.range(1, 32).forEach(batch -> budget.countBatch(1));
+        assertThat(budget.partBytes()).isEqualTo(512 << 10);
     }
 
     @Test
