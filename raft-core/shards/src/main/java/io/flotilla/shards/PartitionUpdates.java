@@ -10,12 +10,15 @@ import io.flotilla.statemachine.Result;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the application's commands and timers, and keeps the results of commands that have a request id. */
 record PartitionUpdates(PartitionMachine application) {
     /** The most deadlines that one timer entry handles. */
     private static final int TIMERS_PER_ENTRY = 1_000;
+    /** A timer entry is atomic, so its writes stay on the heap. After this many, the next entry continues. */
+    private static final long WRITTEN_BYTES_PER_ENTRY = 1 << 20;
 
     /** A stored request has its deadline, the command's digest, the result's value, and the answer. */
     private static final int VALUE_OFFSET = Long.BYTES + HiddenKeys.DIGEST_BYTES;
@@ -59,15 +62,21 @@ record PartitionUpdates(PartitionMachine application) {
         return result;
     }
 
-    /** Fires the first timers that are due, and deletes expired request ids. */
-    void onTimer(Scope scope) {
+    /**
+     * Fires the first timers that are due, and deletes expired request ids.
+     *
+     * @param writtenBytes the {@link MeasuredWrites} of this entry so far
+     */
+    void onTimer(Scope scope, LongSupplier writtenBytes) {
         long nextMs = HiddenTotals.read(scope.store()).nextDeadlineMs;
         long nowMs = scope.entry().timeMs();
         List<ReadView.Entry> due = nextMs > nowMs
                 ? List.of()
                 : scope.store()
                         .scan(HiddenKeys.deadlineStart(nextMs), HiddenKeys.deadlineStart(nowMs + 1), TIMERS_PER_ENTRY);
-        for (ReadView.Entry entry : due) {
+        int handled = 0;
+        while (handled < due.size() && writtenBytes.getAsLong() < WRITTEN_BYTES_PER_ENTRY) {
+            ReadView.Entry entry = due.get(handled++);
             byte[] row = HiddenKeys.rowOfDeadlineEntry(entry.key());
             byte[] value = scope.store().get(row);
             // An earlier timer of this entry may have cancelled it, or set it again.
@@ -78,9 +87,9 @@ record PartitionUpdates(PartitionMachine application) {
                 }
             }
         }
-        long fromMs = due.size() < TIMERS_PER_ENTRY
+        long fromMs = handled == due.size() && handled < TIMERS_PER_ENTRY
                 ? Math.max(nextMs, nowMs + 1)
-                : HiddenKeys.deadlineOfEntry(due.get(due.size() - 1).key());
+                : HiddenKeys.deadlineOfEntry(due.get(handled - 1).key());
         scope.hidden().findNextDeadline(fromMs, !due.isEmpty());
     }
 

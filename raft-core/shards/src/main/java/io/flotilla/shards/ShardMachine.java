@@ -90,8 +90,9 @@ final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAware {
         ShardState state = ShardState.decode(store.get(RowKeys.state()));
         state.repairs = Envelope.repairsOf(timer.term());
         if (state.isReconciled()) {
-            HiddenRows hidden = new HiddenRows(store, timer);
-            updates.onTimer(scope(timer, store, hidden));
+            MeasuredWrites writes = new MeasuredWrites(store);
+            HiddenRows hidden = new HiddenRows(writes, timer);
+            updates.onTimer(scope(timer, writes, hidden), writes::bytes);
             finish(timer, hidden);
         } else {
             store.put(RowKeys.state(), state.stored());

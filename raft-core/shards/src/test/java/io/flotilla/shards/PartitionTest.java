@@ -11,6 +11,7 @@ import io.flotilla.shards.Scripts.Script;
 import io.flotilla.statemachine.CommandFailedException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -66,6 +67,23 @@ class PartitionTest {
         advance(1);
 
         assertThat(memory.takeEvents()).extracting(Event::id).hasSize(2_500).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void timersThatWriteMuchAreSpreadOverEntries() {
+        List<Long> revisions = new ArrayList<>();
+        memory = InMemoryShards.of(new Scripts() {
+            @Override
+            public void onTimer(String name, Partition partition) {
+                revisions.add(partition.revision());
+                super.onTimer(name, partition);
+            }
+        });
+        IntStream.range(0, 42).forEach(i -> run("k" + i, "timer fill_300000 " + (5 + i % 2)));
+
+        advance(10);
+
+        assertThat(revisions).hasSize(42).allMatch(each -> Collections.frequency(revisions, each) <= 4);
     }
 
     @Test
