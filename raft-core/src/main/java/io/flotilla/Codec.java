@@ -7,6 +7,7 @@ import java.io.DataInputStream;
 import java.io.DataOutput;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.Objects;
 
 /**
@@ -30,6 +31,37 @@ public interface Codec<T> {
     @FunctionalInterface
     interface Reader<T> {
         T read(DataInput in) throws IOException;
+    }
+
+    /**
+     * Writes an array with its length, for {@link #readBytes}.
+     *
+     * @since 0.8
+     */
+    static void writeBytes(byte[] bytes, DataOutput out) throws IOException {
+        out.writeInt(bytes.length);
+        out.write(bytes);
+    }
+
+    /**
+     * Reads an array of {@link #writeBytes}. It allocates only as the bytes arrive, so a false length cannot exhaust
+     * the heap.
+     *
+     * @throws IOException if the length is negative, or the input ends first
+     * @since 0.8
+     */
+    static byte[] readBytes(DataInput in) throws IOException {
+        int length = in.readInt();
+        if (length < 0) {
+            throw new IOException("an array has the negative length " + length + "; use the codec that wrote it");
+        }
+        byte[] bytes = new byte[0];
+        while (bytes.length < length) {
+            int read = bytes.length;
+            bytes = Arrays.copyOf(bytes, (int) Math.min(length, 2L * read + 4_096));
+            in.readFully(bytes, read, bytes.length - read);
+        }
+        return bytes;
     }
 
     /** Returns a codec that uses data streams. Decoding fails unless {@code reader} consumes all bytes. */
