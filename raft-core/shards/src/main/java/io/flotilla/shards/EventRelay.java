@@ -60,6 +60,12 @@ final class EventRelay {
      */
     private int limit = EventTable.MAX_PAGE_EVENTS;
 
+    /**
+     * Whether the next batch is a full one. While one event blocks the others, every second batch is, because the sink
+     * may have passed those on under request ids, which only a repetition keeps from expiring.
+     */
+    private boolean renews;
+
     private long backoffMs;
     private long nextLogMs = Long.MIN_VALUE;
     /** Since when the sink has had a batch without accepting it. */
@@ -113,7 +119,7 @@ final class EventRelay {
             if (undeleted.size() >= MAX_UNDELETED) {
                 return completedFuture(GATHER_MS);
             }
-            query = EventTable.query(position, limit);
+            query = EventTable.query(position, renews ? EventTable.MAX_PAGE_EVENTS : limit);
         }
         return context.sink.inTurn(() -> context.host
                 .get()
@@ -144,8 +150,13 @@ final class EventRelay {
     }
 
     private synchronized void adjustLimit(int events, boolean accepted, long tookMs) {
-        int larger = context.sink.hasTimeToSpare(tookMs) ? 2 * events : events + 1 + events / 16;
-        limit = accepted ? Math.min(EventTable.MAX_PAGE_EVENTS, Math.max(limit, larger)) : Math.max(1, events / 2);
+        if (accepted) {
+            int larger = context.sink.hasTimeToSpare(tookMs) ? 2 * events : events + 1 + events / 16;
+            limit = Math.min(EventTable.MAX_PAGE_EVENTS, Math.max(limit, larger));
+        } else if (!renews) {
+            limit = Math.max(1, events / 2);
+        }
+        renews = !accepted && !renews && events == 1;
     }
 
     private long onAccepted(EventTable.Page page) {

@@ -63,7 +63,8 @@ public interface PartitionMachine {
 
     /**
      * Checks a command of a client or of the sink before it reaches a log. A service from {@link ShardService#builder}
-     * calls it on an instance of its own, on several threads at once. It must not block.
+     * calls it on an instance of its own, on several threads at once. It must not block. The bytes come from a client,
+     * so compare a length with the remaining bytes before you allocate it.
      *
      * @param command read-only, and valid during the call
      * @param version the application version that the command says it needs; 0 for none
