@@ -13,6 +13,10 @@ import java.util.concurrent.CompletableFuture;
  * stops applying before it. A new service has no such build, so it leaves all versions to the application. The first
  * group is enabled before it gets keys, and a move enables its target, so hidden rows reach only groups that know them.
  *
+ * <p>Until then, a command that uses a feature is undone. That is safe only if no build on 0.7 applies it instead, so a
+ * replica stops at such a command while it knows of a member on 0.7. The fixed build then applies it as that member
+ * has.
+ *
  * @param version the application version that an enabled group requires; 0 for a new service, and {@link #NONE} if the
  *     service enables nothing by itself
  */

@@ -5,6 +5,7 @@ import io.flotilla.rocksdb.RocksDbStateMachine;
 import io.flotilla.rocksdb.WriteView;
 import io.flotilla.shards.ShardStatus.Range;
 import io.flotilla.statemachine.Command;
+import io.flotilla.statemachine.CommandFailedException;
 import io.flotilla.statemachine.LeaderAware;
 import io.flotilla.statemachine.Result;
 import io.flotilla.statemachine.TimedStateMachine;
@@ -12,9 +13,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The state machine of a group with partitions. It checks ownership when a command, a timer or a query runs. */
@@ -26,6 +29,7 @@ final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAware {
      * What a replica knows beside its log.
      *
      * @param repairs the local replica's repair count
+     * @param olderMember a member of the group that is known to run release 0.7
      * @param readableKeys the keys that a search may return
      * @param roundingMs by how much a timestamp may be below the true group time
      */
@@ -34,11 +38,12 @@ final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAware {
             Features features,
             LeaderWork work,
             IntSupplier repairs,
+            Supplier<Optional<String>> olderMember,
             Function<FindQuery, Predicate<byte[]>> readableKeys,
             int roundingMs) {
         /** For a group without a host, on an exact clock. */
         static Context alone(long group) {
-            return new Context(group, Features.OFF, LeaderWork.NONE, () -> 0, query -> key -> true, 0);
+            return new Context(group, Features.OFF, LeaderWork.NONE, () -> 0, Optional::empty, query -> key -> true, 0);
         }
     }
 
@@ -156,13 +161,28 @@ final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAware {
         Result result = updates.update(scope, header, hash, in.rest());
         if (result != null) {
             return result;
-        } else if (context.features.isDueAt(scope.entry().applicationVersion())) {
+        } else if (!header.isExtended()) {
+            requireNoOlderMember(header.key());
+        }
+        if (context.features.isDueAt(scope.entry().applicationVersion())) {
             context.work.onFeaturesNeeded();
             return Result.of(Envelope.refusal()); // the router sends it again
         }
         return Result.of(Envelope.unsupported("the key's group has not enabled timers, events, index terms and request"
                 + " ids; use ShardService.builder. An existing service also needs adoptFeaturesAt(version), and then"
                 + " flotilla require-version"));
+    }
+
+    /** See {@link Features}. A replica may stop on local knowledge, because it then applies nothing. */
+    private void requireNoOlderMember(byte[] key) {
+        context.olderMember.get().ifPresent(server -> {
+            throw new CommandFailedException(
+                    "key " + RowKeys.describe(key),
+                    new IllegalStateException(
+                            "the command uses a timer, an event or an index term, but server " + server
+                                    + " runs release 0.7, and applies it without them; deploy a build that uses them only from the"
+                                    + " version in adoptFeaturesAt, which must be above that of every build on 0.7"));
+        });
     }
 
     private static Result deleteEvents(byte[] receipts, WriteView store, HiddenRows hidden) {

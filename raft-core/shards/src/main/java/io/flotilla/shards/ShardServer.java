@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardServer implements ServerExtension {
     private static final Duration READY_WAIT = Duration.ofMinutes(1);
+    /** The feature bit of cluster ids, which every server has since release 0.8. */
+    private static final long CLUSTER_IDS = 1L << 30;
 
     private final ShardService service;
     private final KeyAccess keys;
@@ -70,6 +72,7 @@ public final class ShardServer implements ServerExtension {
     public void start(ClusterServer server) {
         service.setRequiredVersion(server::requiredVersion);
         service.setClusterId(server::clusterId);
+        service.setOlderHosts(id -> server.host().calls().lacksFeature(id, CLUSTER_IDS));
         service.attach(server.host());
         createMapWhenReady(server);
     }

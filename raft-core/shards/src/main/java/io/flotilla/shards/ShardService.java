@@ -51,6 +51,7 @@ public final class ShardService implements AutoCloseable {
     private volatile @Nullable NodeHost host;
     private volatile boolean closed;
     private volatile IntSupplier requiredVersion = () -> 0;
+    private volatile Predicate<String> olderHosts = id -> false;
 
     /**
      * Creates a service without timers, events, index terms and request ids; {@link #builder} has those.
@@ -236,6 +237,11 @@ public final class ShardService implements AutoCloseable {
         requiredVersion = version;
     }
 
+    /** Sets the test for a host that is known to run release 0.7. */
+    void setOlderHosts(Predicate<String> older) {
+        olderHosts = older;
+    }
+
     /** Sets the source of the cluster's id. Events wait until it has one. */
     void setClusterId(Supplier<Optional<ClusterId>> id) {
         sink.cluster = () -> Optional.of(
@@ -301,6 +307,7 @@ public final class ShardService implements AutoCloseable {
                 features,
                 health.watch(group, tasks),
                 () -> repairsOf(group),
+                () -> olderMemberOf(group),
                 query -> readable(group, query),
                 1);
     }
@@ -333,6 +340,15 @@ public final class ShardService implements AutoCloseable {
             throw ShardCalls.waiting("the shards do not run on this host");
         }
         return open;
+    }
+
+    private Optional<String> olderMemberOf(long group) {
+        NodeHost open = host;
+        return open == null
+                ? Optional.empty()
+                : open.info(group).membership().all().values().stream()
+                        .filter(olderHosts)
+                        .findFirst();
     }
 
     /** Before the start it matches no stored count, so the replica serves nothing. */

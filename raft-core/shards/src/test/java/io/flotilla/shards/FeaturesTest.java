@@ -14,6 +14,7 @@ import io.flotilla.model.GroupFeatures;
 import io.flotilla.shards.Scripts.Script;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -133,6 +134,27 @@ class FeaturesTest {
     }
 
     @Test
+    void idsOfTheEventsBehindABadOneStayUntilItIsAccepted() {
+        boolean[] broken = {true};
+        cluster.sink = batch -> {
+            var others = TypedShards.of(batch.shards().withRetention(Duration.ofMinutes(1)), Scripts.CODEC);
+            return CompletableFuture.allOf(batch.events().stream()
+                    .map(event -> broken[0] && Arrays.equals(event.payload(), bytes("bad"))
+                            ? CompletableFuture.failedFuture(new ArithmeticException())
+                            : others.propose("count", event.id(), new Script("put a"), TIMEOUT))
+                    .toArray(CompletableFuture<?>[]::new));
+        };
+        cluster.bootstrap();
+        run("k", "emit bad" + ";emit e".repeat(19));
+        cluster.stage.runFor(180_000);
+
+        broken[0] = false;
+        cluster.stage.runFor(15_000);
+
+        assertThat(run("count", "put b")).isEqualTo("a".repeat(20) + "b");
+    }
+
+    @Test
     void commandsOfTheSinkAreChecked() {
         cluster.sink = batch -> batch.shards().propose(bytes("k"), new byte[1], TIMEOUT);
         cluster.bootstrap();
@@ -242,6 +264,27 @@ class FeaturesTest {
         var membership = cluster.await(cluster.stage.host("h1").groups().membership(FIRST, TIMEOUT))
                 .membership();
         assertThat(membership.features().supports(GroupFeatures.TIME)).isFalse();
+    }
+
+    @Test
+    void replicaStopsAtACommandThatAnOlderMemberAppliesWithoutItsFeatures() {
+        cluster.features = Features.OFF;
+        cluster.bootstrap();
+        String upgraded = upgradedVoter();
+        cluster.service(upgraded).setOlderHosts(id -> !id.equals(upgraded));
+        assertThatThrownBy(() -> cluster.await(typed().propose("k", "id", new Script("index t"), TIMEOUT)))
+                .hasCauseInstanceOf(FlotillaException.Unsupported.class);
+        cluster.stage.runFor(1_000);
+        assertThat(cluster.stage.host(upgraded).groups().commandFailures())
+                .as("release 0.7 refuses a request id too")
+                .isEmpty();
+
+        var unused = typed().propose("k", new Script("put a;index t"), TIMEOUT);
+        cluster.stage.runFor(1_000);
+
+        assertThat(cluster.stage.host(upgraded).groups().commandFailures())
+                .singleElement()
+                .matches(failure -> failure.detail().contains("runs release 0.7"));
     }
 
     @Test
