@@ -354,7 +354,7 @@ record StatusPoll(ServerParts server, LocalReport local) {
             case LOST_QUORUM -> "restore a backup, or see flotilla recover";
             case QUARANTINED -> "fix the cause in that server's log, then run flotilla resume or flotilla rebuild";
             case MISSING_REPLICA -> "flotilla groups names the server; if this lasts, read its log";
-            case LOST_REPLICA -> "wait while placement rebuilds it";
+            case LOST_REPLICA -> "placement rebuilds it, but only while its group and the metadata group have a leader";
             case LAGGING -> "check that server's disk and network; flotilla groups names it";
         };
     }

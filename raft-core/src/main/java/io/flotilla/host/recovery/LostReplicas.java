@@ -101,7 +101,8 @@ final class LostReplicas {
                 .orElse(0);
         if (groups > 0) {
             return "this host has lost its disk, and at least " + groups
-                    + " groups lack a voter until its replicas are replaced; stop no other host" + awaited.remedy();
+                    + " groups lack a voter until its replicas are replaced; stop no other host while they have a quorum"
+                    + awaited.remedy();
         }
         boolean known =
                 peers.isEmpty() || (!reachable.isEmpty() && replies.keySet().containsAll(reachable));
