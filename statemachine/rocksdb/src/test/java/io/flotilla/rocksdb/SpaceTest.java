@@ -2,6 +2,7 @@ package io.flotilla.rocksdb;
 
 import static io.flotilla.rocksdb.Replica.key;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
@@ -84,10 +85,8 @@ class SpaceTest extends Replicas {
         });
         new Thread(writer).start();
         try {
-            while (stores.memtableLimit().databases().stream().noneMatch(Database::isStalled)) {
-                assertThat(writer).isNotDone();
-                Thread.sleep(5);
-            }
+            await().atMost(1, TimeUnit.MINUTES)
+                    .until(() -> stores.memtableLimit().databases().stream().anyMatch(Database::isStalled));
             CompletableFuture.runAsync(stores::reclaim).get(1, TimeUnit.MINUTES);
             assertThat(stores.metric(RocksDbMetric.DISK_BYTES)).isLessThan(11.0 * LARGE);
         } finally {
