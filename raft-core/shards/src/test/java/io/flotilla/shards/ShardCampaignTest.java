@@ -65,6 +65,7 @@ class ShardCampaignTest {
     }
 
     /** Any change of timing can spoil a pinned seed. The campaign's own seeds must then find the mistake. */
+    @Tag("release")
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void plantedMistakeBreaksItsInvariant(Mistake mistake) {
