@@ -25,13 +25,10 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The sharded service that wrote the sample of release 0.7. The data records its loopback ports. */
+/** Three servers of a sharded service, on the loopback ports that its stored sample records. */
 final class ReleasedService implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(60);
     static final int VERSION = 2;
-
-    private static final Map<String, String> MEMBERS =
-            Map.of("a", "127.0.0.1:27630", "b", "127.0.0.1:27631", "c", "127.0.0.1:27632");
 
     final List<ServerSettings> settings;
     final ClusterClient client;
@@ -40,7 +37,7 @@ final class ReleasedService implements AutoCloseable {
     private final List<ClusterServer> servers = new ArrayList<>();
 
     /** Stores each command under its revision, so a read shows their order and any repetition. */
-    private static final class Journal implements PartitionMachine {
+    static class Journal implements PartitionMachine {
         @Override
         public Result update(PartitionCommand command, WriteView rows) {
             rows.put(ByteBuffer.allocate(Long.BYTES).putLong(command.revision()).array(), command.payload());
@@ -56,18 +53,26 @@ final class ReleasedService implements AutoCloseable {
         }
     }
 
-    ReleasedService(Path root, String deployment) {
-        settings = MEMBERS.keySet().stream()
+    ReleasedService(Path root, String deployment, int firstPort) {
+        Map<String, String> members = Map.of(
+                "a",
+                "127.0.0.1:" + firstPort,
+                "b",
+                "127.0.0.1:" + (firstPort + 1),
+                "c",
+                "127.0.0.1:" + (firstPort + 2));
+        settings = members.keySet().stream()
                 .map(id -> ServerSettings.builder(root.resolve(deployment).resolve(id))
                         .deployment(deployment)
                         .id(id)
-                        .initialMembers(MEMBERS)
+                        .initialMembers(members)
                         .build())
                 .toList();
         client = ClusterClient.connect(
-                deployment, List.copyOf(MEMBERS.values()), NettyTransport.factory(NettyTransportConfig.loopback()));
+                deployment, List.copyOf(members.values()), NettyTransport.factory(NettyTransportConfig.loopback()));
     }
 
+    /** Starts the build that has written the sample of release 0.7. */
     void start() {
         start(own -> new ShardService(own, Journal::new, 3));
     }
@@ -79,7 +84,7 @@ final class ReleasedService implements AutoCloseable {
                 .build());
     }
 
-    private void start(Function<RocksDbStores, ShardService> services) {
+    void start(Function<RocksDbStores, ShardService> services) {
         for (ServerSettings each : settings) {
             RocksDbStores own = new RocksDbStores(each.stateDirectory(), 16 << 20);
             stores.add(own);

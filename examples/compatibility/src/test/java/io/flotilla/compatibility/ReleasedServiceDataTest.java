@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class ReleasedServiceDataTest {
     private static final int KEYS = 100;
+    private static final int PORT = 27_630;
 
     private final Path directory;
 
@@ -35,7 +36,7 @@ class ReleasedServiceDataTest {
 
     @Test
     void serversKeepTheirKeysAndFinishTheResize() {
-        try (ReleasedService service = new ReleasedService(directory, "golden")) {
+        try (ReleasedService service = new ReleasedService(directory, "golden", PORT)) {
             service.start();
 
             assertServes(service, 4, "first-%1$d second-%1$d");
@@ -44,7 +45,7 @@ class ReleasedServiceDataTest {
 
     @Test
     void serversAdoptRequestIdsDuringTheirResize() {
-        try (ReleasedService service = new ReleasedService(directory, "golden")) {
+        try (ReleasedService service = new ReleasedService(directory, "golden", PORT)) {
             service.startWithFeatures();
             Shards shards = Shards.of(service.client);
             byte[] command = "once".getBytes(UTF_8);
@@ -69,7 +70,7 @@ class ReleasedServiceDataTest {
 
     @Test
     void backupIsRestored() {
-        try (ReleasedService service = new ReleasedService(directory, "restored")) {
+        try (ReleasedService service = new ReleasedService(directory, "restored", PORT)) {
             service.settings.forEach(each -> StoppedServer.restore(each, directory.resolve("backup"), line -> {}));
             service.start();
 

@@ -102,11 +102,6 @@ enum Surface {
         Collection<Class<?>> types() throws IOException {
             return publicTypes(LocalCluster.class, "io.flotilla.shards.testkit");
         }
-
-        @Override
-        boolean isReleased() {
-            return false;
-        }
     },
 
     /** The Java client of the key-value store, and the Thrift types that it exposes or throws. */
