@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * group running. It affects only what enters the log.
  */
 final class SpaceGate {
-    /** About what a command takes on the disk besides its payload. */
+    /** The approximate disk overhead of a command, beyond its payload. */
     private static final int OVERHEAD_BYTES = 64;
 
     private final RaftNode leader;

@@ -8,8 +8,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state disks, of this host and its peers, that are near their reserve, and what this host's leaders have admitted
- * to each since it was measured. A host without a report has room, as far as is known. Thread safe.
+ * The state disks, of this host and its peers, that are near their reserve, and the bytes that this host's leaders have
+ * admitted to each since it was measured. A host without a report has room, as far as is known. Thread safe.
  */
 public final class DiskReports {
     /** A host repeats its report every second, and stops when it has plenty of space again. */
@@ -19,7 +19,7 @@ public final class DiskReports {
     public static final class Report {
         private final StateDisk disk;
         private final long atNs;
-        /** Admitted since the report before. Those commands may not have arrived when this one was measured. */
+        /** Bytes admitted between the previous report and this one, which this measurement may not include. */
         private final long earlierBytes;
 
         private final AtomicLong admittedBytes = new AtomicLong();

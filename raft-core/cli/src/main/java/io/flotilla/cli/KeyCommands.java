@@ -37,7 +37,7 @@ final class KeyCommands {
     private KeyCommands() {}
 
     /**
-     * An {@link ShardItem} as the tool prints it. Its bytes are escaped.
+     * A {@link ShardItem} as the tool prints it. Its bytes are escaped.
      *
      * @param ageMs for a timer or a request id, negative until its deadline; null if it is not known
      * @param data the first bytes of a value or a payload

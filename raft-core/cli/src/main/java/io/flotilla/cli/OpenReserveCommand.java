@@ -11,7 +11,7 @@ import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Lets commands through on all servers that are up. */
+/** Opens or closes the disk reserve on all servers that are up. */
 @Command(
         name = "open-reserve",
         description =
@@ -53,7 +53,7 @@ final class OpenReserveCommand extends ClusterAction {
         return missed.isEmpty() ? 0 : Flotilla.PROBLEM;
     }
 
-    /** A server that is too old or has just failed must not keep the others closed. */
+    /** A server that is too old or has just failed must not keep the other servers' reserves closed. */
     private boolean change(ClusterAdmin admin, String server, Duration open, boolean isFirst) {
         try {
             admin.openReserve(server, open, timeout());

@@ -160,7 +160,7 @@ final class RecoverCommand extends Action {
                 .count();
     }
 
-    /** A group with an undecided history counts as that, because it keeps the plan from being applied. */
+    /** A group with an undecided history always counts as undecided, because it keeps the plan from being applied. */
     private static boolean isDestroyed(RecoveryPlan plan, RecoveryPlan.Group group) {
         return group.step() != Step.UNDECIDED && plan.destroyed().contains(group.id());
     }

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The JSON of one Java type. Its methods throw {@link Refusal} for what the type does not allow. Thread safe. */
+/** The JSON of one Java type. Its methods throw {@link Refusal} for an invalid value or token. Thread safe. */
 interface Binding {
     void write(Object value, JsonGenerator out) throws IOException;
 

@@ -166,15 +166,15 @@ public final class JsonCodec<T> implements Codec<T> {
                 "cannot " + action + " " + type.getSimpleName() + at + ": " + reason, place, cause);
     }
 
-    /** Sets all that could differ between JDKs, versions of Jackson, or processes. */
+    /** Fixes every option whose effect could differ between JDKs, versions of Jackson, or processes. */
     private static JsonFactory factory(int maxDepth) {
         return new JsonFactoryBuilder()
-                // The table of names refuses too many collisions, which would depend on earlier input.
+                // Jackson's symbol table fails after too many hash collisions, which would depend on earlier input.
                 .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
                 // Double.toString has changed in JDK 19.
                 .enable(StreamWriteFeature.USE_FAST_DOUBLE_WRITER)
                 .disable(StreamWriteFeature.AUTO_CLOSE_CONTENT)
-                // Escapes also preserve a surrogate without its partner.
+                // Escapes also preserve an unpaired surrogate.
                 .disable(JsonWriteFeature.COMBINE_UNICODE_SURROGATES_IN_UTF8)
                 .disable(JsonWriteFeature.ESCAPE_FORWARD_SLASHES)
                 .enable(JsonWriteFeature.WRITE_HEX_UPPER_CASE)

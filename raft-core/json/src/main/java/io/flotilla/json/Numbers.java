@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The bindings of numbers. An integer that does not fit its type is refused, and never rounded or wrapped. */
 final class Numbers {
-    /** JSON has no number for these, and a state machine that computes one must still be able to store it. */
+    /**
+     * JSON has no number for NaN and the infinities, and a state machine that computes one must still be able to store
+     * it.
+     */
     private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
     private Numbers() {}

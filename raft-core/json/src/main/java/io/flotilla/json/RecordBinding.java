@@ -103,7 +103,7 @@ final class RecordBinding implements Binding {
         return record;
     }
 
-    /** Asks the record, because its constructor can turn a value into the default. */
+    /** Checks the constructed record and not the input, because a constructor can turn a value into the default. */
     private void requireWritten(Object record, boolean[] seen) {
         for (Field field : fields.values()) {
             if (seen[field.position] && !field.isWritten(valueOf(field, record))) {

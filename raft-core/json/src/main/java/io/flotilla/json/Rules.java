@@ -1,7 +1,7 @@
 package io.flotilla.json;
 
 /**
- * What a codec accepts. Requests have the stricter rules, because any client can write them.
+ * The limits on a codec's input. Requests have the stricter rules, because any client can write them.
  *
  * @param numberChars the most characters of a number, and the largest scale of a decimal. Arithmetic on a number such
  *     as 1e999999999 would stall every replica

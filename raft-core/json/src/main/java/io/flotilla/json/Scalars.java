@@ -19,7 +19,7 @@ import java.util.UUID;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The bindings of the types without parts, and the order of those that can be keys. */
+/** The bindings of scalar types, and the sort order of the types that can be keys. */
 final class Scalars {
     private static final Map<Class<?>, Text> TEXTS = Map.of(
             String.class, text("a string", string -> string),

@@ -149,7 +149,7 @@ record AdminCall<R>(String name, ClientAccess.Role role, Class<R> answer) {
             return number;
         }
 
-        /** Of {@link #ofDuration}. */
+        /** Returns the duration of a request from {@link #ofDuration}. */
         Duration duration() {
             return Duration.ofMillis(number);
         }

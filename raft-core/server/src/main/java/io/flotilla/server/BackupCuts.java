@@ -20,14 +20,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt of a backup to cut the groups that send each other data, all within one {@link BackupHold}. The servers
- * keep each cut until it is downloaded, or this object is closed. Thread safe; its methods block.
+ * One attempt of a backup to take a point-in-time snapshot (a <i>cut</i>) of each group that sends data to others, all
+ * within one {@link BackupHold}. The servers keep each cut until it is downloaded, or this object is closed. Thread
+ * safe; its methods block.
  */
 final class BackupCuts implements AutoCloseable {
     private static final long RENEW_SECONDS = 3;
     private static final Duration SHORT = Duration.ofSeconds(3);
 
-    /** The cuts no longer fit together, so the backup must cut all groups again. */
+    /** A hold has lapsed or a cut is lost, so the backup must cut all groups again. */
     static final class Lost extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -36,7 +37,7 @@ final class BackupCuts implements AutoCloseable {
         }
     }
 
-    /** Has a server cut a group under this name, and returns that server; empty if the group is destroyed. */
+    /** Asks a server to cut a group under this name, and returns that server; empty if the group is destroyed. */
     @FunctionalInterface
     interface Cutter {
         Optional<String> cut(long groupId, String name);

@@ -8,7 +8,7 @@ import java.util.Objects;
  * ServerExtension#holdForBackup}.
  *
  * @param token names the hold in later calls, on any server
- * @param groups the groups whose states must be from within the hold
+ * @param groups the groups that the backup must cut while the hold lasts
  * @since 0.9
  */
 public record BackupHold(String token, List<Long> groups) {

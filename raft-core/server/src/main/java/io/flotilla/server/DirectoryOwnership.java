@@ -9,14 +9,14 @@ import java.nio.file.attribute.UserPrincipal;
 
 /** Keeps an offline command from leaving files that the server's user cannot read or write. */
 final class DirectoryOwnership {
-    /** Begins the name of the file that shows who owns new files. A crash can leave one behind. */
+    /** The name prefix of the probe file, which shows the owner of new files. A crash can leave one behind. */
     static final String PROBE_PREFIX = ".owner-";
 
     private DirectoryOwnership() {}
 
     /**
-     * The server's user is the owner of its record, or before the first start that of its directory. A directory of
-     * root says nothing, because volumes are mounted so for any user.
+     * The server's user is the owner of the server's record, or before the first start the owner of its directory. A
+     * directory that root owns is not checked, because volumes are mounted as root whichever user runs the server.
      *
      * @throws FlotillaException.BadDirectory if this process would create files of another user
      */
@@ -42,7 +42,7 @@ final class DirectoryOwnership {
         }
     }
 
-    /** Tries it, because a user need not have a name, and a network file system can map users. */
+    /** Creates a probe file, because a user need not have a name, and a network file system can map users. */
     private static boolean createsFilesOf(UserPrincipal owner, Path directory) {
         try {
             Path probe = Files.createTempFile(directory, PROBE_PREFIX, "");

@@ -33,7 +33,7 @@ final class Exports {
 
     private static final Logger LOG = LoggerFactory.getLogger(Exports.class);
     private static final int MAX_EXPORTS = 4;
-    /** The cuts that wait for their download: those of a few backups of the largest sharded service. */
+    /** Bounds the cuts that wait for their download. Enough for a few backups of the largest sharded service. */
     private static final int MAX_CUTS = 4_096;
     /** The verification of a checkpoint opens its files. */
     private static final int DESCRIPTORS = 256;
@@ -46,11 +46,11 @@ final class Exports {
 
     private static final class Export {
         final long startedNs = System.nanoTime();
-        /** Completes with what must be closed: the cut, or else the open snapshot. */
+        /** Completes with the resource to close: the cut, or else the open snapshot. */
         final CompletableFuture<? extends Closeable> resource;
-        /** Null unless it began as a cut. */
+        /** Null unless the export began as a cut. */
         final @Nullable CompletableFuture<SnapshotCut> cut;
-        /** Null while it is only a cut. Written under the lock of the exports. */
+        /** Null until the cut is opened for download. Written under the lock of the exports. */
         volatile @Nullable CompletableFuture<OpenSnapshot> opened;
 
         volatile long usedNs = System.nanoTime();

@@ -95,12 +95,12 @@ final class GroupRecovery {
 
     /** Whether a group that could elect a leader is repaired all the same. */
     private boolean needsRepair(StoredCopy electable, List<StoredCopy> voting, Optional<StoredCopy> candidate) {
-        // A copy that must stay stopped is kept for the case that no leader would have a usable state.
+        // If no electable voter has a usable state, fall back to a usable copy that may not vote.
         boolean fallsBack = voting.stream().noneMatch(copy -> copy.isUsable() && canWin(copy, voting))
                 && copies.stream().anyMatch(copy -> !copy.mayStay() && copy.isUsable());
         // An earlier plan may have continued the group elsewhere, so the majority that has missed it proves nothing.
         boolean outdated = voting.stream().allMatch(StoredCopy::missedRecovery) && electable.isUsable();
-        // The voters may have been rolled back further, without a peer that could tell.
+        // The voters may have been rolled back further than the disabled copy, with no peer left to detect that.
         boolean behindDisabled = candidate
                 .filter(copy -> copy.owner().disabled() && BY_LOG.compare(copy, electable) > 0)
                 .isPresent();

@@ -11,13 +11,13 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * The usable histories of one group. Terms of different histories say nothing about which is newer, because the term
- * of a repair contains a replica id. So they are compared by the commands that the others lack.
+ * The usable histories of one group: its logs that have diverged at a repair. Raft terms cannot order histories,
+ * because the term of a repair contains a replica id. So each history is judged by the commands that the others lack.
  */
 final class Histories {
     /** The usable copies of each history. */
     private final List<List<StoredCopy>> sides;
-    /** The newest copy of each. */
+    /** The newest copy of each history. */
     private final List<StoredCopy> heads;
 
     Histories(List<StoredCopy> copies) {
@@ -35,7 +35,7 @@ final class Histories {
         return sides.size() > 1;
     }
 
-    /** The newest copy of a history that has the commands of all others; empty if each lacks some. */
+    /** The newest copy of a history that has the commands of all other histories; empty if there is none. */
     Optional<StoredCopy> complete() {
         return heads.stream()
                 .filter(head -> othersThan(head).stream().noneMatch(other -> other.hasWritesBeyond(head)))
@@ -48,8 +48,8 @@ final class Histories {
     }
 
     /**
-     * The newest copy of the history that the first of these servers has. A server without a usable copy stands for
-     * those that have last run under the same cluster id.
+     * Returns the newest copy of the history of the first server in {@code preferred} that identifies one. A server
+     * without a usable copy identifies the history of the servers that last ran under its cluster id.
      */
     Optional<StoredCopy> of(List<Inspection> preferred) {
         return preferred.stream()
@@ -77,7 +77,7 @@ final class Histories {
         return all;
     }
 
-    /** The newest copy of the only history with such a copy. */
+    /** The newest copy of the history that has a {@code wanted} copy; empty unless exactly one history has one. */
     private Optional<StoredCopy> only(Predicate<StoredCopy> wanted) {
         List<List<StoredCopy>> found =
                 sides.stream().filter(side -> side.stream().anyMatch(wanted)).toList();

@@ -168,7 +168,7 @@ public record Inspection(
     public record Voter(long replicaId, String server, long store) {}
 
     /**
-     * What one group holds.
+     * A description of one group's data.
      *
      * @param group the group id
      * @param text such as the hashes of a shard's keys; empty if it is unknown
@@ -287,7 +287,7 @@ public record Inspection(
                         .toList();
     }
 
-    /** Whether both describe the same logs of the same server, whichever release has written them. */
+    /** Whether both inspections describe the same logs of the same server, whichever release has written them. */
     boolean hasSameLogs(Inspection other) {
         return logsOnly().equals(other.logsOnly());
     }
@@ -297,7 +297,7 @@ public record Inspection(
         return new Inspection(format, deployment, cluster, lastRanAs, server, store, disabled, logs, "");
     }
 
-    /** The latest generation that the server has or has met. It must have a cluster id. */
+    /** The latest generation that the server belongs to or has seen in a handshake. Requires a cluster id. */
     ClusterId latestCluster() {
         return ClusterId.parse(laterCluster == null || laterCluster.isEmpty() ? cluster : laterCluster);
     }

@@ -42,7 +42,7 @@ interface Layers {
 
     void abortBackup(List<String> tokens, Duration timeout);
 
-    /** Returns a hold for each extension, with an empty token if it has none. After an exception, none is left. */
+    /** Returns a hold for each extension, with an empty token if it has none. After an exception, no hold remains. */
     List<BackupHold> holdForBackup(Duration timeout);
 
     void continueHold(List<String> tokens, Duration timeout);

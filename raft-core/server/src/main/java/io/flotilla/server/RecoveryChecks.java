@@ -14,7 +14,7 @@ record RecoveryChecks(RecoveryPlan plan) {
     private static final String AGAIN =
             "stop all survivors, inspect each again, and repeat this on each with the new files";
 
-    /** @param wanted empty for any */
+    /** @param wanted the id of the only acceptable plan; empty to accept any */
     void requireId(String wanted) {
         if (!wanted.isEmpty() && !wanted.equals(plan.cluster())) {
             throw refusal("these files and choices give plan " + plan.cluster() + ", not " + wanted
@@ -49,7 +49,7 @@ record RecoveryChecks(RecoveryPlan plan) {
         return true;
     }
 
-    /** A survivor that was started too early has met this plan's generation, and has changed nothing else. */
+    /** A survivor that was started too early has seen this plan's generation, and has changed nothing else. */
     void requireCurrent(Inspection own, Collection<Inspection> survivors) {
         ClusterId next = ClusterId.parse(plan.cluster());
         String server = "server " + own.server();
@@ -65,7 +65,10 @@ record RecoveryChecks(RecoveryPlan plan) {
         }
     }
 
-    /** A server without groups, and one that has already joined this plan's cluster, may run. Blocks. */
+    /**
+     * Refuses the plan if a "lost" server runs, unless that server has no groups or has joined this plan's cluster.
+     * Blocks.
+     */
     void requireLostServersDown(StoppedHost host) {
         ClusterId next = ClusterId.parse(plan.cluster());
         List<RunningPeer> running = host.probe(plan.lost(), DIAL);

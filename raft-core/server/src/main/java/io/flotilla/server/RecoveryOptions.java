@@ -7,7 +7,7 @@ import java.util.Objects;
  * The operator's choices and checks for {@link StoppedServer#recover}. Immutable.
  *
  * @param keep survivors, in order of preference. A group whose histories each have writes that the others lack
- *     continues with that of the first one. Give every survivor the same
+ *     continues with the history of the first listed survivor that has one. Give every survivor the same list
  * @param plan the {@link RecoveryPlan#cluster} of the only plan that may be applied; empty for any
  * @param dialsLost whether to dial the plan's lost servers, for up to ten seconds, and to refuse the plan if one
  *     answers with its data

@@ -92,7 +92,7 @@ final class RecoveryPlanner {
         return copies;
     }
 
-    /** The reserved groups come last, because they follow the servers whose users' writes are kept. */
+    /** Decides the system groups last, because they continue on the servers whose application writes are kept. */
     private static SortedMap<Long, RecoveryPlan.Group> decideAll(
             SortedMap<Long, List<StoredCopy>> copies, List<Inspection> keep) {
         SortedMap<Long, RecoveryPlan.Group> groups = new TreeMap<>();
@@ -113,7 +113,7 @@ final class RecoveryPlanner {
         return groups;
     }
 
-    /** Any survivor counts, because a server registers the destructions that it knows with a repaired registry. */
+    /** One survivor's record suffices, because each server reports its destroyed groups to a repaired registry. */
     private static List<Long> destroyedGroups(Set<Long> withCopy, List<Inspection> survivors) {
         return survivors.stream()
                 .flatMap(each -> Objects.requireNonNullElse(each.destroyed(), List.<Long>of()).stream())
@@ -210,7 +210,7 @@ final class RecoveryPlanner {
                 disabled.isEmpty() ? null : disabled);
     }
 
-    /** Returns the latest generation that a survivor has or has met. An earlier plan may have reached only some. */
+    /** Returns the latest generation that any survivor knows. An earlier plan may have reached only some survivors. */
     private static ClusterId requireOneCluster(List<Inspection> survivors) {
         if (survivors.isEmpty()) {
             throw refusal("no survivor is described; run flotilla inspect --json on each");

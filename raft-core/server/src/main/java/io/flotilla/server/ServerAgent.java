@@ -200,7 +200,7 @@ final class ServerAgent {
                 : "";
     }
 
-    /** An offline command has no extensions, so it could not ask them. */
+    /** Stores the extensions' descriptions of the groups for offline commands, which run without extensions. */
     private void storeContents() {
         Map<Long, String> contents = server.extensions().groupContents();
         if (!contents.isEmpty()) {

@@ -76,8 +76,8 @@ public interface ServerExtension {
     }
 
     /**
-     * Returns a short text for each group of this layer that says what it holds, such as its keys; empty while this
-     * server does not know. The server stores the last answer, so that a {@link RecoveryPlan} can name what is lost
+     * Returns a short description of the data in each group of this layer, such as its keys; empty while this server
+     * does not know. The server stores the last answer, so that a {@link RecoveryPlan} can name the data that is lost
      * with a group. Called every few seconds. It must not block, and should change rarely.
      *
      * @since 0.9
@@ -142,8 +142,8 @@ public interface ServerExtension {
 
     /**
      * Called on any one server after {@link #beginBackup}, if this layer's groups send each other data. Pause that
-     * until {@link #endHold}, or until {@link #continueHold} has not been called for some time. The backup meanwhile
-     * cuts the groups. It takes a new hold if it must cut them again. May block for {@code timeout}.
+     * traffic until {@link #endHold}, or until {@link #continueHold} has not been called for some time. The backup
+     * meanwhile cuts the groups. It takes a new hold if it must cut them again. May block for {@code timeout}.
      *
      * @return empty if the layer needs no hold, or cannot take one
      * @since 0.9

@@ -22,7 +22,7 @@ final class ServerHealth {
     private static final long LOG_INTERVAL_SECONDS = 5;
 
     private static final int MAX_LOGGED = 20;
-    /** Ends a problem whose cause could quote a user's data. It makes no sense within that log. */
+    /** The suffix of a problem whose cause could quote a user's data. It is replaced when the problem is logged. */
     private static final String SEE_THE_LOG = "the server's log has the details";
 
     final StoppedGroups stopped;

@@ -42,7 +42,10 @@ final class ServerIdentity implements ClusterGuard {
     /** By host id. Guarded by itself. */
     private final Map<String, Refusal> refusals = new TreeMap<>();
 
-    /** By host id: when either side last refused the other for more than its generation. Guarded by refusals. */
+    /**
+     * By host id: the time of the last refused handshake, in either direction, whose cause was not just an older
+     * generation. Guarded by refusals.
+     */
     private final Map<String, Long> strangers = new TreeMap<>();
 
     private volatile ServerRecord record;
@@ -52,7 +55,7 @@ final class ServerIdentity implements ClusterGuard {
     private volatile boolean awaitsAgreement;
     /** Replicas also stay stopped until each peer has had its chance to reveal a later generation. */
     private volatile boolean searching;
-    /** The latest generation that this server has met, if it is later than its own. The record may still lack it. */
+    /** The latest generation seen in a handshake, if it is later than this server's. It may not be persisted yet. */
     private volatile @Nullable ClusterId later;
     /** The text for {@link #later}, because the engine asks for it with each frame and each request. */
     private volatile @Nullable String failure;
@@ -129,7 +132,7 @@ final class ServerIdentity implements ClusterGuard {
         }
     }
 
-    /** Whether that server has lately had the data of another cluster or plan, of which this cluster knows nothing. */
+    /** Whether a recent handshake has shown that this host has the data of another cluster or recovery plan. */
     boolean isStranger(String hostId) {
         synchronized (refusals) {
             expireRefusals();
@@ -178,7 +181,7 @@ final class ServerIdentity implements ClusterGuard {
         }
     }
 
-    /** Stops serving if that is a later generation, even if the disk then fails. */
+    /** Stops serving if {@code theirs} is a later generation, even if persisting that generation fails. */
     private void meet(ClusterId theirs) {
         synchronized (this) {
             ClusterId known = later != null ? later : id;

@@ -27,7 +27,7 @@ final class ServerMeters implements Meters, AutoCloseable {
         this(registry, hostId, new FlotillaMetrics(registry, hostId));
     }
 
-    /** @param engine the engine's meters in that registry; this closes them */
+    /** @param engine the engine's meters in that registry; this object closes them */
     ServerMeters(MeterRegistry registry, String hostId, FlotillaMetrics engine) {
         this.registry = registry;
         this.tags = Tags.of("host.id", hostId);

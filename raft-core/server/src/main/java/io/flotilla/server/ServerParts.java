@@ -31,7 +31,7 @@ record ServerParts(
         ServerResolver resolver,
         Layers extensions) {
     private static final Logger LOG = LoggerFactory.getLogger(ServerParts.class);
-    /** A leader's line about such replicas only. A server that is down causes one for each group. */
+    /** Matches a leader's health line that lists only unresponsive followers. A dead server causes one per group. */
     private static final Pattern SILENT_FOLLOWERS = Pattern.compile("\\[[0-9:]+] (?:replica [0-9]+"
             + " (?:has not responded for [0-9]+ ms|PROBE match [0-9]+ next [0-9]+[^;]*)(?:; )?)+");
 

@@ -23,9 +23,10 @@ import org.jspecify.annotations.Nullable;
  * @param recovery set while this server's part of a recovery plan is unfinished
  * @param initializing true from when an initial member of a new cluster has joined until its extensions are
  *     initialized; otherwise null, which is not stored
- * @param laterCluster the latest generation of its cluster that the server has met; null if it has met no later one
+ * @param laterCluster the latest generation of its cluster that the server has seen in a handshake; null unless that is
+ *     later than its own
  * @param store the incarnation of its log store; null until it has reached its cluster under release 0.9
- * @param contents by group: what the extensions have last said that it holds; null for nothing
+ * @param contents by group: the extensions' last description of its data; null if there is none
  */
 record ServerRecord(
         int format,
@@ -50,7 +51,7 @@ record ServerRecord(
     /** The same fields, after a recovery. Release 0.7 must refuse it, because it would join the former majority. */
     private static final int RECOVERED_FORMAT = 2;
 
-    /** The same fields, with a later cluster. Release 0.8 must refuse it, because it would serve. */
+    /** The format of a record with a {@code laterCluster}. Release 0.8 must refuse it, or would serve stale data. */
     private static final int SUPERSEDED_FORMAT = 3;
 
     enum Origin {
@@ -207,12 +208,12 @@ record ServerRecord(
         }
     }
 
-    /** Whether groups may count on the log store, so that the server must not start with another. */
+    /** Whether groups may rely on this log store's votes and entries, so the server must not start with another. */
     boolean needsItsLog() {
         return joined || restore != null;
     }
 
-    /** @throws FlotillaException.BadDirectory if the server has run on another log store, and needs it */
+    /** @throws FlotillaException.BadDirectory if the server has run on another log store, and needs that store */
     void requireStore(ServerSettings settings, long found) {
         if (needsItsLog() && store != null && store != found) {
             throw lostLog(settings);

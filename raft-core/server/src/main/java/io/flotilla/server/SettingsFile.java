@@ -178,7 +178,7 @@ final class SettingsFile {
         }
     }
 
-    /** A template leaves such a value if its own variable is missing, and the default may be the unsafe choice. */
+    /** A template leaves an empty value if its own variable is missing, and the default may be the unsafe choice. */
     private void dropEmptyValues() {
         values.values().stream()
                 .filter(value -> value.text().isEmpty())

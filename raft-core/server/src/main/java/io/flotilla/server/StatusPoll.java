@@ -305,7 +305,10 @@ record StatusPoll(ServerParts server, LocalReport local) {
                 .toList();
     }
 
-    /** The only place that lets a server's directories go. Other messages keep them, or refer to the status. */
+    /**
+     * The only message that advises moving a server's directories aside. All others say to keep them, or refer to the
+     * status.
+     */
     private String adviceForDirectories(Found found) {
         if (!doAllGroupsRun(found)) {
             return "Keep its directories, which may have the last copy of a group. If it is refused, include it"

@@ -26,7 +26,7 @@ record StoredCopy(Inspection owner, Inspection.Replica log, boolean missedRecove
         return flaw().isEmpty();
     }
 
-    /** Whether it may go on as the member that it is. A server that was rolled back may have lost votes and entries. */
+    /** Whether the replica may keep its membership. A server that was rolled back may have lost votes and entries. */
     boolean mayStay() {
         return !log.superseded() && !owner.disabled();
     }

@@ -7,7 +7,7 @@ import io.flotilla.FlotillaException;
  * that {@link #isCoveredBy} it. That also stops a late delivery of an old event.
  *
  * @param history changes with a restore, a quorum repair and any other reconciliation, after which revisions can repeat
- * @param revision that of the command or timer that has emitted the event
+ * @param revision the revision of the command or timer that has emitted the event
  * @param ordinal rises within one revision
  * @since 0.9
  */

@@ -21,7 +21,7 @@ public interface EventSink {
 
     /**
      * Returns a sink that passes on one event at a time, in order, and starts none once its batch {@linkplain
-     * EventBatch#isCancelled is cancelled}. As a service's own sink, it keeps each event that the handler has accepted.
+     * EventBatch#isCancelled is cancelled}. As a service's own sink, it records progress per event, and not per batch.
      */
     static EventSink forEach(Handler handler) {
         return new EachEvent(Objects.requireNonNull(handler, "handler"));
@@ -35,8 +35,8 @@ public interface EventSink {
     }
 
     /**
-     * Takes an event that the sink keeps refusing; see {@link ShardService.Builder#undeliverableEvents}. It runs as the
-     * sink does.
+     * Handles an event that the sink keeps refusing; see {@link ShardService.Builder#undeliverableEvents}. The sink's
+     * threading rules apply.
      *
      * @since 0.9
      */

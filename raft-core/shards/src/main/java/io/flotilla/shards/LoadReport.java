@@ -4,7 +4,7 @@ import io.flotilla.FlotillaException;
 import java.util.List;
 
 /**
- * The end of a {@linkplain TypedShards#proposeAll bulk load}. The load has taken {@code applied + failures.size()}
+ * The outcome of a {@linkplain TypedShards#proposeAll bulk load}. The load has taken {@code applied + failures.size()}
  * commands from the start of its input.
  *
  * @param applied the commands that have a result, whatever that result says

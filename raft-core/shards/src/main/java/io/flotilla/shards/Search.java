@@ -45,7 +45,7 @@ public final class Search<Q, R> {
     private final Function<MatchPage<byte[]>, MatchPage<R>> decoder;
     private final Settings settings;
 
-    /** Changed only before a search has it. */
+    /** Never changed once a {@code Search} refers to it. */
     private static final class Settings {
         @Nullable
         SortKey from;
@@ -136,7 +136,7 @@ public final class Search<Q, R> {
         return with(next -> next.cursor = () -> cursor == null ? null : decode(cursor));
     }
 
-    /** Lists a key whose query fails in {@link MatchPage#failures}, and continues behind that key. */
+    /** Lists a key whose query fails in {@link MatchPage#failures}, and continues after that key. */
     public Search<Q, R> reportingFailures() {
         return with(next -> next.reportsFailures = true);
     }

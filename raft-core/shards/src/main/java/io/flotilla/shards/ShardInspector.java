@@ -56,7 +56,7 @@ public final class ShardInspector {
     }
 
     /**
-     * A page of what one key holds.
+     * A page of one key's items.
      *
      * @param next where the next page starts; null after the last one
      * @param counts the number of items of each kind that it has; empty after the first page
@@ -79,7 +79,7 @@ public final class ShardInspector {
      * The oldest items of all groups.
      *
      * @param next by group, where the next page starts; null after the last page
-     * @param silent why each group that is missing has not answered
+     * @param silent by group: why that group has not answered
      */
     public record Backlog(List<Found> items, @Nullable Map<Long, byte[]> next, Map<Long, String> silent) {}
 
@@ -146,7 +146,8 @@ public final class ShardInspector {
     }
 
     /**
-     * Gives up the result of {@link #find}. A pending message may have arrived already, or still arrive once.
+     * Deletes the item that {@link #find} has returned. A pending message may have arrived already, or still arrive
+     * once.
      *
      * @return false if it was delivered or has moved meanwhile
      */
@@ -218,7 +219,7 @@ public final class ShardInspector {
                 });
     }
 
-    /** Each group contributes a prefix of its page, so that one cursor says what the group has shown. */
+    /** Takes a prefix of each group's page, so that one cursor per group marks the items already returned. */
     private static Backlog merge(List<ItemPage> pages, Map<Long, byte[]> cursors, int limit, Map<Long, String> silent) {
         List<Found> items = new ArrayList<>();
         PriorityQueue<ArrayDeque<Found>> queues = new PriorityQueue<>(Comparator.comparing(

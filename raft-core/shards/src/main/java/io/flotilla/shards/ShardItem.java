@@ -3,7 +3,7 @@ package io.flotilla.shards;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that a group stores or has seen, as a {@link ShardInspector} gets it. The caller owns the arrays.
+ * A row, a hidden row or a slow call, as a {@link ShardInspector} lists it. The caller owns the arrays.
  *
  * @param key the routing key
  * @param name a row's own key, the name of a timer, a term, or an id
@@ -27,7 +27,7 @@ public record ShardItem(
         byte[] to,
         String note,
         byte[] cursor) {
-    /** What an item is. Later releases may append kinds. */
+    /** The type of an item. Later releases may append kinds. */
     public enum Kind {
         ROW,
         TIMER,
@@ -38,7 +38,7 @@ public record ShardItem(
         MESSAGE,
         /** An undeliverable message. */
         RETURNED,
-        /** What a sender or a receiver keeps for a moment after a delivery. */
+        /** A message's id, which its sender and its receiver keep briefly after the delivery, for deduplication. */
         MESSAGE_ID,
         /** A recent command, timer or message that took over a second. */
         SLOW

@@ -95,7 +95,7 @@ public final class ShardService implements AutoCloseable {
     /**
      * Only for services from release 0.7: it has no timers, events, index terms or request ids.
      *
-     * @param machines makes one for each replica, on any thread, and one that checks requests
+     * @param machines creates a state machine for each replica, on any thread, and one that checks requests
      * @param firstGroups the number of groups of a new cluster, 1 to {@value Shards#MAX_GROUPS}
      * @throws FlotillaException.InvalidRequest if that is out of range
      * @deprecated use {@link #builder}. For a service that has run with this constructor, also call {@link
@@ -107,7 +107,7 @@ public final class ShardService implements AutoCloseable {
     }
 
     /**
-     * As the other constructor, on other time, such as the simulator's.
+     * As the other constructor, with another scheduler, such as the simulator's.
      *
      * @deprecated use {@link #builder} and {@link Builder#scheduler}
      */
@@ -190,7 +190,7 @@ public final class ShardService implements AutoCloseable {
         return Objects.requireNonNull(own);
     }
 
-    /** A sink must be able to pass its events on while a backlog of them keeps other commands out. */
+    /** The sink's commands may use the disk reserve, or a backlog of events that fills the disk could never drain. */
     private Shards sinkShards() {
         host();
         return Objects.requireNonNull(forSink);

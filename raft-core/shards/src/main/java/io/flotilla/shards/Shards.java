@@ -259,7 +259,7 @@ public final class Shards {
 
     /**
      * As {@link #find}, but a key whose query fails appears in {@link MatchPage#failures}, and the search continues
-     * behind it. A server of release 0.8 still fails the page.
+     * after that key. A server of release 0.8 still fails the page.
      *
      * @since 0.9
      */

@@ -114,13 +114,13 @@ public final class TypedShards<C, Q, R> {
 
     /**
      * Proposes many commands, and <b>blocks until all have ended</b>, so do not call it in a callback. A command starts
-     * when the previous one of its key has ended. If that one has failed, and is not itself invalid or too big, the
-     * key's later commands fail unsent, so a repeated load keeps their order. A command that meets {@code Busy} is
+     * when the previous one of its key has ended. If a command fails, and is not itself invalid or too big, the key's
+     * later commands fail unsent, so a repeated load keeps their order. A command that is refused with {@code Busy} is
      * repeated until its timeout. Only the calling thread reads the input and runs {@code onResult}; an exception of
      * either ends the load, and the commands in flight may still apply.
      *
      * @param commands read once, as the window has room
-     * @param window the most commands that are taken and have not ended, 1 to 65,536
+     * @param window the most commands that are read from the input and not yet complete, 1 to 65,536
      * @param timeout for each command
      * @param onResult gets each command that has a result
      * @throws FlotillaException.InvalidRequest if the window or the timeout is out of range

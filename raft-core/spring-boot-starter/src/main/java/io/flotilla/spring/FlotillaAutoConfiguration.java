@@ -12,7 +12,8 @@ import org.springframework.context.annotation.Import;
 
 /**
  * Gives an application a {@link Shards} bean, from the properties that begin with {@code flotilla.}. An unknown or
- * invalid property fails the start. An application that has its own such bean, as a test may, gets nothing.
+ * invalid property fails the start. An application that defines its own {@code Shards} bean, as a test may, gets no
+ * beans from here.
  *
  * <p>With a {@link PartitionMachine} bean, the application is a server, and also has a {@link ClusterServer} bean. All
  * groups share a singleton state machine, on several threads; with the prototype scope, each replica has its own. The

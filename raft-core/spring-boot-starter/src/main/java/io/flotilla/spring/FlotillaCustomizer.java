@@ -5,9 +5,9 @@ import io.flotilla.server.ClusterServer;
 import io.flotilla.shards.ShardService;
 
 /**
- * A bean that sets what no property does. The starter calls all such beans once, in their order, on the thread that
- * starts the context, and after it has applied the properties. A method must not keep its builder. An exception fails
- * the start.
+ * A bean that sets the options that have no property. The starter calls all such beans once, in their order, on the
+ * thread that starts the context, and after it has applied the properties. A method must not keep its builder. An
+ * exception fails the start.
  *
  * @since 0.9
  */

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.springframework.core.env.Environment;
 
-/** Converts the properties of a server or a client. Each method throws {@code InvalidRequest} with the wrong name. */
+/** Converts the properties of a server or a client. An {@code InvalidRequest} names the invalid property. */
 final class FlotillaProperties {
     private static final String GROUPS = "groups";
     private static final String VERSION = "application.version";

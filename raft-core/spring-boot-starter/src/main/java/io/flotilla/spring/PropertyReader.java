@@ -23,8 +23,8 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
 /**
  * Reads the texts of Flotilla's properties from Spring's environment, and refuses unknown names.
  *
- * @param names those of this application's role, without the prefix
- * @param otherRole those of a client if this is a server, and the reverse
+ * @param names the properties of this application's role, without the prefix
+ * @param otherRole the properties of a client if this is a server, and the reverse
  * @param remedy for a name that only the other role has
  */
 record PropertyReader(List<String> names, List<String> otherRole, String remedy) {
@@ -57,8 +57,8 @@ record PropertyReader(List<String> names, List<String> otherRole, String remedy)
     }
 
     /**
-     * @param isShared whether it is a variable or a system property. The tool, Kubernetes and builds also set those
-     *     with this prefix, so an unknown one fails only as a near miss
+     * @param isShared whether the source is an environment variable or a system property. The tool, Kubernetes and
+     *     builds also set those with this prefix, so an unknown name fails only if it looks like a typo of a setting
      */
     private void check(ConfigurationPropertyName property, boolean isShared) {
         if (names.stream().anyMatch(name -> matches(name, property))) {

@@ -55,7 +55,7 @@ final class Forwarding {
         return request instanceof RoutedRequest ? Handshake.CALLS : 0;
     }
 
-    /** @param features the receiver's. One that does not know the mark for the reserve refuses no command for space */
+    /** @param features the receiver's feature bits. A host without the reserve's bit refuses no command for space */
     static HostRequest message(Request request, long requestId, long groupUid, long features, long nowNs) {
         long groupId = request.groupId();
         int timeoutMs = timeoutMs(request, nowNs);

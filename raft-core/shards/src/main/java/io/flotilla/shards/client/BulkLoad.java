@@ -87,7 +87,7 @@ public final class BulkLoad<C, R> {
     /**
      * Handles the commands that have ended, and fills the window.
      *
-     * @return completes with true when the next call has work, and is false at once when the load has ended
+     * @return completes with true when this method should be called again; is already false once the load has ended
      */
     public CompletableFuture<Boolean> advance() {
         List<Runnable> steps;
@@ -147,7 +147,7 @@ public final class BulkLoad<C, R> {
         startNextOfKey(call);
     }
 
-    /** A load is meant to keep the servers busy, so it backs off when they are. */
+    /** A bulk load is meant to saturate the servers, so it backs off and retries after {@code Busy}. */
     private void onFailure(Call call, Throwable cause) {
         if (cause instanceof FlotillaException.Busy busy
                 && busy.outcome() == Outcome.NOT_APPLIED
@@ -179,7 +179,7 @@ public final class BulkLoad<C, R> {
         }
     }
 
-    /** Leaves a step to the next {@link #advance}. Any thread may call it. */
+    /** Queues a step for the next {@link #advance}. Any thread may call it. */
     private void post(Runnable step) {
         CompletableFuture<Boolean> waiter;
         synchronized (this) {

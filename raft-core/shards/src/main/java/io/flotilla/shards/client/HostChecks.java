@@ -23,7 +23,7 @@ public final class HostChecks {
 
     private HostChecks() {}
 
-    /** The result follows {@link #set}, because a caller can exist before the service starts. */
+    /** The returned check sees each later {@link #set}, because a caller can exist before the service starts. */
     public static Check of(GroupCaller host) {
         AtomicReference<Check> current = slotOf(host);
         return (request, command) -> Objects.requireNonNull(current.get()).run(request, command);

@@ -200,7 +200,9 @@ final class OrderedPage {
             }
         }
 
-        /** Keeps only what fits into the page, so that the answers of many groups are never all on the heap. */
+        /**
+         * Keeps only the results that fit into the page, so that the answers of many groups are never all on the heap.
+         */
         private void cutToPage() {
             long size = bytes;
             for (int kept = 1; kept < first.size(); kept++) {

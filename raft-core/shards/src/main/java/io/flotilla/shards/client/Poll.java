@@ -31,7 +31,7 @@ public record Poll(ShardScheduler scheduler, long deadlineMs) {
         return Duration.ofMillis(Math.max(1, deadlineMs - scheduler.nowMs()));
     }
 
-    /** Whether the time that is left may not suffice to repeat the work which began then. */
+    /** Whether the remaining time may be too short to repeat the work that began at {@code startMs}. */
     boolean isTooShortAfter(long startMs) {
         return left().toMillis() <= 2 * (scheduler.nowMs() - startMs) + 1;
     }

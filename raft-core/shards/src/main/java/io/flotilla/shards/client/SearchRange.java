@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * What an ordered search covers, and the cursors of its pages. A cursor is a checksum of this range and of a position,
+ * The range of an ordered search, and the cursors of its pages. A cursor is a checksum of this range and of a position,
  * and then that position. Anyone can compute the checksum, so a position outside the range is refused too.
  *
  * @param low the first of the {@link SortPositions} in the range

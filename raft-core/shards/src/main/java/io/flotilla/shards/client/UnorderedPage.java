@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Fills one page of a search in the order of the hashes. Its steps run one after another.
  *
- * <p>Hashes are uniform, so the first answer tells how many ranges the page needs. The page asks for those at once. It
- * uses such an answer only if the answer starts where the page has ended, and fits.
+ * <p>Hashes are uniform, so the first answer tells how many ranges the page needs. The page prefetches those ranges in
+ * parallel. It uses a prefetched answer only if that starts at the page's current end, and fits.
  */
 final class UnorderedPage {
     private static final int MAX_IN_FLIGHT = 64;
@@ -50,7 +50,7 @@ final class UnorderedPage {
     private final List<MatchPage.Failure> failures = new ArrayList<>();
     private final CompletableFuture<MatchPage<byte[]>> result = new CompletableFuture<>();
 
-    /** The answers that were asked for early, by their first hash. */
+    /** The prefetched answers, by their first hash. */
     private final TreeMap<Long, CompletableFuture<Part>> ahead = new TreeMap<>();
 
     private long bytes;
@@ -94,7 +94,7 @@ final class UnorderedPage {
                 });
     }
 
-    /** An early answer has had a higher limit, so it may have too many keys, or fail for a key beyond this page. */
+    /** A prefetched answer had a higher limit, so it may have too many keys, or fail for a key beyond this page. */
     private CompletableFuture<Part> partAt(long from) {
         CompletableFuture<Part> early = ahead.remove(from);
         ahead.headMap(from).clear();
@@ -105,7 +105,7 @@ final class UnorderedPage {
                         .thenCompose(usable -> usable ? early : ask(from));
     }
 
-    /** Asks for the ranges after the next one that will probably fit into the page. */
+    /** Prefetches the ranges after the next one that will probably fit into the page. */
     private void askAhead(long next) {
         double filled = Math.max(1 - room() / (double) whole.limit(), bytes / (double) Finder.PAGE_BYTES);
         double end = filled == 0 ? Ranges.END : Math.min(Ranges.END, whole.from() + (next - whole.from()) / filled);

@@ -20,7 +20,7 @@ final class EventDeletions {
     private final long group;
     private final EventRelay.Context context;
 
-    /** Guarded by this. The receipts stay true when the leadership changes. */
+    /** Guarded by this. The receipts stay valid when the leadership changes. */
     private final List<byte[]> undeleted = new ArrayList<>();
 
     EventDeletions(long group, EventRelay.Context context) {

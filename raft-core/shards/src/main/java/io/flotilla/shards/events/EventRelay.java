@@ -28,10 +28,10 @@ import org.slf4j.LoggerFactory;
  * Gives a group's events to the sink while the local replica leads. The main lane takes them by their arrival. It parks
  * a key whose event fails, and the retry lane delivers that key's events until it has caught up. Thread safe.
  *
- * <p><b>Order.</b> The main lane passes an event only if the sink has accepted it, or its key is parked. A parked key's
- * batch starts after its last accepted event, and the key is released only when all that were passed are accepted or
- * gone. An event is deleted only after it was accepted. So every batch, also of a former leader or of a move's source,
- * follows a delivery of all earlier events of its keys.
+ * <p><b>Order.</b> The main lane advances past an event only if the sink has accepted it, or its key is parked. A
+ * parked key's batch starts after its last accepted event, and the key is released only when all its skipped events are
+ * accepted or gone. An event is deleted only after it was accepted. So every batch, also of a former leader or of a
+ * move's source, follows a delivery of all earlier events of its keys.
  */
 public final class EventRelay {
     private static final Logger LOG = LoggerFactory.getLogger(EventRelay.class);
@@ -43,17 +43,17 @@ public final class EventRelay {
     private static final long FIRST_BACKOFF_MS = 100;
     private static final long MAX_BACKOFF_MS = 10_000;
 
-    /** The most by which failures of single keys delay a lane. */
+    /** The longest backoff of a lane after failures of single keys. */
     private static final long MAX_KEY_BACKOFF_MS = 1_000;
 
-    /** So many failing keys, without any accepted event, show that the sink is down. */
+    /** The sink counts as down once this many keys have failed with no event accepted in between. */
     private static final int KEYS_OF_AN_OUTAGE = 10;
 
     private static final long STALLED_MS = 10_000;
     private static final long LOG_EVERY_MS = 60_000;
     private static final long NEVER = Long.MAX_VALUE;
 
-    /** The handler of the events that have been failing for this long. */
+    /** The handler of the events that have been failing for {@code afterMs}. */
     public record Undeliverable(long afterMs, EventSink.FailureHandler handler) {}
 
     /** What the relays of a host share. The suppliers throw while the host is not open. */
@@ -71,7 +71,7 @@ public final class EventRelay {
     private final Lane retries;
     private final EventDeletions deletions;
 
-    // Guarded by this. The position and the parked keys stay true when the leadership changes.
+    // Guarded by this. The position and the parked keys stay valid when the leadership changes.
     private final ParkedKeys parked = new ParkedKeys();
     private byte[] position = {};
     private int limit = FIRST_LIMIT;
@@ -81,7 +81,7 @@ public final class EventRelay {
     private long acceptedMs = Long.MIN_VALUE;
     private long nextLogMs = Long.MIN_VALUE;
 
-    /** Since when the main lane has failed without a success. */
+    /** The start of the main lane's current run of failures. */
     private long failingSinceMs = NEVER;
 
     private SinkCalls.@Nullable Delivered failure;
@@ -252,8 +252,7 @@ public final class EventRelay {
                 return completedFuture(Math.max(GATHER_MS, waitMs));
             }
             last = key.last;
-            // A sink may have passed the later events on under request ids, which only a repetition keeps from
-            // expiring.
+            // The sink may have proposed the key's later events under request ids. Only a redelivery renews those ids.
             boolean renews = key.failure != null && key.failures % 2 == 0 && key.limit == 1;
             query = EventTable.query(key.key, key.from, last, renews ? EventTable.MAX_PAGE_EVENTS : key.limit);
         }

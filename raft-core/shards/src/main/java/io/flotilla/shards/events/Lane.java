@@ -24,7 +24,7 @@ final class Lane {
     private final EventRelay.Context context;
     private final AtomicInteger blockedCalls = new AtomicInteger();
 
-    /** What has happened since the current batch began to be read. */
+    /** The cancellation state of one batch, tracked from the start of its read. */
     private static final class Round {
         volatile boolean cancelled;
         Ranges left = Ranges.EMPTY;
@@ -41,7 +41,7 @@ final class Lane {
     private Round round = new Round();
     private boolean leading;
 
-    /** Each read sees this entry. */
+    /** A log index that every read must reflect. */
     private long newestIndex;
 
     Lane(long group, EventRelay.Context context, Supplier<CompletableFuture<Long>> work) {

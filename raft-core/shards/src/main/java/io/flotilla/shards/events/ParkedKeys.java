@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** The keys whose events the relay delivers apart, because one of them has failed. Not thread safe. */
+/** The keys with a failed event, whose events the relay delivers in its retry lane. Not thread safe. */
 final class ParkedKeys {
     /** Bounds the memory. Beyond it, a failure holds back the whole group. */
     private static final int MAX_KEYS = 1_000;
@@ -19,7 +19,7 @@ final class ParkedKeys {
     private static final long FIRST_BACKOFF_MS = 100;
     private static final long MAX_BACKOFF_MS = 10_000;
 
-    /** A key whose events from one arrival to another have been left out of the group's batches. */
+    /** A parked key, and the range of its events that the main lane has skipped. */
     static final class Parked {
         final byte[] key;
         final AtomicInteger blockedInSink = new AtomicInteger();
@@ -92,7 +92,7 @@ final class ParkedKeys {
         acceptedUpTo.put(ByteBuffer.wrap(parked.key), parked.last);
     }
 
-    /** @param position the main lane's, which never falls */
+    /** @param position the main lane's position, which never decreases */
     void forgetBefore(byte[] position) {
         acceptedUpTo.values().removeIf(last -> Arrays.compareUnsigned(last, position) < 0);
     }
@@ -101,7 +101,7 @@ final class ParkedKeys {
         return byKey.values().stream().min(Comparator.comparingLong(each -> each.dueMs));
     }
 
-    /** Those whose first event has been failing since that time or longer. */
+    /** The keys whose first event has been failing since the time {@code ms}, or earlier. */
     List<Parked> failingSince(long ms) {
         return byKey.values().stream()
                 .filter(each -> each.failure != null && each.failingSinceMs <= ms)

@@ -36,7 +36,7 @@ public final class SinkCalls {
 
     private static final int MAX_THREADS_PER_TASK = 4;
 
-    /** So a few keys whose calls hang leave threads for the retries of the others. */
+    /** Keeps a few keys whose calls hang from taking all threads for retries. */
     private static final int MAX_THREADS_PER_KEY = 2;
 
     private static final int MAX_RETRY_THREADS = MAX_THREADS_PER_KEY * MAX_THREADS_PER_TASK;
@@ -46,12 +46,12 @@ public final class SinkCalls {
             "earlier calls of the sink still block; give them a timeout, or restart this server";
 
     /**
-     * The end of a batch.
+     * The outcome of a batch.
      *
-     * @param accepted how many of its first events are safe
-     * @param failure why the next event was not accepted, without data of the application; empty if the batch has ended
-     *     early, or not at all
-     * @param cause what the sink has thrown, or its timeout; null if the sink was not called
+     * @param accepted the length of the batch's prefix that the sink has accepted
+     * @param failure why the next event was not accepted, without data of the application; empty if nothing has failed,
+     *     even if the batch has ended early
+     * @param cause the sink's exception, or its timeout; null if the sink was not called
      * @param blamesKey whether the failure concerns the key of the next event, and no other
      */
     public record Delivered(
@@ -118,7 +118,7 @@ public final class SinkCalls {
             task.cancel(true);
         }
 
-        /** Ends early after a while, so that only a slow event can reach the timeout. */
+        /** Stops after one time slice, so that a slow event can reach the timeout, but a long batch cannot. */
         private void passOn(EventSink.Handler handler) throws Exception {
             long endMs = startMs + Math.min(SLICE_MS, timeout.toMillis() / 4);
             for (Event event : batch.events()) {
@@ -213,7 +213,7 @@ public final class SinkCalls {
      * As {@link #deliver}, for the events of a parked key.
      *
      * @param target null for the service's sink
-     * @param blockedOfKey counts those of the calls that have given this key to this target
+     * @param blockedOfKey counts the calls for this key and this target that have not returned
      */
     public CompletableFuture<Delivered> retry(
             @Nullable EventSink target,

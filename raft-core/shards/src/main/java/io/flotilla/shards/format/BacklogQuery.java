@@ -3,13 +3,13 @@ package io.flotilla.shards.format;
 /**
  * The query for a group's pending events and messages, oldest first.
  *
- * @param from an {@link ShardItem#cursor}, or empty
+ * @param from a {@link ShardItem#cursor}, or empty
  * @param id empty for all; otherwise the page has at most the item with this id, with its whole payload
  * @param withDelays whether the page starts with the first overdue timers and the last slow calls
  */
 @SuppressWarnings("ArrayRecordComponent") // instances are never compared
 public record BacklogQuery(byte[] from, int limit, String id, boolean withDelays) {
-    /** Reads what follows {@link Envelope#BACKLOG}. */
+    /** Decodes the bytes after {@link Envelope#BACKLOG}. */
     public static BacklogQuery read(Wire.Reader in) {
         return new BacklogQuery(in.key(), (int) in.number(1, ShardLimits.MAX_PAGE_KEYS), in.text(), in.flag());
     }

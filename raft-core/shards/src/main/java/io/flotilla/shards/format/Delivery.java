@@ -6,8 +6,8 @@ import java.util.List;
 /**
  * One attempt to deliver messages and releases to a group. It may be repeated, or arrive arbitrarily late.
  *
- * @param repairs as noted in the {@link Receiver}, like {@code fence}
- * @param items those of a pair of keys are in the order in which they were sent
+ * @param repairs the repair count from the relay's {@link Receiver}, which also supplies {@code fence}
+ * @param items in sending order for each pair of keys
  */
 public record Delivery(long group, int repairs, long fence, List<Item> items) {
     /** The order is part of the format. */
@@ -25,7 +25,7 @@ public record Delivery(long group, int repairs, long fence, List<Item> items) {
     public record Item(Kind kind, Origin id, byte[] from, byte[] to, int version, byte[] payload) {}
 
     /**
-     * What a receiver has done with an item.
+     * The receiver's outcome for one item.
      *
      * @param taken false if the item must be sent again
      * @param refusal why the message will never be applied; empty if it was applied
@@ -64,7 +64,7 @@ public record Delivery(long group, int repairs, long fence, List<Item> items) {
         }
     }
 
-    /** Reads what follows {@link Envelope#DELIVER}. */
+    /** Decodes the bytes after {@link Envelope#DELIVER}. */
     public static Delivery read(Wire.Reader in) {
         Delivery delivery = new Delivery(in.number(), in.count(), in.number(), new ArrayList<>());
         Kind[] kinds = Kind.values();

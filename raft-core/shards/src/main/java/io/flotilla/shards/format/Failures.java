@@ -16,12 +16,12 @@ public final class Failures {
 
     private Failures() {}
 
-    /** Bounds a text of the application. */
+    /** Truncates a text from the application. */
     public static String shorten(String reason) {
         return reason.substring(0, Math.min(reason.length(), MAX_REASON_CHARS));
     }
 
-    /** @param remedy the call that continues behind the key */
+    /** @param remedy the call that continues after the key */
     public static String describeFailedKey(MatchPage.Failure failure, String remedy) {
         return "the query of key " + RowKeys.describe(failure.key()) + " has failed: " + failure.reason()
                 + "; repair that key, or continue behind it with " + remedy;

@@ -11,7 +11,7 @@ package io.flotilla.shards.format;
  */
 @SuppressWarnings("ArrayRecordComponent") // instances are never compared
 public record FindQuery(String client, byte[] term, long from, int limit, byte[] query, boolean reportsFailures) {
-    /** Reads what follows {@link Envelope#FIND}, or the start of a {@link SearchQuery}. */
+    /** Decodes the bytes after {@link Envelope#FIND}, or the start of a {@link SearchQuery}. */
     public static FindQuery read(Wire.Reader in) {
         return new FindQuery(
                 in.text(),

@@ -8,7 +8,8 @@ import java.util.List;
  * Some items of a group.
  *
  * @param next where the next page starts; empty after the last one
- * @param counts for the first page of a key: by {@link ShardItem.Kind}, and then the bytes of all. Otherwise empty
+ * @param counts for the first page of a key: the count of each {@link ShardItem.Kind}, and then the total bytes.
+ *     Otherwise empty
  * @param countsAll false if the key is too large to count
  */
 @SuppressWarnings("ArrayRecordComponent") // instances are never compared

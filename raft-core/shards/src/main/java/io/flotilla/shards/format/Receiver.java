@@ -1,12 +1,12 @@
 package io.flotilla.shards.format;
 
 /**
- * What a relay notes about a receiving group, before it reads the messages that it will send there.
+ * The state of a receiving group, which a relay records before it reads the messages for that group.
  *
  * @param repairs the group's repair count
- * @param fence how far its log of releases had come
+ * @param fence the sequence number of the group's last batch of releases
  * @param served the hashes for which it takes messages, as a set; empty unless it is reconciled and has format 3
- * @param version the application version that it requires at least
+ * @param version a lower bound of the application version that the group requires
  */
 public record Receiver(int repairs, long fence, Ranges served, int version) {
     public static Receiver of(ShardState state, int repairs, long fence, int version) {

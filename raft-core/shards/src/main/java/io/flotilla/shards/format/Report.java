@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param obstacle why its leader task has last failed; empty if it has not, or the replica does not lead
  * @param hidden null unless the group has enabled its {@link Features}
  * @param usesMessages whether the group has ever sent or received a message
- * @param warnings what keeps only some keys waiting
+ * @param warnings the faults that delay only some keys
  */
 @SuppressWarnings("ArrayRecordComponent") // instances are never compared
 public record Report(

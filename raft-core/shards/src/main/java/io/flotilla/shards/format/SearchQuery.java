@@ -10,7 +10,7 @@ package io.flotilla.shards.format;
  */
 @SuppressWarnings("ArrayRecordComponent") // instances are never compared
 public record SearchQuery(FindQuery find, Ranges hashes, byte[] low, byte[] high, boolean descending) {
-    /** Reads what follows {@link Envelope#SEARCH}. */
+    /** Decodes the bytes after {@link Envelope#SEARCH}. */
     public static SearchQuery read(Wire.Reader in) {
         SearchQuery query = new SearchQuery(
                 FindQuery.read(in),

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Tells a sender what a receiver has done with one of its rows. It may be repeated, or arrive arbitrarily late.
+ * Gives the sender the receiver's verdict on one message or release. It may be repeated, or arrive arbitrarily late.
  *
  * @param row the key of the sender's hidden row
  * @param released whether the item was a release
@@ -12,7 +12,7 @@ import java.util.List;
  */
 @SuppressWarnings("ArrayRecordComponent") // instances are never compared
 public record Settlement(byte[] row, Origin id, boolean released, String refusal) {
-    /** Reads what follows {@link Envelope#SETTLE}. */
+    /** Decodes the bytes after {@link Envelope#SETTLE}. */
     public static List<Settlement> readAll(Wire.Reader in) {
         List<Settlement> all = new ArrayList<>();
         while (in.hasMore()) {

@@ -20,7 +20,7 @@ public record ShardLimits(int pageBytes, int partitionBytes, Duration step, long
     public static final ShardLimits DEFAULT =
             new ShardLimits(256 << 10, 16 << 20, Duration.ofSeconds(10), 600_000, 60_000);
 
-    /** How long a backup holds the deliveries without a sign of life. */
+    /** How long a backup's hold of the deliveries lasts without a renewal. */
     public long holdMs() {
         return suspensionMs / 3;
     }

@@ -6,7 +6,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a group owns, and its part in its last move. It is stored with the rows, so both change together. Only a {@code
+ * A group's hashes, and its role in its last move. It is stored with the rows, so both change together. Only a {@code
  * Step} changes it, on a copy of its own.
  *
  * <p>The cursors of a move are hashes. They only rise, except that {@code high} falls when a move ends early.
@@ -33,14 +33,14 @@ public final class ShardState {
      * A backup's pause of the deliveries.
      *
      * @param since the index of the entry that began it
-     * @param renewed the index of its last sign of life
+     * @param renewed the index of its last renewal
      */
     public record Hold(long id, long since, long renewed) {}
 
     /**
      * A leader's wall clock, which holds only for the entries of its term.
      *
-     * @param number that of the {@code Step.SetClock} which has stored it
+     * @param number the sequence number of the {@code Step.SetClock} that has stored this clock
      * @param offsetMs the wall clock minus the group time
      */
     public record Clock(long number, long term, long offsetMs) {
@@ -108,10 +108,10 @@ public final class ShardState {
     public long history;
     /** Whether a repair may have lost or repeated messages, and no operator has acknowledged that. */
     public boolean inDoubt;
-    /** While there is one, the group starts no delivery, and deletes no message, release or event. */
+    /** While any hold exists, the group starts no delivery, and deletes no message, release or event. */
     public List<Hold> holds = List.of();
 
-    /** Only a group whose application has asked for the date has one. */
+    /** {@link Clock#NONE} until the application has asked this group for the date. */
     public Clock clock = Clock.NONE;
 
     /** Null stands for a new group. */
@@ -213,7 +213,7 @@ public final class ShardState {
         return out.toBytes();
     }
 
-    /** Whether the group has messages, and all else that release 0.9 changes in what an entry does. */
+    /** Whether the group applies entries by the rules of release 0.9, which include messages. */
     public boolean isFormat3() {
         return epoch != 0;
     }

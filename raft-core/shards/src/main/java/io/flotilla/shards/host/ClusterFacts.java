@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  * @param requiredVersion the application version that a group must require before it gets its first keys
  * @param clusterId throws while a server does not know the id yet, so that events wait
  * @param runsRelease07 whether a host is known to run release 0.7
- * @param stateFormat the newest that this host offers; only a test of an upgrade lowers it
+ * @param stateFormat the newest state format that this host offers; only a test of an upgrade lowers it
  */
 public record ClusterFacts(
         IntSupplier requiredVersion,

@@ -18,7 +18,7 @@ public final class LeaderClock {
     private static final long CHECK_MS = 1_000;
     private static final long MAX_DRIFT_MS = 100;
 
-    /** A step that takes longer may have got its timestamp that much later, so the next check repeats the step. */
+    /** A slower step may store an offset that is wrong by its delay, so the next check repeats the step. */
     private static final long SLOW_STEP_MS = 1_000;
 
     private final long group;
@@ -79,7 +79,7 @@ public final class LeaderClock {
         }
         NodeHost open = host.get();
         ShardCalls calls = new ShardCalls(open, timeout);
-        // The read waits until a new leader has applied its log, so that the step does not.
+        // The read waits until a new leader has applied its log, so that this wait does not delay the step.
         return open.groups()
                 .enableTime(group, timeout)
                 .thenCompose(any -> calls.state(group))

@@ -28,7 +28,10 @@ public interface LeaderWork {
     /** An entry has fired timers, in format 3. */
     default void onTimers(int timers, long tookMs, boolean moreDue) {}
 
-    /** The leader lacks disk space for an {@code Envelope.EXTENDED}, in format 3. The reader is after its kind. */
+    /**
+     * The leader has refused an {@code Envelope.EXTENDED} for lack of disk space, in format 3. The reader is positioned
+     * after the kind byte.
+     */
     default void onRefused(Wire.Reader command) {}
 
     /** The last error of a key's events, or with a receiver, of its messages; empty if there is none. */
@@ -36,7 +39,7 @@ public interface LeaderWork {
         return "";
     }
 
-    /** What keeps only some keys waiting. */
+    /** Describes the faults that delay only some keys. */
     default List<String> warnings() {
         return List.of();
     }

@@ -63,7 +63,7 @@ public record MapMachine(LeaderTask task, IntSupplier repairs) implements RocksD
         return new Result(0, Envelope.answer(encoded));
     }
 
-    /** The map is small, and the operator needs it. */
+    /** The map's commands may use the disk reserve, because they are small, and the operator needs them. */
     @Override
     public ReserveUse reserveUse(ByteBuffer command) {
         return ReserveUse.MOST;

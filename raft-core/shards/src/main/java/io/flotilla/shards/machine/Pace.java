@@ -19,7 +19,7 @@ public final class Pace {
         return limit;
     }
 
-    /** Notes that an entry has needed this long for that many calls. */
+    /** Records that an entry took {@code tookMs} to run {@code calls} timers or messages. */
     public synchronized void measure(int calls, long tookMs) {
         if (calls > 0) {
             long fitting = tookMs <= 1 ? most : calls * TARGET_MS / (tookMs - 1); // the clock has whole milliseconds

@@ -30,7 +30,7 @@ public final class RefusedIds {
     private final Supplier<NodeHost> host;
     private final Duration timeout;
     private final LeaderTask task;
-    /** By their rows. Guarded by {@code this}. */
+    /** The refused ids, by row key. Guarded by {@code this}. */
     private final Map<ByteBuffer, Renewal.Id> noted = new LinkedHashMap<>();
     /** The longest retention of the ids that did not fit. Guarded by {@code this}. */
     private int unnotedSeconds;
@@ -51,7 +51,7 @@ public final class RefusedIds {
         take(); // the next leader keeps all ids until their callers have reached it
     }
 
-    /** @param command an {@link Envelope#EXTENDED} after its kind */
+    /** @param command an {@link Envelope#EXTENDED} that is positioned after its kind byte */
     public void onRefused(Wire.Reader command) {
         Envelope.Header header = Envelope.readHeader(Envelope.EXTENDED, command);
         if (header.requestId().length > 0) {

@@ -489,7 +489,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
                 warnings(store));
     }
 
-    /** They have no data of the application. */
+    /** The warnings contain no application data. */
     private List<String> warnings(ReadView store) {
         List<String> lines = new ArrayList<>(context.work.warnings());
         lines.addAll(inspection(store).warnings());

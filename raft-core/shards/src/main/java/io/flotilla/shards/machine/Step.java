@@ -379,9 +379,11 @@ public sealed interface Step {
     }
 
     /**
-     * Turns on format 3 permanently. Not while rows are in transit, because their stream depends on the format.
+     * Turns on format 3 permanently. Does nothing while rows are in transit, because their stream depends on the
+     * format.
      *
-     * @param move the group's when its history was chosen, so that no reconciliation has replaced that since
+     * @param move the group's move number when {@code history} was chosen. The step does nothing if that has changed,
+     *     because a reconciliation may have replaced the history
      */
     record Upgrade(long move, long epoch, long history) implements Step {
         public static final int KIND = 26;
@@ -408,7 +410,7 @@ public sealed interface Step {
     /**
      * Changes one backup's hold. A hold that has lapsed and is begun again has another start, so the backup notices.
      *
-     * @param renewed for {@link Action#EXPIRE}: the last sign of life that the leader has seen
+     * @param renewed for {@link Action#EXPIRE}: the index of the last renewal that the leader has seen
      */
     record Hold(long id, Action action, long renewed) implements Step {
         public static final int KIND = 27;
@@ -469,8 +471,8 @@ public sealed interface Step {
     }
 
     /**
-     * Stores a leader's wall clock as an offset from group time. In place of a move, it has a number that rises, so a
-     * late step replaces no later one.
+     * Stores a leader's wall clock as an offset from group time. It has a sequence number in place of a move number, so
+     * a delayed step cannot overwrite a newer clock.
      */
     record SetClock(long number, long term, long wallClockMs) implements Step {
         public static final int KIND = 37;

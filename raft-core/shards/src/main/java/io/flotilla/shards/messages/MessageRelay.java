@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
  * attempts may overlap its own. Thread safe.
  */
 public final class MessageRelay {
-    /** Lets a busy group's messages gather, because each read needs a quorum. */
+    /** Batches a busy group's messages, because each read needs a quorum. */
     private static final long GATHER_MS = 5;
-    /** Releases wait this long for a message with which they can travel. */
+    /** Releases wait this long to piggyback on a message. */
     private static final long RELEASE_AFTER_MS = 250;
 
     private static final int FIRST_LIMIT = 8;
@@ -45,7 +45,7 @@ public final class MessageRelay {
     private static final long NEVER = Long.MAX_VALUE;
 
     /**
-     * What the relays of a host share.
+     * The dependencies that all relays of a host share.
      *
      * @param receivers throws while the host is not open
      *
@@ -73,7 +73,7 @@ public final class MessageRelay {
             return !running && nowMs >= notBeforeMs;
         }
 
-        /** The pause until the next look; {@link #NEVER} while it runs, because its end wakes the relay. */
+        /** The delay until the next check; {@link #NEVER} during an attempt, whose completion wakes the relay. */
         long waitMs(long nowMs) {
             return running ? NEVER : Math.max(nowMs + MIN_PAUSE_MS, notBeforeMs) - nowMs;
         }
@@ -90,7 +90,7 @@ public final class MessageRelay {
     private final Context context;
     private final LeaderTask task;
 
-    // By receiving group, and guarded by this. Both have only the groups for which something waits.
+    // By receiving group, and guarded by this. Both maps have only the groups with pending work.
     private final Map<Long, Channel> channels = new TreeMap<>();
     private final Map<Long, Retried> searches = new TreeMap<>();
 

@@ -19,13 +19,13 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** What the relays of one host know about the receiving groups, and the memory of their attempts. Thread safe. */
+/** A host's cache of the receiving groups' states, and its budget of message bytes in flight. Thread safe. */
 public final class Receivers {
     /** Bounds the bytes in flight, however many groups the host leads. */
     private static final long MAX_BYTES = 16 << 20;
-    /** So a group that does not answer leaves most of that to the others. */
+    /** Keeps one unresponsive group from taking most of {@link #MAX_BYTES}. */
     private static final long MAX_BYTES_PER_GROUP = MAX_BYTES / 8;
-    /** From the map to a move's source, and on to its target. */
+    /** The longest chain of redirects: the map, a move's source, and its target. */
     private static final int MAX_HOPS = 3;
 
     private final NodeHost host;
@@ -56,7 +56,7 @@ public final class Receivers {
         return routes.likelyOwners();
     }
 
-    /** Returns a copy. An outdated note is safe: its attempt is refused. */
+    /** Returns a copy. A stale state is safe, because the receiver validates each attempt. */
     Map<Long, Receiver> noted() {
         return Map.copyOf(noted);
     }
@@ -71,8 +71,8 @@ public final class Receivers {
     }
 
     /**
-     * Notes the likely owner of a hash, and fails with the obstacle unless that group takes such a message now. It
-     * waits for no other group, because the messages to all hashes of this one may need that note.
+     * Caches the state of a hash's likely owner, and fails with the reason unless that group can take the message now.
+     * It waits for no other group, because the messages to all of the owner's hashes may need that state.
      */
     CompletableFuture<?> locate(Outbox.Need need) {
         long likely = routes.likelyOwner(need.hash());

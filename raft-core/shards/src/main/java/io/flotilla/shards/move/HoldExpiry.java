@@ -14,7 +14,7 @@ import java.util.Map;
 public final class HoldExpiry {
     private final ShardScheduler scheduler;
     private final long limitMs;
-    /** When this replica first saw each sign of life. */
+    /** When this replica first saw each renewal. */
     private final Map<ShardState.Hold, Long> seenMs = new HashMap<>();
 
     public HoldExpiry(ShardScheduler scheduler, long limitMs) {
@@ -22,7 +22,7 @@ public final class HoldExpiry {
         this.limitMs = limitMs;
     }
 
-    /** Returns the pause until the next look. */
+    /** Returns the pause until the next check. */
     long endExpired(ShardCalls calls, long group, ShardState state) {
         seenMs.keySet().retainAll(state.holds);
         for (ShardState.Hold hold : state.holds) {

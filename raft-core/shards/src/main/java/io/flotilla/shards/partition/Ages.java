@@ -35,7 +35,7 @@ public final class Ages {
     public synchronized void onApplied(Command entry, boolean queued) {
         long nowMs = clockMs.getAsLong();
         if (entry.timeMs() > 0) {
-            // An entry is applied after its timestamp, so the largest offset is the best.
+            // An entry is applied after its timestamp, so the largest offset is the most accurate.
             offsetMs = offsetMs == null || term != entry.term()
                     ? entry.timeMs() - nowMs
                     : Math.max(offsetMs, entry.timeMs() - nowMs);
@@ -71,7 +71,7 @@ public final class Ages {
         return offsetMs == null ? null : clockMs.getAsLong() + offsetMs - deadlineMs;
     }
 
-    /** Keeps the error small in proportion to each age. */
+    /** Drops one mark, chosen to keep the relative error of the ages small. */
     private void dropLeastUseful(long nowMs) {
         long dropped = marks.firstKey();
         double least = Double.MAX_VALUE;

@@ -16,7 +16,7 @@ import java.util.function.Consumer;
  * @param onUpgradeNeeded gets the key of a timer that must wait for format 3
  */
 public record Deadlines(PartitionMachine application, CallWatch watch, Consumer<byte[]> onUpgradeNeeded) {
-    /** The most timers that an entry of the engine fires, in format 3. */
+    /** The most timers that one of the engine's timer entries fires, in format 3. */
     public static final int TIMERS_PER_ENTRY = 4;
 
     /** @param more whether timers are still due */

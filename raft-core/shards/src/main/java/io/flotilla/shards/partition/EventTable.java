@@ -54,7 +54,7 @@ public final class EventTable {
                 .toBytes();
     }
 
-    /** Answers what follows {@link Envelope#EVENTS}. */
+    /** Answers the query after {@link Envelope#EVENTS}. */
     public static byte[] read(ReadView store, ShardState state, Wire.Reader in) {
         byte[] from = in.bytes();
         int limit = in.count();

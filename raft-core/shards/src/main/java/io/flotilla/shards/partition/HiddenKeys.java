@@ -191,7 +191,7 @@ public final class HiddenKeys {
         return new byte[] {TABLE, ARRIVALS + 1};
     }
 
-    /** @param position what follows the term in that table, or a bound of it */
+    /** @param position the key's suffix after the term, or a bound of such suffixes */
     static byte[] termEntry(byte table, byte[] term, byte[] position) {
         return ByteBuffer.allocate(TABLE_BYTES + 1 + term.length + position.length)
                 .put(TABLE)

@@ -55,7 +55,10 @@ public final class HiddenRows {
         totals().extended = true;
     }
 
-    /** Refuses all attempts that have noted this group before, because it may get keys that have been elsewhere. */
+    /**
+     * Invalidates all delivery attempts with an earlier fence, because this group may get keys whose receipts another
+     * group has deleted.
+     */
     public void raiseHorizon() {
         HiddenTotals totals = totals();
         totals.horizon = ++totals.fence;
@@ -133,8 +136,8 @@ public final class HiddenRows {
     }
 
     /**
-     * Takes the rows of these hashes out of the tables, because the group gives them away. A request id takes along the
-     * time for which this group would have kept it.
+     * Takes the rows of these hashes out of the tables, because the group gives them away. A request id keeps its
+     * remaining retention, including any extension by this group.
      */
     public void release(long from, long to) {
         long keepIdsUntilMs = HiddenTotals.read(store).keepIdsUntilMs;
@@ -281,7 +284,7 @@ public final class HiddenRows {
         }
     }
 
-    /** The totals, for a change. A rollback makes the result obsolete, and so does a savepoint. */
+    /** Returns the mutable totals. Do not keep the result across a savepoint or a rollback. */
     HiddenTotals totals() {
         if (changed == null) {
             changed = HiddenTotals.read(store);

@@ -28,7 +28,7 @@ public final class HiddenTotals {
     /** The size of the hidden rows' keys and values. */
     long bytes;
 
-    /** Whether the following fields are stored. They are from format 3 on. */
+    /** Whether the following fields are stored. True from format 3 on. */
     boolean extended;
 
     public long messages;
@@ -46,7 +46,7 @@ public final class HiddenTotals {
 
     /** No request id expires before this time. */
     long keepIdsUntilMs;
-    /** The term and the time of the last timer entry, which show an election or a stall at the next one. */
+    /** The term and the time of the last timer entry, by which the next one detects an election or a stall. */
     long lastTimerTerm;
 
     long lastTimerMs;

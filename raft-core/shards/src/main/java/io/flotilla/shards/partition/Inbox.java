@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * message of a pair after one that waits.
  */
 public final class Inbox {
-    /** It is part of format 3. */
+    /** The length of the log of releases. It is part of format 3, so it must not change. */
     public static final int SLOTS = 256;
 
     private static final int MAX_REASON_CHARS = 300;
@@ -48,7 +48,7 @@ public final class Inbox {
     private final PartitionUpdates updates;
     private final Scope scope;
     private final Delivery attempt;
-    /** As it was before this entry. */
+    /** The group's fence before this entry. */
     private final long fence;
 
     private final Set<ByteBuffer> waitingPairs = new HashSet<>();

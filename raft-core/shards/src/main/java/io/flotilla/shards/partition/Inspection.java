@@ -35,7 +35,7 @@ public record Inspection(
     private static final int SHOWN_TIMERS = 3;
     private static final int SEARCHED_DEADLINES = 2_000;
 
-    /** A timer that is less late than this is on its way. */
+    /** A timer counts as overdue only after this delay. */
     private static final long OVERDUE_MS = 1_000;
 
     private static final long LATE_TIMER_MS = 10_000;
@@ -68,7 +68,7 @@ public record Inspection(
         return true;
     }
 
-    /** The hidden rows of a key, and then its own. */
+    /** The hidden rows of a key, and then its application rows. */
     @SuppressWarnings("EnumOrdinal") // the order is pinned by a test
     public ItemPage key(byte[] key, byte[] from, int limit) {
         List<ShardItem> items = new ArrayList<>();
@@ -143,7 +143,7 @@ public record Inspection(
                 messageMs[0]);
     }
 
-    /** What has waited or taken too long, without data of the application. */
+    /** Describes overdue timers, old events and messages, and the last slow call, without application data. */
     public List<String> warnings() {
         Oldest oldest = oldest();
         List<String> lines = new ArrayList<>();

@@ -26,7 +26,7 @@ public final class KeyScans {
 
     private static final int MAX_FAILURES = 100;
 
-    /** What a page with one match has beside its key and its answer. */
+    /** The overhead of a page with one match, beyond the key and the answer. */
     private static final int FRAMING_BYTES = 20;
 
     private KeyScans() {}

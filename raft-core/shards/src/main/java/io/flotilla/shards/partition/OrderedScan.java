@@ -20,12 +20,15 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Answers one group's part of an ordered search. Its cost follows the entries that it passes, not the term's size. */
+/**
+ * Answers one group's part of an ordered search. Its cost grows with the entries scanned, and not with the number of
+ * keys that have the term.
+ */
 public final class OrderedScan {
     /** An answer ends before it exceeds this, unless its first result does. A client waits for many groups at once. */
     private static final int PAGE_BYTES = 128 << 10;
 
-    /** The most entries that one scan passes, with those of keys that the caller may not read. */
+    /** The most entries that one scan visits, including those of keys that the caller may not read. */
     static final int MAX_ENTRIES = 100_000;
 
     private static final byte[] NOTHING = {};
@@ -36,7 +39,7 @@ public final class OrderedScan {
     private final PartitionMachine application;
     private final Predicate<byte[]> readable;
 
-    /** What the results of an answer may take together. */
+    /** The byte budget for all results of one answer. */
     private final int maxBytes;
 
     private final List<SearchAnswer.Hit> hits = new ArrayList<>();

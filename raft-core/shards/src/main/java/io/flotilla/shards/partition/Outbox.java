@@ -32,7 +32,7 @@ public final class Outbox {
     /** A read ends after this many bytes, plus one message. */
     public static final int READ_BYTES = 512 << 10;
 
-    /** Above the messages of a page, so that their releases leave space for the next ones. */
+    /** Above {@link #MAX_PAGE_MESSAGES}, so that the releases of one page do not fill the next page. */
     private static final int MAX_PAGE_RELEASES = 2 * MAX_PAGE_MESSAGES;
 
     private static final int PAGE_BYTES = 384 << 10;
@@ -77,7 +77,7 @@ public final class Outbox {
     /**
      * The answer to a {@link Query}. Its collections are by group.
      *
-     * @param skipped the groups for which something waits, although the query has skipped them
+     * @param skipped the groups with pending items that the query has skipped
      * @param complete false if it has ended at {@link #READ_BYTES}
      */
     public record Read(

@@ -8,13 +8,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Request ids whose commands the leader has refused for lack of disk space. As a command, it renews those that exist.
- * As a query, it is answered with a renewal of only those, so that refused new commands add nothing to the log.
+ * Request ids whose commands the leader has refused for lack of disk space. As a command, it renews the ids that exist.
+ * As a query, it returns a renewal of only the existing ids, so that refused new commands add nothing to the log.
  *
  * @param allForSeconds how long the group keeps all its ids, because the leader had too many to list; otherwise 0
  */
 public record Renewal(List<Id> ids, int allForSeconds) {
-    /** An id is kept longer by this part of its retention, so that few renewals rewrite its row on a full disk. */
+    /**
+     * A renewal adds this fraction of the retention as slack, so that few renewals rewrite the id's row on a full disk.
+     */
     private static final int SLACK_DIVISOR = 8;
 
     /** A request id, with the routing key and the retention of its refused command. */

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public final class Scope {
     final long group;
     final Command entry;
-    /** As it was before the entry. */
+    /** The group's state before the entry. */
     final ShardState state;
 
     final WriteView store;

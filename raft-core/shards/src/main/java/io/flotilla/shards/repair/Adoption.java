@@ -32,7 +32,7 @@ public final class Adoption {
     private static final long POLL_MS = 1_000;
     private static final Duration ASK = Duration.ofSeconds(2);
 
-    /** @param format the newest state format that it has */
+    /** @param format the newest state format that the server supports */
     private record Server(String id, boolean answered, long version, int format) {}
 
     private final Features features;
@@ -47,7 +47,7 @@ public final class Adoption {
         this.scheduler = scheduler;
     }
 
-    /** @param stateFormat the newest that this host offers */
+    /** @param stateFormat the newest state format that this host offers */
     public void serve(NodeHost host, int stateFormat) {
         byte[] answer = new Wire.Writer(FORMAT)
                 .number(features.version())
@@ -92,7 +92,7 @@ public final class Adoption {
     /**
      * Keeps older hosts out of a group, and then turns on format 3.
      *
-     * @param state the group's, read before the history was chosen
+     * @param state the group's state, read before the history was chosen
      */
     public CompletableFuture<ShardState> upgrade(
             NodeHost host, ShardCalls calls, long group, ShardState state, long history) {

@@ -195,7 +195,7 @@ public record Reconciliation(NodeHost host, ShardCalls calls, int requiredVersio
                     }
                     Ranges added = acceptedLoss(map, winners);
                     long history = adoption.draw();
-                    // An interrupted round may have recorded its doubt in only some groups.
+                    // An interrupted round may have recorded the warning about messages in only some groups.
                     boolean inDoubt = !gone.isEmpty()
                             || !isOneMoment(states.values())
                             || states.values().stream().anyMatch(state -> state.inDoubt && !state.retired);
@@ -258,8 +258,8 @@ public record Reconciliation(NodeHost host, ShardCalls calls, int requiredVersio
     }
 
     /**
-     * Whether no group that can take keys has returned to the past, or all with keys have, to states from within one
-     * hold.
+     * Whether the states form a consistent cut: either no active group was rolled back, or all groups with keys were
+     * rolled back to states from within the same hold.
      */
     private static boolean isOneMoment(Collection<ShardState> states) {
         List<ShardState> holders = states.stream()

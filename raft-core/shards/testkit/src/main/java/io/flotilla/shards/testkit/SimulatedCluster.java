@@ -88,7 +88,7 @@ final class SimulatedCluster {
                 });
     }
 
-    /** Does what {@code flotilla require-version} does, while no keys move. */
+    /** Simulates {@code flotilla require-version}, while no keys move. */
     void requireVersion(ShardStatus status, int version) {
         if (version > 0) {
             status.groups()
