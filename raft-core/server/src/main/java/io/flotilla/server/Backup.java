@@ -169,7 +169,8 @@ public record Backup(
     private static Backup readManifest(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             throw new FlotillaException.BadSnapshot(
-                    directory + " is not a directory; name that of a backup, and unpack an archive first", null);
+                    directory + " is not a directory; give a backup's directory. If it is an archive, unpack it first",
+                    null);
         }
         byte[] bytes = read(directory, MANIFEST, MAX_MANIFEST_BYTES);
         // Only the digest counts, because tools differ in the rest of the line.

@@ -86,8 +86,9 @@ public final class ClusterAdmin {
             answer = change(deadline, () -> caller.on(first, AdminCall.INIT, Request.NONE, deadline.attempt()));
         }
         if (!answer.ask().isEmpty()) {
-            throw new FlotillaException.InvalidRequest("initial.members begins with " + first
-                    + " on one server, and with " + answer.ask() + " on " + first + "; make them equal");
+            throw new FlotillaException.InvalidRequest("the servers disagree on initial.members: one has " + first
+                    + " as the first member, but server " + first + " has " + answer.ask()
+                    + "; use the same list on all");
         }
         return answer.created();
     }

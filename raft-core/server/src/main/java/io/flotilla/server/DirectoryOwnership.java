@@ -37,7 +37,7 @@ final class DirectoryOwnership {
             throw new FlotillaException.BadDirectory(
                     Json.printable((hasRecord ? record : directory) + " belongs to user " + owner.getName()
                             + ", and this command cannot create files of that user there; run it as that user, as in"
-                            + " sudo -u " + owner.getName() + ". If the server runs as another, change the owner"),
+                            + " sudo -u " + owner.getName() + ". If the server runs as another user, change the owner"),
                     null);
         }
     }

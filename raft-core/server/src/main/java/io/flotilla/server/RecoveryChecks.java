@@ -87,7 +87,7 @@ record RecoveryChecks(RecoveryPlan plan) {
                     + " them, and add their files; leave one out only to give up its data");
         } else if (!unknown.isEmpty()) {
             throw refusal("the plan calls the servers " + unknown + " lost, but they are running, on a release that"
-                    + " cannot say whether they have data; stop them, and add the file of each that has");
+                    + " cannot say whether they have data; stop them, and add the file of each server with data");
         }
     }
 

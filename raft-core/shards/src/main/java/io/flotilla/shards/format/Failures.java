@@ -24,7 +24,7 @@ public final class Failures {
     /** @param remedy the call that continues after the key */
     public static String describeFailedKey(MatchPage.Failure failure, String remedy) {
         return "the query of key " + RowKeys.describe(failure.key()) + " has failed: " + failure.reason()
-                + "; repair that key, or continue behind it with " + remedy;
+                + "; repair that key, or continue after it with " + remedy;
     }
 
     /** Returns the page, or throws for its first failure. */

@@ -339,7 +339,7 @@ public final class ShardMachine implements RocksDbStateMachine.Timed, LeaderAwar
                                     ? "the command uses a timer, an event or an index term, but server " + server
                                             + " runs release 0.7, which ignores them; see \"Adopt timers, events, search and request ids\" in the manual"
                                     : "the command uses a message, the date or a sort key, but server " + server
-                                            + " runs release 0.8, and applies it without that; deploy a build that uses them only from a new application version"));
+                                            + " runs release 0.8, which lacks these features; deploy a build that uses them only from a new application version"));
         });
     }
 
