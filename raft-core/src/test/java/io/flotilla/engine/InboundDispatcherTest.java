@@ -135,7 +135,7 @@ class InboundDispatcherTest {
 
     /** A host that has lost its disk looks for this text in the refusals of peers of any release; see WIRE.md. */
     @Test
-    void refusalOfANewStoreBeginsWithItsReleasedText() throws HandshakeRefusedException {
+    void refusalOfAWipedHostKeepsItsWirePrefix() throws HandshakeRefusedException {
         String released = "host h2 has store incarnation ab0, but ";
         accept(of(1, "sim", "h2", 5, Limits.MAX_FRAME_BYTES), null, null);
 

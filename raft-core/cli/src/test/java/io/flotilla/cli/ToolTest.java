@@ -219,23 +219,25 @@ class ToolTest {
 
     @Test
     @Tag("slow")
-    void namedSettingsBeatTheEnvironmentAndEachChangeNamesItsTarget() throws IOException {
+    void settingsFlagOverridesTheEnvironment() throws IOException {
         try (TestCluster production = new TestCluster(root, "production").startReady("a");
                 TestCluster staging = new TestCluster(root, "staging").startReady("a")) {
-            environment.putAll(Map.of(
-                    "FLOTILLA_DEPLOYMENT",
-                    "production",
-                    "FLOTILLA_SEEDS",
-                    production.address("a"),
-                    "ORDERS_DIRECTORY",
-                    "other",
-                    "XDG_SESSION_ID",
-                    "1"));
+            environment.putAll(Map.of("FLOTILLA_DEPLOYMENT", "production", "FLOTILLA_SEEDS", production.address("a")));
             String file = "--settings=" + settings(staging, "staging", "a", List.of(), "");
             assertThat(run(2, "remove", "a", "--force", file))
                     .contains("Cluster staging ("
                             + staging.server("a").clusterId().orElseThrow());
             assertThat(run(2, "remove", "a", "--force")).contains("Cluster production");
+        }
+    }
+
+    @Test
+    void changingCommandPrintsItsClusterOrDirectory() throws IOException {
+        try (TestCluster staging = new TestCluster(root, "staging").startReady("a")) {
+            environment.putAll(Map.of("FLOTILLA_DEPLOYMENT", "staging", "FLOTILLA_SEEDS", staging.address("a")));
+            environment.putAll(Map.of("ORDERS_DIRECTORY", "other", "XDG_SESSION_ID", "1"));
+            String file = "--settings=" + settings(staging, "staging", "a", List.of(), "");
+            assertThat(run(2, "remove", "a", "--force")).contains("Cluster staging");
             assertThat(run(0, "groups")).contains("metadata", "servers").doesNotContain("92233");
             assertThat(run(0, "group", "metadata")).contains("the metadata group: leader a");
             staging.stop("a");

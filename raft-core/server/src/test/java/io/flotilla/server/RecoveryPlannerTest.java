@@ -91,7 +91,7 @@ class RecoveryPlannerTest {
     }
 
     @Test
-    void reservedGroupsFollowTheHistoryWithTheUsersWrites() {
+    void systemGroupsFollowTheHistoryWithApplicationWrites() {
         Inspection d = splitServer("d", REPAIRED_TERM, 15);
         Inspection e = splitServer("e", OTHER_TERM, 9);
         assertThat(plan(List.of(d, e)).groups())
@@ -100,7 +100,7 @@ class RecoveryPlannerTest {
     }
 
     @Test
-    void disabledCopyIsACandidateButNoVote() {
+    void disabledCopyCanBeChosenButDoesNotCountTowardsAQuorum() {
         Inspection d = disabled(server("d", CLUSTER, log("d", 3, 9, "ade")));
         Inspection e = server("e", CLUSTER, log("e", 3, 7, "ade"));
         Inspection a = server("a", CLUSTER, log("a", 3, 8, "ade"));
@@ -161,7 +161,7 @@ class RecoveryPlannerTest {
     }
 
     @Test
-    void copyThatCannotRunIsNeitherACandidateNorAVote() {
+    void copyThatCannotRunIsNeitherChosenNorCountedTowardsAQuorum() {
         Inspection.Replica unopened = with(marked(log("d", 3, 9, "ade"), false, "cannot open"), false, null);
         assertDecision(decide(unopened, log("e", 3, 8, "ade")), Step.REPAIR, "e", "d");
     }
@@ -176,7 +176,7 @@ class RecoveryPlannerTest {
     }
 
     @Test
-    void planExceedsTheGenerationThatASurvivorHasMet() {
+    void planHasAHigherGenerationThanAnySurvivorHasSeen() {
         Inspection d = knowing(CLUSTER + "-4-" + CLUSTER, List.of(), List.of(), List.of());
         assertThat(plan(List.of(d)).cluster()).startsWith(CLUSTER + "-5-");
     }

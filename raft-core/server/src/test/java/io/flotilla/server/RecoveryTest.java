@@ -51,7 +51,7 @@ class RecoveryTest {
     }
 
     @Test
-    void needlessRecoveryStopsTheMajorityUntilANewPlanExceedsIt() {
+    void needlessRecoveryStopsTheMajorityUntilAPlanWithAHigherGeneration() {
         cluster.stop("c");
         long count = cluster.write(1);
         assertThatThrownBy(() -> cluster.recover(List.of("c")))

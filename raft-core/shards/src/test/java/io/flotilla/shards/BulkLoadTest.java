@@ -54,7 +54,7 @@ class BulkLoadTest {
     }
 
     @Test
-    void noCommandPassesOneOfItsKeyThatMayStillApply() {
+    void commandNeverOvertakesAnUnresolvedCommandOfItsKey() {
         List<Integer> sent = new ArrayList<>();
         BulkLoad<Integer, Boolean> load = new BulkLoad<>(
                 IntStream.range(0, 6)

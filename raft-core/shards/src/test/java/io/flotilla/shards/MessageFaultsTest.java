@@ -182,7 +182,7 @@ class MessageFaultsTest extends ScriptedCluster {
     }
 
     @Test
-    void holdStopsDeliveriesButNoCommandAndExpires() {
+    void backupHoldPausesOnlyDeliveriesAndExpires() {
         cluster.bootstrap();
         run("a", "send a put_0");
         cluster.stage.runFor(3_000);
@@ -224,7 +224,7 @@ class MessageFaultsTest extends ScriptedCluster {
     }
 
     @Test
-    void formatWaitsForEveryServerAndAMessageForTheFormat() {
+    void messagesWaitUntilEveryServerSupportsFormat3() {
         cluster.stateFormat = 2;
         cluster.bootstrap();
         run("a", "emit old");

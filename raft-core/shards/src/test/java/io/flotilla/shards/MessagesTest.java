@@ -40,7 +40,7 @@ class MessagesTest {
     }
 
     @Test
-    void exceptionInTheReceiverIsOneLikeAnyOther() {
+    void messageThatThrowsIsHandledLikeAFailedCommand() {
         run("a", "send b throw");
         assertThatThrownBy(memory::deliverMessages).isInstanceOf(CommandFailedException.class);
 

@@ -275,7 +275,7 @@ class PartitionTest {
     }
 
     @Test
-    void searchNamesAKeyWhoseQueryFailsAndCanContinueBehindIt() {
+    void searchReportsAFailingKeyAndCanContinueAfterIt() {
         memory = InMemoryShards.of(new Scripts() {
             @Override
             protected String query(String query, PartitionReader partition) {

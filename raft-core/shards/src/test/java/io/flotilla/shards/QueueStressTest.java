@@ -248,7 +248,7 @@ class QueueStressTest extends ScriptedCluster {
     }
 
     @Test
-    void onlyAnAdministratorLooksInside() {
+    void inspectionRequiresTheAdministratorRole() {
         ShardInspector web = ShardInspector.of(cluster.bootstrap().client("web"), cluster.scheduler);
         run("k", "send j timer_t_-1");
         cluster.stage.runFor(1_000);

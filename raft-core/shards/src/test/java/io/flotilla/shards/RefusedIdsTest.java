@@ -46,7 +46,7 @@ class RefusedIdsTest {
     /** The refusals are reported directly, so it needs no disk. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void idBeyondTheBoundOfARoundIsKeptForItsRetention(boolean moves) {
+    void requestIdIsRetainedWhenTheRenewalListOverflows(boolean moves) {
         cluster.machines = Scripts::new;
         cluster.bootstrap();
         List<String> keys = List.of("a", "b", "c", "d", "e", "f");

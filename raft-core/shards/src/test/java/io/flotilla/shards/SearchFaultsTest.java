@@ -24,7 +24,7 @@ class SearchFaultsTest extends ScriptedCluster {
     private static final long ROUND_TRIP_MS = 20;
 
     @Test
-    void firstPageOf64GroupsAsksThemAtOnce() {
+    void firstPageQueries64GroupsInParallel() {
         cluster = new ShardStage(1, 64);
         cluster.machines = Scripts::new;
         cluster.bootstrap();
@@ -93,7 +93,7 @@ class SearchFaultsTest extends ScriptedCluster {
     }
 
     @Test
-    void searchFailsInPlaceOfAGapWhileAGroupIsDown() {
+    void searchFailsInsteadOfOmittingKeysWhileAGroupIsDown() {
         cluster.bootstrap();
         pin(Map.of(
                 FIRST,

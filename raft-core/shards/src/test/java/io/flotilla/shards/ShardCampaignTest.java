@@ -84,7 +84,7 @@ class ShardCampaignTest {
     /** Filters are also built on real time, so the check that fails first can differ. */
     @Tag("release")
     @Test
-    void plantedFalseAbsentIsFound(@TempDir Path directory) {
+    void plantedFalseNegativeOfAKeyFilterIsFound(@TempDir Path directory) {
         assertThatThrownBy(() -> new ShardRun(FIRST, Mistake.NONE)
                         .withFiltersThatLoseKeys()
                         .onRocksDb(directory)

@@ -105,7 +105,7 @@ class StarterTest {
     }
 
     @Test
-    void stateMachineGivesAServerAndItsAbsenceAClient(@TempDir Path directory) {
+    void applicationIsAServerWithAStateMachineBeanAndOtherwiseAClient(@TempDir Path directory) {
         var server = startServer(
                 directory, beans -> beans.registerBean(Beans.class), "spring.main.lazy-initialization=false");
         List<String> seen = server.getBean(Beans.class).seen;

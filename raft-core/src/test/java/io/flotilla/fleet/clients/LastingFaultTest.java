@@ -101,7 +101,7 @@ class LastingFaultTest {
     }
 
     @Test
-    void subscriptionFailsIfOnlyAStuckReplicaHasNotCompactedItsNextEntry() {
+    void subscriptionFailsWhenOnlyAStuckReplicaStillHasTheNextEntry() {
         ClusterClient client = service.start("h1:1").client();
         long next = fleet.await(client.nextIndex(1, TIMEOUT));
         stage.runFor(1_000);

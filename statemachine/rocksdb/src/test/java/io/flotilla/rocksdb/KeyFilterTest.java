@@ -84,7 +84,7 @@ class KeyFilterTest extends Replicas {
     }
 
     @Test
-    void fewGetsDoNotPayForAScan() throws Exception {
+    void fewGetsDoNotTriggerAFilterBuild() throws Exception {
         RocksDbStores stores = storesWith(1 << 20);
         Replica replica = open(stores, "a");
         replica.fill(0, 20_000, 1);

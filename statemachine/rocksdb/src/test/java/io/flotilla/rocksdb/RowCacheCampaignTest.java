@@ -187,7 +187,7 @@ class RowCacheCampaignTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void everyAnswerIsRight(long seed) throws IOException {
+    void readsAreNeverStaleUnderCrashesAndPartitions(long seed) throws IOException {
         new Run(seed, RecentRows::new).run();
     }
 

@@ -148,7 +148,7 @@ class SpaceTest extends Replicas {
     }
 
     @Test
-    void stalledDatabaseHoldsNoOtherUp() throws Exception {
+    void writeStallInOneGroupDoesNotBlockCompactionInOthers() throws Exception {
         RateLimiter slowDisk = closeLater(new RateLimiter(1_000));
         AtomicBoolean slow = new AtomicBoolean();
         RocksDbStores stores = closeLater(new RocksDbStores(root, 256 << 20, 0, options -> {
