@@ -54,8 +54,9 @@ public interface Partition extends PartitionReader, WriteView {
      * milliseconds. It is equal on all replicas, and throughout the call. It can go back, as after a change of leader,
      * so measure durations with timers, and order changes by {@link #revision}.
      *
-     * <p>A call that comes before a new leader has committed its clock, or before all servers run release 0.9, is
-     * undone and repeated. Later commands that are already in flight can pass it. A group's first call waits too.
+     * <p>A call that comes before a new leader has committed its clock is undone and repeated. Later commands that are
+     * already in flight can pass it. A group's first call waits too. During an upgrade from release 0.8, the rule of
+     * {@link #send(byte[], byte[], int)} applies.
      *
      * @since 0.9
      */
@@ -82,7 +83,8 @@ public interface Partition extends PartitionReader, WriteView {
 
     /**
      * As {@link #index(String)}, with the key's place in an {@linkplain Search ordered search}. It replaces an earlier
-     * sort key for this term. Until all servers run release 0.9, the call that uses it is undone, and waits.
+     * sort key for this term. During an upgrade from release 0.8, the rule of {@link #send(byte[], byte[], int)}
+     * applies.
      *
      * @since 0.9
      */
@@ -134,7 +136,8 @@ public interface Partition extends PartitionReader, WriteView {
      * Sends a command to a key, which may be this one. It applies exactly once, after this call's changes, and after
      * all earlier messages from this key to that one. Its result is dropped. If it can never be applied, it returns to
      * {@link PartitionMachine#onUndeliverable}. Until all servers run release 0.9, a command or timer that sends one is
-     * undone, and waits.
+     * undone, and waits. If a member of its group runs release 0.8, the replica is quarantined instead, so send only
+     * from a new application version.
      *
      * @param to 1 to {@value Shards#MAX_KEY_BYTES} bytes
      * @param message at most {@value #MAX_MESSAGE_BYTES} bytes, which {@link PartitionMachine#checkMessage} must
