@@ -373,7 +373,8 @@ public final class ServerSettings {
 
         /**
          * {@code bootstrap}: {@code auto}, the default, or {@code manual}, with which empty directories form a cluster
-         * only on {@code flotilla init}. A sole initial member always needs that command.
+         * only on {@code flotilla init}. If {@code initial.members} lists only one server, that server needs the
+         * command in both modes.
          *
          * @since 0.8
          */
