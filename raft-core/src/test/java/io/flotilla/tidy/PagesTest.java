@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The files, headings and classes that the pages refer to exist. */
+/** The files, headings, classes and messages that the pages refer to exist. */
 class PagesTest {
     private static final Pattern LINK = Pattern.compile("\\]\\(([^)\\s#]*)(?:#([^)\\s]+))?\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
@@ -27,6 +27,15 @@ class PagesTest {
     private static final Pattern SURELY_A_TYPE = Pattern.compile("[A-Z][a-z]+(?:[A-Z][a-z]+)+");
 
     private static final Pattern DECLARATION = Pattern.compile("\\b(?:class|record|interface|enum) ([A-Z]\\w*)");
+
+    /** The rows of a table whose first column quotes the product's messages. */
+    private static final Pattern QUOTING_ROWS = Pattern.compile(
+            "(?m)^\\| (?:The line says|Message|It reports|`status` reports) \\|.*\n.*\n((?:\\|.*\n)+)");
+    /** Separates the literal parts of a quotation: a value, a further message, a remark, or an appended argument. */
+    private static final Pattern GAP = Pattern.compile("\\.\\.\\.|[;`]|\\(.*\\)|(?<=has no room for)");
+
+    private static final Pattern COMMENT_LINE = Pattern.compile("(?m)^ *(?:/?\\*|//).*");
+    private static final Pattern JOINED_LITERALS = Pattern.compile("\"\\s*\\+\\s*\"");
 
     private static final Path ROOT = Path.of(System.getProperty("project.basedir", "."))
             .toAbsolutePath()
@@ -65,6 +74,26 @@ class PagesTest {
                         "`Shards.read` `Shards.anything` `Shards.propos` `Codec.anything(x)` `NoSuchType` `Word`",
                         files))
                 .containsExactly("`Shards.anything`", "`Shards.propos`", "`Codec.anything(x)`", "`NoSuchType`");
+    }
+
+    @Test
+    void everyQuotedMessageIsInTheSources() {
+        String code = SourceText.under(ROOT).stream()
+                .filter(file -> file.isHandwrittenJava() && !file.isTestCode())
+                .filter(file -> !file.path().startsWith("examples/"))
+                .map(file -> COMMENT_LINE.matcher(file.text()).replaceAll(""))
+                .map(text -> JOINED_LITERALS.matcher(text).replaceAll(""))
+                .collect(Collectors.joining("\n"));
+        List<String> quoted = pages().stream()
+                .filter(page -> page.path().startsWith("raft-core/docs/operate/"))
+                .flatMap(page -> QUOTING_ROWS.matcher(page.text()).results())
+                .flatMap(table -> table.group(1).lines())
+                .flatMap(row -> GAP.splitAsStream(row.substring(1, row.indexOf('|', 1))))
+                .map(String::strip)
+                .toList();
+
+        assertThat(quoted).contains("has accepted a connection, but sends nothing");
+        assertThat(quoted.stream().filter(part -> !code.contains(part))).isEmpty();
     }
 
     private static Stream<String> missingNames(String page, Map<String, List<SourceText>> files) {
