@@ -232,6 +232,7 @@ class ToolTest {
     }
 
     @Test
+    @Tag("slow")
     void changingCommandPrintsItsClusterOrDirectory() throws IOException {
         try (TestCluster staging = new TestCluster(root, "staging").startReady("a")) {
             environment.putAll(Map.of("FLOTILLA_DEPLOYMENT", "staging", "FLOTILLA_SEEDS", staging.address("a")));
