@@ -68,10 +68,10 @@ public interface OnDiskStateMachine<C> extends AutoCloseable {
      * flush serves them all. The engine then calls {@link #sync} only for commands that no flush has covered for a
      * whole round of syncs, which is about 5 s.
      *
-     * <p>Called in place of {@code sync}, with the same threading, and must not block. Any thread may advance the
-     * value, for example in a volatile field. Read the applied index <em>before</em> a flush begins, and report it once
-     * the flush has succeeded. The state that {@link #open} found counts only after a flush. A value from before
-     * {@link #recoverFromSnapshot} is ignored. An exception quarantines the replica.
+     * <p>Called in place of {@code sync}, with the same threading, so updates wait while it blocks. Any thread may
+     * advance the value, for example in a volatile field. Read the applied index <em>before</em> a flush begins, and
+     * report it once the flush has succeeded. The state that {@link #open} found counts only after a flush. A value
+     * from before {@link #recoverFromSnapshot} is ignored. An exception quarantines the replica.
      */
     default long durableIndex() {
         return -1;

@@ -1,6 +1,8 @@
 package io.flotilla.rocksdb;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,9 +11,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>To copy less, an <em>editor</em> changes the nodes that it has made itself. That spoils its earlier maps, so it
  * must write nothing after it has shared one.
+ *
+ * <p>During a write-back the map has two layers. Writes change the <em>active</em> layer, whose rows hide those of the
+ * <em>frozen</em> one.
  */
 final class ChangedRows {
-    static final ChangedRows NONE = new ChangedRows(null, 0, 0);
+    static final ChangedRows NONE = new ChangedRows(null, 0, 0, null);
 
     /** The heap that a node and the headers of its two arrays take. */
     private static final int ROW_OVERHEAD_BYTES = 88;
@@ -58,11 +63,6 @@ final class ChangedRows {
         private int locate(byte[] other, long otherHead) {
             return otherHead != head ? Long.compareUnsigned(otherHead, head) : Arrays.compareUnsigned(other, key);
         }
-    }
-
-    /** Receives rows in ascending order. */
-    interface Visitor<E extends Exception> {
-        void visit(Row row) throws E;
     }
 
     private static final class Insertion {
@@ -115,26 +115,35 @@ final class ChangedRows {
     private final @Nullable Row root;
     private final long length;
     private final int count;
+    /** Has one layer. */
+    private final @Nullable ChangedRows frozen;
 
-    private ChangedRows(@Nullable Row root, long length, int count) {
+    private ChangedRows(@Nullable Row root, long length, int count, @Nullable ChangedRows frozen) {
         this.root = root;
         this.length = length;
         this.count = count;
+        this.frozen = frozen;
     }
 
+    /** Returns the active layer of this map, on top of another frozen layer or none. */
+    ChangedRows over(@Nullable ChangedRows otherFrozen) {
+        return new ChangedRows(root, length, count, otherFrozen);
+    }
+
+    /** A key that is in both layers counts twice. */
     int count() {
-        return count;
+        return count + (frozen == null ? 0 : frozen.count);
     }
 
     long heapBytes() {
-        return length + (long) ROW_OVERHEAD_BYTES * count;
+        return length + (frozen == null ? 0 : frozen.length) + (long) ROW_OVERHEAD_BYTES * count();
     }
 
     /** @param value null for a deletion */
     ChangedRows with(byte[] key, byte @Nullable [] value, Object editor) {
         Insertion insertion = new Insertion(new Row(key, value, headOf(key), editor));
         Row newRoot = insertion.into(root);
-        return new ChangedRows(newRoot, length + insertion.addedLength, count + insertion.addedRows);
+        return new ChangedRows(newRoot, length + insertion.addedLength, count + insertion.addedRows, frozen);
     }
 
     @Nullable
@@ -148,7 +157,7 @@ final class ChangedRows {
             }
             node = side < 0 ? node.left : node.right;
         }
-        return node;
+        return node == null && frozen != null ? frozen.get(key) : node;
     }
 
     /** The lowest row in {@code [low, high)}. */
@@ -176,7 +185,11 @@ final class ChangedRows {
             }
             node = below ? node.right : node.left;
         }
-        return found;
+        Row older = frozen == null ? null : frozen.nearest(bound, fromBound);
+        if (older == null || found == null) {
+            return found == null ? older : found;
+        }
+        return (fromBound ? Keys.isBefore(older.key, found.key) : Keys.isBefore(found.key, older.key)) ? older : found;
     }
 
     /** The size of the keys and values that were put in {@code [low, high)}. */
@@ -188,14 +201,17 @@ final class ChangedRows {
         return bytes;
     }
 
-    <E extends Exception> void forEach(Visitor<E> visitor) throws E {
-        visit(root, visitor);
+    /** The rows of the active layer, in ascending order. */
+    List<Row> activeRows() {
+        List<Row> rows = new ArrayList<>(count);
+        collect(root, rows);
+        return rows;
     }
 
-    private static <E extends Exception> void visit(@Nullable Row node, Visitor<E> visitor) throws E {
+    private static void collect(@Nullable Row node, List<Row> rows) {
         for (; node != null; node = node.right) {
-            visit(node.left, visitor);
-            visitor.visit(node);
+            collect(node.left, rows);
+            rows.add(node);
         }
     }
 

@@ -48,6 +48,7 @@ final class Database implements AutoCloseable, Reclaimer.Owner {
     private final RocksDB db;
     private final WalSequence walSequence;
     private final RowCache rows;
+    private final WalSync walSync;
     final Garbage garbage;
     final Reclaimer reclaimer;
     private final Object reclaiming = new Object();
@@ -59,8 +60,8 @@ final class Database implements AutoCloseable, Reclaimer.Owner {
     /** The views of the hashes that have not begun. */
     private final Set<SnapshotView> hashViews = ConcurrentHashMap.newKeySet();
     /**
-     * Calls that may overlap {@link #close} hold the read lock: a hash that a reader has obtained, metrics, and other
-     * groups' flushes.
+     * Calls that may overlap {@link #close} hold the read lock: a hash that a reader has obtained, a sync, metrics, and
+     * other groups' flushes.
      */
     private final ReadWriteLock inUse = new ReentrantReadWriteLock();
 
@@ -99,6 +100,7 @@ final class Database implements AutoCloseable, Reclaimer.Owner {
         this.reclaimer = new Reclaimer(db, garbage, options.targetFileSizeBase(), this);
         this.compacts = !options.disableAutoCompactions() && options.compactionStyle() != CompactionStyle.FIFO;
         this.rows = new RowCache(db, directory, budget, garbage);
+        this.walSync = new WalSync(rows, this::fsyncWal, budget.syncs);
         // RocksDB applies the same minimum and the same default.
         this.fullMemtableBytes = Math.max(64 << 10, options.writeBufferSize());
         this.arenaBlockBytes =
@@ -215,11 +217,25 @@ final class Database implements AutoCloseable, Reclaimer.Owner {
     }
 
     void sync() {
-        rows.writeBack();
+        walSync.sync();
+    }
+
+    /** See {@link WalSync#advance}. */
+    long advanceDurableIndex(long appliedIndex) {
+        return walSync.advance(appliedIndex);
+    }
+
+    private void fsyncWal() {
+        inUse.readLock().lock();
         try {
+            if (closing) {
+                throw new IllegalStateException("the RocksDB database in " + directory + " is closed");
+            }
             db.flushWal(true);
         } catch (RocksDBException e) {
             throw Failures.of(directory, e);
+        } finally {
+            inUse.readLock().unlock();
         }
     }
 

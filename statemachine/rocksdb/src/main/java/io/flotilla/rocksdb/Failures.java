@@ -25,6 +25,14 @@ final class Failures {
         return new UncheckedIOException(new IOException("RocksDB failed in " + directory + ": " + message, cause));
     }
 
+    /** The exception for each call after a failed write or sync. */
+    static RuntimeException again(Path directory, Throwable first) {
+        return first instanceof RuntimeException same
+                ? same
+                : new IllegalStateException(
+                        "an earlier write to RocksDB in " + directory + " has failed: " + first, first);
+    }
+
     static boolean hasCode(RocksDBException failure, Status.Code code) {
         return failure.getStatus() != null && failure.getStatus().getCode() == code;
     }

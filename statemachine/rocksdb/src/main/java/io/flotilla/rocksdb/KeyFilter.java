@@ -1,6 +1,7 @@
 package io.flotilla.rocksdb;
 
 import io.flotilla.statemachine.StopSignal;
+import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -145,13 +146,15 @@ final class KeyFilter {
     }
 
     /** Call when RocksDB has these rows, before their state is published. */
-    void afterWrite(ChangedRows rows) {
+    void afterWrite(List<ChangedRows.Row> rows) {
         Built now = built;
         if (now != null) {
             Layer layer = now.newest();
-            long[] added = {0};
-            rows.forEach(row -> added[0] += row.value != null && layer.bits.add(row.key) ? 1 : 0);
-            layer.keys.addAndGet(added[0]);
+            long added = 0;
+            for (ChangedRows.Row row : rows) {
+                added += row.value != null && layer.bits.add(row.key) ? 1 : 0;
+            }
+            layer.keys.addAndGet(added);
         }
     }
 

@@ -32,7 +32,7 @@ final class MemtableLimit {
         private volatile boolean stalled;
         /** Includes the memtables that are being flushed. */
         private long all;
-        /** The lock of the database's row cache guards it. */
+        /** The write lock of the database's row cache guards it. */
         private long unmeasuredBytes;
 
         private Share(Database database) {

@@ -2,6 +2,7 @@ package io.flotilla.rocksdb;
 
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 class RecentRows {
     /** The heap that a slot, its value, its map entry and the headers of its two arrays take. */
     private static final int ROW_OVERHEAD_BYTES = 144;
-    /** One row may take this share of the capacity, so that it cannot displace most others. */
+    /** A row above an eighth of the capacity is not cached, because it would displace many others. */
     private static final int MIN_ROWS = 8;
 
     private static final int BYTES_PER_REMEMBERED_MISS = 1024;
@@ -135,7 +136,7 @@ class RecentRows {
     }
 
     /** Call before the state of this version, which has stored {@code rows}, is published. One call at a time. */
-    void advance(Owner owner, ChangedRows rows, long version) {
+    void advance(Owner owner, List<ChangedRows.Row> rows, long version) {
         synchronized (this) {
             owner.version = version;
         }

@@ -184,6 +184,11 @@ class RocksDbAdapter implements DirectoryStateMachine {
     }
 
     @Override
+    public final long durableIndex() {
+        return database().advanceDurableIndex(index);
+    }
+
+    @Override
     public final void onStopping() {
         Database open = database;
         if (open != null) {

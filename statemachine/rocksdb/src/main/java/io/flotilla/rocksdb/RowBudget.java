@@ -1,5 +1,6 @@
 package io.flotilla.rocksdb;
 
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -8,16 +9,19 @@ import java.util.function.LongFunction;
 
 /**
  * The heap that the {@link RowCache}s of a host share: a quarter for changed rows, up to half for {@link KeyFilter}s,
- * and the rest for recent rows.
+ * and the rest for recent rows. They also share the threads that write changed rows back.
  */
 final class RowBudget {
-    /** Updates wait for a write-back, so it must be short. */
-    private static final long MAX_CHANGED_BYTES_PER_DATABASE = 4 << 20;
-    /** RocksDB takes a few microseconds for each row, however small that is. */
-    private static final int MAX_CHANGED_ROWS_PER_DATABASE = 16_384;
+    // A write-back starts at either size. A database may hold twice as much, so that updates continue meanwhile.
+    private static final long WRITE_BACK_BYTES = 4 << 20;
+    private static final int WRITE_BACK_ROWS = 16_384;
 
     /** The writes of the running batches, beside the cache. A batch that exceeds its share is committed in parts. */
     private static final long RUNNING_BYTES = 16 << 20;
+
+    final Executor writeBacks;
+    /** One thread, because concurrent fsyncs would delay those of the Raft log. */
+    final Executor syncs;
 
     final RecentRows recent;
     final LongAdder hits = new LongAdder();
@@ -40,12 +44,30 @@ final class RowBudget {
     }
 
     RowBudget(long bytes, LongFunction<RecentRows> recentRows, IntFunction<BloomBits> filters) {
+        this(
+                bytes,
+                recentRows,
+                filters,
+                BackgroundTask.newPool(
+                        "rocksdb-write-back",
+                        RocksDbStores.backgroundJobs(Runtime.getRuntime().availableProcessors())),
+                BackgroundTask.newPool("rocksdb-sync", 1));
+    }
+
+    RowBudget(
+            long bytes,
+            LongFunction<RecentRows> recentRows,
+            IntFunction<BloomBits> filters,
+            Executor writeBacks,
+            Executor syncs) {
         if (bytes < 0) {
             throw new IllegalArgumentException("rowCacheBytes must be at least 0, not " + bytes);
         }
         this.maxChangedBytes = bytes / 4;
         this.maxFilterBytes = bytes / 2;
         this.filters = filters;
+        this.writeBacks = writeBacks;
+        this.syncs = syncs;
         this.recent = recentRows.apply(bytes - maxChangedBytes);
     }
 
@@ -55,7 +77,7 @@ final class RowBudget {
      */
     boolean tryResize(long fromBytes, ChangedRows to) {
         long toBytes = to.heapBytes();
-        if (toBytes > MAX_CHANGED_BYTES_PER_DATABASE || to.count() > MAX_CHANGED_ROWS_PER_DATABASE) {
+        if (toBytes > 2 * WRITE_BACK_BYTES || to.count() > 2 * WRITE_BACK_ROWS) {
             return false;
         }
         if (changedBytes.addAndGet(toBytes - fromBytes) < maxChangedBytes) {
@@ -63,6 +85,12 @@ final class RowBudget {
         }
         changedBytes.addAndGet(fromBytes - toBytes);
         return false;
+    }
+
+    /** Whether a database should start to write these rows back, because as many again would not fit. */
+    boolean isWriteBackDue(ChangedRows rows) {
+        return rows.count() >= WRITE_BACK_ROWS
+                || rows.heapBytes() >= Math.min(WRITE_BACK_BYTES, maxChangedBytes - changedBytes.get());
     }
 
     void release(long bytes) {
@@ -93,7 +121,7 @@ final class RowBudget {
 
     /** How much a running batch may write now, before it commits a part. */
     long partBytes() {
-        return Math.min(MAX_CHANGED_BYTES_PER_DATABASE, RUNNING_BYTES / Math.max(1, runningBatches.get()));
+        return Math.min(WRITE_BACK_BYTES, RUNNING_BYTES / Math.max(1, runningBatches.get()));
     }
 
     long heapBytes() {

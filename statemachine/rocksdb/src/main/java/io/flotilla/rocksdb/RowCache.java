@@ -3,6 +3,7 @@ package io.flotilla.rocksdb;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
@@ -14,7 +15,7 @@ import org.rocksdb.WriteOptions;
 
 /**
  * The write-back cache of one database. Batches change rows on the heap, and many batches reach RocksDB as one sorted
- * write, in which each key occurs once. Thread safe. Readers do not take its lock.
+ * write, in which each key occurs once. That write runs beside the next batches. Thread safe. Readers take no lock.
  *
  * <p><b>Why it is safe.</b>
  *
@@ -24,16 +25,19 @@ import org.rocksdb.WriteOptions;
  *   <li>A write-back stores the changed rows of one state with that state's {@link LastApplied}, atomically. So
  *       RocksDB always holds a prefix of the batches. The engine keeps the log after the last sync, which writes back
  *       first.
- *   <li>A lookup for a state hash writes back, and may overlap the open batch. That batch keeps its older snapshot, and
- *       commits rows that include the written ones. Storing those again changes nothing.
- *   <li>Until a write-back has published its state, RocksDB's content counts as unknown. If it fails in any way,
- *       nothing more is written or committed.
+ *   <li>A write-back freezes the changed rows, and later batches change a layer above them. One step replaces the
+ *       frozen layer by the snapshot that has its rows, so no view's content changes. Write-backs run one at a time,
+ *       the frozen layer first.
+ *   <li>The open batch keeps its older snapshot and layers, and commits only its active layer. If another thread has
+ *       frozen rows meanwhile, that layer includes those rows. Storing them again changes nothing.
+ *   <li>Until a write-back has published its state, RocksDB's content counts as unknown. If the write-back fails in any
+ *       way, nothing more is written or committed.
  *   <li>After {@link #abandon} nothing more is written. Later batches stay in the heap, and end as in a crash.
  * </ol>
  */
 final class RowCache implements AutoCloseable {
     /**
-     * @param unwritten the last batch of the changed rows; null if RocksDB has every batch
+     * @param unwritten the last batch of the active layer; null if every batch is frozen or in RocksDB
      * @param version counts the batches since the database was opened
      */
     record State(
@@ -67,15 +71,18 @@ final class RowCache implements AutoCloseable {
     private final Set<StoredState> snapshots = ConcurrentHashMap.newKeySet();
     private volatile State state;
     private volatile boolean abandoned;
+    private volatile @Nullable Throwable failure;
+    private volatile LongConsumer afterWrite = bytes -> {};
+    private final BackgroundTask backgroundWrite;
 
-    // The lock guards the other fields.
+    /** Held during a write-back. Taken before the lock of {@code this}, which is never held during I/O. */
+    private final Object writeLock = new Object();
+
+    // These fields and the state change under the lock of this.
+    /** The state whose changed rows are the frozen layer. */
+    private volatile @Nullable State frozen;
     /** This database's share of the budget. */
     private long heldBytes;
-    /** Stays set after a write-back that has failed. Unlike an exception, it needs no heap. */
-    private boolean writing;
-
-    private @Nullable RuntimeException failure;
-    private LongConsumer afterWrite = bytes -> {};
 
     RowCache(RocksDB db, Path directory, RowBudget budget, Garbage garbage) {
         this.db = db;
@@ -84,10 +91,11 @@ final class RowCache implements AutoCloseable {
         this.garbage = garbage;
         this.filter = new KeyFilter(budget);
         this.state = new State(new StoredState(db, 0, snapshots), ChangedRows.NONE, null, 0);
+        this.backgroundWrite = new BackgroundTask(budget.writeBacks, this::writeInBackground);
     }
 
     /** @param listener gets about the memory that a write-back has added to the memtable. It may block */
-    synchronized void afterEachWrite(LongConsumer listener) {
+    void afterEachWrite(LongConsumer listener) {
         afterWrite = listener;
     }
 
@@ -109,10 +117,11 @@ final class RowCache implements AutoCloseable {
         return state.changed.heapBytes();
     }
 
-    /** As {@link #retain}, for a state without changed rows. */
-    synchronized State retainWritten() {
+    /** As {@link #retain}, for a state without changed rows that has all batches committed before the call. */
+    State retainWritten() {
         writeBack();
-        return retain();
+        StoredState stored = retain().stored;
+        return new State(stored, ChangedRows.NONE, null, stored.version);
     }
 
     /** Returns a copy of the value that a view with these parts has. */
@@ -148,24 +157,65 @@ final class RowCache implements AutoCloseable {
      *
      * @param changed the rows of the state on which the batch began, with its writes
      */
-    synchronized void commit(ChangedRows changed, LastApplied progress, List<Span> requests) {
-        requireSound();
-        State next = new State(state.stored, changed, progress, state.version + 1);
+    void commit(ChangedRows changed, LastApplied progress, List<Span> requests) {
         // Work that waits for disk space must see a requested compaction at once.
-        if (requests.isEmpty() && budget.tryResize(heldBytes, changed)) {
-            heldBytes = changed.heapBytes();
-            state = next;
+        if (requests.isEmpty() && tryPublish(changed, progress)) {
             return;
         }
-        try {
-            write(next);
-            requests.forEach(garbage::request);
-        } catch (Abandoned e) {
-            if (changed.heapBytes() > MAX_ABANDONED_BYTES) {
-                throw e;
+        synchronized (writeLock) {
+            try {
+                writeFrozen();
+                if (!requests.isEmpty() || !tryPublish(changed, progress)) {
+                    write(nextState(changed, progress));
+                    requests.forEach(garbage::request);
+                }
+            } catch (Abandoned e) {
+                if (changed.heapBytes() > MAX_ABANDONED_BYTES) {
+                    throw e;
+                }
+                synchronized (this) {
+                    state = nextState(changed, progress);
+                }
             }
-            state = next;
         }
+    }
+
+    /** Returns false if the budget has no capacity for the rows. */
+    private synchronized boolean tryPublish(ChangedRows changed, LastApplied progress) {
+        requireSound();
+        State next = nextState(changed, progress);
+        if (!budget.tryResize(heldBytes, next.changed)) {
+            return false;
+        }
+        heldBytes = next.changed.heapBytes();
+        state = next;
+        if (budget.isWriteBackDue(next.changed)) {
+            startWriteBack();
+        }
+        return true;
+    }
+
+    private synchronized State nextState(ChangedRows changed, LastApplied progress) {
+        return new State(
+                state.stored, changed.over(frozen == null ? null : frozen.changed), progress, state.version + 1);
+    }
+
+    /** Starts a write-back unless one is in flight, and returns the newest version. Call it between batches. */
+    synchronized long startWriteBack() {
+        if (tryFreeze()) {
+            backgroundWrite.schedule();
+        }
+        return state.version;
+    }
+
+    private synchronized boolean tryFreeze() {
+        State last = state;
+        if (frozen != null || last.unwritten == null) {
+            return false;
+        }
+        state = new State(last.stored, ChangedRows.NONE.over(last.changed), null, last.version);
+        frozen = last;
+        return true;
     }
 
     /** Call it before RocksDB's work is cancelled, which fails a stalled write. It does not wait for that write. */
@@ -174,61 +224,103 @@ final class RowCache implements AutoCloseable {
     }
 
     /** Gives RocksDB all committed batches. Blocks while it stalls writes. */
-    synchronized void writeBack() {
-        requireSound();
-        write(state);
+    void writeBack() {
+        writeBackUpTo(state.version);
+    }
+
+    /** As {@link #writeBack}, for at least the batches up to this version. */
+    void writeBackUpTo(long version) {
+        synchronized (writeLock) {
+            requireSound();
+            while (state.stored.version < version) {
+                tryFreeze();
+                writeFrozen();
+            }
+        }
+    }
+
+    private void writeInBackground() {
+        synchronized (writeLock) {
+            try {
+                writeFrozen();
+            } catch (RuntimeException e) {
+                // the next commit or sync reports a failed write
+            }
+        }
     }
 
     private void requireSound() {
-        if (failure != null) {
-            throw failure;
-        }
-        if (writing) {
-            throw new IllegalStateException("an earlier write to RocksDB in " + directory + " has failed");
+        Throwable first = failure;
+        if (first != null) {
+            throw Failures.again(directory, first);
         }
     }
 
+    private void writeFrozen() {
+        requireSound();
+        State next = frozen;
+        if (next != null) {
+            write(next);
+        }
+    }
+
+    /** Needs the write lock, and a state with one layer on top of the newest snapshot. */
     private void write(State next) {
-        if (next.unwritten == null) {
-            return;
-        } else if (abandoned) {
+        if (abandoned) {
             throw new Abandoned(directory);
         }
         List<Span> hidden = new ArrayList<>();
-        writing = true;
-        try (WriteBatch batch = WriteBatches.of(rowsToWrite(next, hidden))) {
-            next.unwritten.addTo(batch);
-            filter.beforeWrite(next.version);
-            db.write(unsynced, batch);
-            filter.afterWrite(next.changed);
-            budget.recent.advance(owner, next.changed, next.version);
-            state = new State(new StoredState(db, next.version, snapshots), ChangedRows.NONE, null, next.version);
+        try {
+            store(next, hidden);
         } catch (RocksDBException e) {
             if (abandoned) {
-                writing = false;
                 throw new Abandoned(directory);
             }
-            failure = Failures.of(directory, e);
-            throw failure;
+            failure = e; // first, because the translation needs heap
+            RuntimeException translated = Failures.of(directory, e);
+            failure = translated;
+            throw translated;
+        } catch (RuntimeException | Error e) {
+            failure = e;
+            throw e;
         }
-        writing = false;
-        releaseBudget();
         next.stored.release();
         hidden.forEach(garbage::add); // only now, or a compaction could run before their tombstones
         afterWrite.accept(next.changed.heapBytes());
     }
 
+    private void store(State next, List<Span> hidden) throws RocksDBException {
+        List<ChangedRows.Row> rows = rowsToWrite(next, hidden);
+        try (WriteBatch batch = WriteBatches.of(rows)) {
+            Objects.requireNonNull(next.unwritten).addTo(batch);
+            filter.beforeWrite(next.version);
+            db.write(unsynced, batch);
+        }
+        filter.afterWrite(rows);
+        budget.recent.advance(owner, rows, next.version);
+        publishWritten(new StoredState(db, next.version, snapshots));
+    }
+
+    private synchronized void publishWritten(StoredState stored) {
+        State last = state;
+        state = last.version > stored.version
+                ? new State(stored, last.changed.over(null), last.unwritten, last.version)
+                : new State(stored, ChangedRows.NONE, null, stored.version);
+        frozen = null;
+        shrinkShareTo(state.changed.heapBytes());
+    }
+
     /** Leaves out the deletion of a row that RocksDB has never got. */
     private List<ChangedRows.Row> rowsToWrite(State next, List<Span> hidden) {
         List<ChangedRows.Row> rows = new ArrayList<>(next.changed.count());
-        next.changed.forEach(row -> {
+        for (ChangedRows.Row row : next.changed.activeRows()) {
             if (row.value != null) {
                 rows.add(row);
             } else if (!filter.lacks(row.key, next.stored.version)) {
                 rows.add(row);
                 sample(next.stored, row.key, hidden);
             }
-        });
+        }
         return rows;
     }
 
@@ -245,13 +337,13 @@ final class RowCache implements AutoCloseable {
         }
     }
 
-    private void releaseBudget() {
-        budget.release(heldBytes);
-        heldBytes = 0;
+    private synchronized void shrinkShareTo(long bytes) {
+        budget.release(heldBytes - bytes);
+        heldBytes = bytes;
     }
 
     /** Writes back if it can. Otherwise the next start applies these batches again, as after a crash. */
-    synchronized void writeBackForClose() {
+    void writeBackForClose() {
         afterWrite = bytes -> {};
         try {
             writeBack();
@@ -261,14 +353,18 @@ final class RowCache implements AutoCloseable {
     }
 
     @Override
-    public synchronized void close() {
-        try (unsynced) {
-            writeBackForClose();
-        } finally {
-            failure = new IllegalStateException("the RocksDB database in " + directory + " is closed");
-            releaseBudget();
-            filter.drop();
-            snapshots.forEach(StoredState::close); // a call that hangs may still hold one
+    public void close() {
+        synchronized (writeLock) {
+            try (unsynced) {
+                writeBackForClose();
+            } finally {
+                abandoned =
+                        true; // keeps a queued write-back from the closed database, even if the next line lacks heap
+                failure = new IllegalStateException("the RocksDB database in " + directory + " is closed");
+                shrinkShareTo(0);
+                filter.drop();
+                snapshots.forEach(StoredState::close); // a call that hangs may still hold one
+            }
         }
     }
 }

@@ -1,10 +1,11 @@
 package io.flotilla.rocksdb;
 
+import static io.flotilla.rocksdb.BackgroundTask.daemons;
+
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -21,16 +22,17 @@ final class SpaceWatch implements AutoCloseable {
 
     private final Supplier<List<Database>> databases;
     private final Supplier<Disk> disk;
-    private final ScheduledExecutorService watcher = Executors.newSingleThreadScheduledExecutor(named("rocksdb-disk"));
+    private final ScheduledExecutorService watcher =
+            Executors.newSingleThreadScheduledExecutor(daemons("rocksdb-disk"));
     /** One thread, so that these compactions need little spare disk and one core. */
     private final ScheduledExecutorService reclaimer =
-            Executors.newSingleThreadScheduledExecutor(named("rocksdb-reclaimer"));
+            Executors.newSingleThreadScheduledExecutor(daemons("rocksdb-reclaimer"));
 
     private final ScheduledExecutorService filters =
-            Executors.newSingleThreadScheduledExecutor(named("rocksdb-filter"));
+            Executors.newSingleThreadScheduledExecutor(daemons("rocksdb-filter"));
 
     /** Has at most one task for each database. */
-    private final ExecutorService aborts = Executors.newCachedThreadPool(named("rocksdb-abort"));
+    private final ExecutorService aborts = Executors.newCachedThreadPool(daemons("rocksdb-abort"));
 
     SpaceWatch(Supplier<List<Database>> databases, Supplier<Disk> disk) {
         this.databases = databases;
@@ -39,14 +41,6 @@ final class SpaceWatch implements AutoCloseable {
         repeat(reclaimer, RELIEVE_MS, () -> forEach(Database::relieve));
         repeat(reclaimer, RECLAIM_MS, this::reclaim);
         repeat(filters, FILTER_MS, this::buildFilters);
-    }
-
-    private static ThreadFactory named(String name) {
-        return task -> {
-            Thread thread = new Thread(task, name);
-            thread.setDaemon(true);
-            return thread;
-        };
     }
 
     private static void repeat(ScheduledExecutorService thread, long periodMs, Runnable task) {

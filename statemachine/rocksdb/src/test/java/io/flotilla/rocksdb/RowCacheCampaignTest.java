@@ -3,6 +3,7 @@ package io.flotilla.rocksdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.ConsistencyReport;
 import io.flotilla.config.EngineConfig;
 import io.flotilla.config.GroupConfig;
 import io.flotilla.sim.Stage;
@@ -30,7 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Two groups on three simulated hosts share tiny row caches, through partitions and crashes that lose all unsynced
- * rows. {@code -Drows.seeds} sets the number of seeds.
+ * rows. The seed also decides when write-backs and syncs run. {@code -Drows.seeds} sets the number of seeds.
  */
 @Tag("slow")
 class RowCacheCampaignTest {
@@ -78,6 +79,7 @@ class RowCacheCampaignTest {
         private final Stage stage;
         private final SplittableRandom random;
         private final Map<String, RocksDbStores> stores = new TreeMap<>();
+        private final DeferredTasks background = new DeferredTasks();
         private final long[][] counts = new long[GROUPS + 1][KEYS];
 
         Run(long seed, LongFunction<RecentRows> recentRows) {
@@ -89,7 +91,7 @@ class RowCacheCampaignTest {
                         new RocksDbStores(
                                 root.resolve(id),
                                 Replicas.MEMORY_BYTES,
-                                new RowBudget(CACHE_BYTES, recentRows),
+                                background.budget(CACHE_BYTES, recentRows),
                                 options -> options.setDisableAutoCompactions(true)));
             }
         }
@@ -110,10 +112,10 @@ class RowCacheCampaignTest {
                 for (int round = 0; round < 6; round++) {
                     runRound();
                 }
+                stage.runFor(5_000); // the last round has just restarted a host, which must connect again
                 for (long group = 1; group <= GROUPS; group++) {
-                    assertThat(await(stage.host("h1").groups().checkConsistency(group, TIMEOUT))
-                                    .isConsistent())
-                            .isTrue();
+                    assertThat(await(stage.host("h1").groups().checkConsistency(group, TIMEOUT)))
+                            .matches(ConsistencyReport::isConsistent);
                 }
             } finally {
                 List.copyOf(stage.hosts().keySet()).forEach(stage::crash);
@@ -137,6 +139,7 @@ class RowCacheCampaignTest {
 
         private void call(List<String> hosts, int calls) {
             for (int left = calls; left > 0; left--) {
+                background.maybeRunOne(random);
                 var host = stage.host(hosts.get(random.nextInt(hosts.size())));
                 int group = 1 + random.nextInt(GROUPS);
                 byte key = (byte) random.nextInt(1 + random.nextInt(KEYS));

@@ -266,7 +266,7 @@ class RowCacheTest extends Replicas {
         try (RocksDB db = RocksDB.open(root.resolve("a").toString())) {
             RowBudget budget = new RowBudget(4_000, bytes -> new RecentRows(bytes) {
                 @Override
-                void advance(Owner owner, ChangedRows changed, long version) {
+                void advance(Owner owner, List<ChangedRows.Row> changed, long version) {
                     if (!published && version == 2) {
                         fail.run();
                     }
@@ -283,7 +283,7 @@ class RowCacheTest extends Replicas {
         }
     }
 
-    private static void put(RowCache cache, long index, int valueBytes) {
+    static void put(RowCache cache, long index, int valueBytes) {
         BatchView batch = new BatchView(cache, cache.retain());
         try {
             batch.put(key(index), new byte[valueBytes]);

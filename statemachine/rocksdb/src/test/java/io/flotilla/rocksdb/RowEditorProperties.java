@@ -46,7 +46,7 @@ class RowEditorProperties {
 
     private static void check(ChangedRows rows, Map<Byte, Integer> model) {
         List<Map.Entry<Byte, Integer>> found = new ArrayList<>();
-        rows.forEach(row -> found.add(Map.entry(row.key[1], row.value == null ? -1 : row.value.length)));
+        rows.activeRows().forEach(row -> found.add(Map.entry(row.key[1], row.value == null ? -1 : row.value.length)));
         assertThat(found).isEqualTo(List.copyOf(model.entrySet()));
         assertThat(rows.count()).isEqualTo(model.size());
     }

@@ -13,6 +13,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -81,6 +82,7 @@ class ViewProperties {
     /** One database, through many openings. */
     private static final class Run {
         private final RocksDbStores stores;
+        private final DeferredTasks background;
         private final Path root;
         private final SplittableRandom random;
         /** The state after each index. */
@@ -89,7 +91,8 @@ class ViewProperties {
         private final List<Lookup> lookups = new ArrayList<>();
         private int synced;
 
-        Run(RocksDbStores stores, Path root, long seed) {
+        Run(RocksDbStores stores, DeferredTasks background, Path root, long seed) {
+            this.background = background;
             this.stores = stores;
             this.root = root;
             this.random = new SplittableRandom(seed);
@@ -127,6 +130,8 @@ class ViewProperties {
                     } else if (random.nextInt(10) == 0) {
                         database.sync();
                         synced = history.size() - 1;
+                    } else if (random.nextInt(4) == 0) {
+                        synced = Math.max(synced, (int) database.advanceDurableIndex(history.size() - 1L));
                     }
                 }
             } finally {
@@ -143,6 +148,7 @@ class ViewProperties {
                     assertThat(operate(batch, seed, true)).isEqualTo(operate(pending, seed, true));
                     Lookup lookup = lookups.get(random.nextInt(lookups.size()));
                     assertThat(operate(lookup.view, seed, false)).isEqualTo(operate(lookup.model, seed, false));
+                    background.maybeRunOne(random);
                     if (random.nextInt(25) == 0) {
                         database.sync();
                     }
@@ -163,20 +169,21 @@ class ViewProperties {
      */
     @Property(tries = 16, shrinking = ShrinkingMode.OFF)
     void viewsAgreeWithTheModel(@ForAll long seed) throws IOException {
-        run(new RowBudget(CACHE_BYTES[Math.floorMod(seed, CACHE_BYTES.length)]), seed);
+        run(CACHE_BYTES[Math.floorMod(seed, CACHE_BYTES.length)], RecentRows::new, seed);
     }
 
     @Property(tries = 3, shrinking = ShrinkingMode.OFF)
     void plantedStaleRowIsFound(@ForAll long seed) {
-        assertThatThrownBy(() -> run(new RowBudget(40_000, StaleRows::new), seed))
-                .isInstanceOf(AssertionError.class);
+        assertThatThrownBy(() -> run(40_000, StaleRows::new, seed)).isInstanceOf(AssertionError.class);
     }
 
-    private static void run(RowBudget budget, long seed) throws IOException {
+    private static void run(long cacheBytes, LongFunction<RecentRows> recentRows, long seed) throws IOException {
+        DeferredTasks background = new DeferredTasks();
+        RowBudget budget = background.budget(cacheBytes, recentRows);
         Path root = Files.createTempDirectory("views");
         try (var stores = new RocksDbStores(
                 root, Replicas.MEMORY_BYTES, budget, options -> options.setDisableAutoCompactions(true))) {
-            new Run(stores, root, seed).run();
+            new Run(stores, background, root, seed).run();
             assertThat(budget.heapBytes()).isEqualTo(budget.recent.heapBytes());
         } finally {
             Directories.delete(root);
