@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# compare.sh [--rows=a,b] [--runs=3] [--systems=default,production,jraft,ratis,aeron,pebble,tan,etcd,rheakv] [--results=DIR]
+# compare.sh [--rows=a,b] [--runs=3] [--systems=default,production,jraft,ratis,aeron,pebble,tan,etcd,rheakv,postgres] [--results=DIR]
 #   Runs Flotilla and other Raft systems in turn and writes one JSON line per run to examples/benchmark/results/ROW.jsonl.
 #   Then updates the table in examples/benchmark/SPEED.md, or prints it if --results is given.
 #   examples/benchmark/rows.txt defines the rows; all run by default. "default" is Flotilla with default settings, and
@@ -13,6 +13,7 @@
 # dragonboat, etcd and the kv- rows, which run no optimizing JIT compiler.
 # The store- rows share one cluster in each run, with KEYS (400000) keys. Their SECONDS_MEASURED is 45. Without WARMUP,
 # their JVMs warm up until the compilers take under a tenth of the CPU time. JOPTS replaces the compiler's flags of both systems.
+# The orders- rows also share one cluster, and run examples/orders.sh --warm and peers/postgres.sh.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 . "$here/common.sh"
@@ -22,7 +23,7 @@ rows_file=$module/rows.txt
 peers=$module/peers/run.sh
 rows=all
 runs=3
-systems=default,production,jraft,ratis,aeron,pebble,tan,etcd,rheakv
+systems=default,production,jraft,ratis,aeron,pebble,tan,etcd,rheakv,postgres
 results=$module/results
 table_only=false
 warmup=${WARMUP:-20}
@@ -31,7 +32,7 @@ native_warmup=${NATIVE_WARMUP:-$warmup}
 skipped=()
 
 usage() {
-  sed -n '2,15s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
+  sed -n '2,16s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
   exit 2
 }
 
@@ -64,7 +65,9 @@ unfit() {
     store-*:default | store-*:rheakv) return ;;
     store-rewrite:etcd) echo "$other_kind"; return ;;
     store-*:etcd) needs_go etcd; return ;;
-    kv-*:* | store-*:* | *:etcd | *:rheakv) echo "$other_kind"; return ;; # a library and a key-value store have no row in common
+    orders-*:default) return ;;
+    orders-*:postgres) [ -x "${PGBIN:-$(pg_config --bindir 2>/dev/null)}/initdb" ] || echo "PostgreSQL is not installed"; return ;;
+    kv-*:* | store-*:* | orders-*:* | *:etcd | *:rheakv | *:postgres) echo "$other_kind"; return ;; # a library and a key-value store have no row in common
   esac
   case $system in
     flotilla | default | production) ;;
@@ -170,6 +173,23 @@ run_store() {
   rm -rf "$data"
 }
 
+# run_orders SYSTEM ROW:PHASE:CONNECTIONS...: prints a line for each row, with the keys and units of the other rows.
+run_orders() {
+  local system=$1 each phase connections phases=() program=("$here/orders.sh" --warm)
+  [ "$system" != postgres ] || program=("$module/peers/postgres.sh")
+  for each in "${@:2}"; do
+    IFS=: read -r _ phase connections <<<"$each"
+    case $system:$phase in
+      postgres:rate) phases+=("rate:$connections:120") ;;
+      postgres:fixed) phases+=("fixed:$connections:30") ;;
+      *) phases+=("$phase") ;;
+    esac
+  done
+  "${program[@]}" "${phases[@]}" |
+    sed -E 's/"bench":"/"row":"orders-/; s/"orders_per_s"/"ops_per_s"/; s/"failed":0,//
+      s/"call_(p[0-9]+)_ms":0?([0-9]*)\.([0-9])/"\1_us":\2\300/g' || true
+}
+
 run_etcd() { run_kv etcd "$@"; }
 
 # Arguments: the workload, groups, payload and window, and then options that must precede the others.
@@ -257,8 +277,10 @@ compare_row() {
   mv "$results/$row.jsonl.new" "$results/$row.jsonl"
 }
 
-compare_stores() {
-  local row system run fit line own loads pairs=" " output=$module/target/store.out
+# compare_on_one_cluster store|orders ROW...
+compare_on_one_cluster() {
+  local kind=$1 row system run fit line own loads pairs=" " output
+  shift
   for row in "$@"; do
     choose_systems "$row"
     for system in "${fit[@]}"; do pairs+="$system:$row "; done
@@ -273,8 +295,9 @@ compare_stores() {
         loads+=("$row:$(cell "$row" 2 | cut -d- -f2):$(cell "$row" 5)")
       done
       [ ${#own[@]} -gt 0 ] || continue
-      say "store rows, run $run of $runs: $system"
-      run_store "$system" "${loads[@]}" > "$output" 2> "$module/target/compare.err"
+      say "$kind rows, run $run of $runs: $system"
+      output=$module/target/$kind-$system-$run.out
+      "run_$kind" "$system" "${loads[@]}" > "$output" 2> "$module/target/compare.err"
       for row in "${own[@]}"; do
         if line=$(grep -F "\"row\":\"$row\"" "$output"); then
           printf '{"run":%s,"system":"%s",%s\n' "$run" "$(label "$system")" "${line#\{}" | tee -a "$results/$row.jsonl.new" | figures >&2
@@ -301,11 +324,16 @@ table() {
 mkdir -p "$results"
 if ! $table_only; then
   [ "$rows" != all ] || rows=$(all_rows | paste -sd,)
-  stores=()
+  stores=() orders=()
   for row in ${rows//,/ }; do
-    if [[ $row = store-* ]]; then stores+=("$row"); else compare_row "$row"; fi
+    case $row in
+      store-*) stores+=("$row") ;;
+      orders-*) orders+=("$row") ;;
+      *) compare_row "$row" ;;
+    esac
   done
-  [ ${#stores[@]} = 0 ] || compare_stores "${stores[@]}"
+  [ ${#stores[@]} = 0 ] || compare_on_one_cluster store "${stores[@]}"
+  [ ${#orders[@]} = 0 ] || compare_on_one_cluster orders "${orders[@]}"
 fi
 table
 if [ ${#skipped[@]} -gt 0 ]; then
